@@ -39,6 +39,8 @@ from incident_commander.evidence.logs._attempts import (
 from incident_commander.evidence.logs._course import Course, get_age
 from incident_commander.evidence.logs._errors import (
     get_severity,
+    has_error_wording,
+    is_below_warning,
     is_error,
     is_success,
     parse_http_status,
@@ -232,6 +234,10 @@ def _needs_endpoints(case: Case, service: Object) -> bool:
     return not any(selects(selector, fields.strings(w.object, "spec", "template", "metadata", "labels")) for w in idle)
 
 
+def _gives_reason(line: str) -> bool:
+    return has_error_wording(line) and not is_below_warning(line) and not line.endswith("?")
+
+
 def _cite_pasted_failures(case: Case) -> Iterator[Citation]:
     """Cite the failures in a paste's command output and logs, latest first, unless the log shows a recovery."""
     for note in case.evidence.notes:
@@ -244,7 +250,12 @@ def _cite_pasted_failures(case: Case) -> Iterator[Citation]:
     for log in map(case.listen, case.evidence.logs):
         groups = log.remarks[-_MAX_PASTED_LINES:]
         recovered_at = max((group.last for group in groups if is_success(group.line)), default=-1)
-        errors = [group.line for group in groups if group.last > recovered_at and reports_failure(group.line)]
+        recent = [group.line for group in groups if group.last > recovered_at]
+        errors = [line for line in recent if reports_failure(line)]
+        if all(map(is_vague_error, errors)) and not any(workload.ready for workload in case.workloads):
+            # An exit status rarely gives the reason, and a process that rejects its input often just stops.
+            reasons = recent if errors else recent[-1:]
+            errors += [line for line in reasons if line not in errors and _gives_reason(line)]
         for line in reversed(errors[-_MAX_PASTED_ERRORS:]):
             cited = citing.cite_log(log.log, line)
             if not (_is_routine(case, log, line) or is_cleared(case, cited)):

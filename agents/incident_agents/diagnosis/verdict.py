@@ -70,9 +70,9 @@ def decide_fallback_verdict(
         symptom = symptom or f"alert {flat.name} is firing although its metric has not risen"
     if state is None or state.healthy is None:
         gap = f"health is unknown: {state.message}" if state else "no workload could be assessed"
-        return Verdict.INCONCLUSIVE, "; ".join(
-            (*appearances.describe_idle_objects(case), f"{gap}, but {symptom}" if symptom else gap)
-        )
+        if symptom:
+            gap = f"{gap}, but {symptom}" if state else f"{symptom}, but no workload's health is known"
+        return Verdict.INCONCLUSIVE, "; ".join((*appearances.describe_idle_objects(case), gap))
     if not state.healthy and not any(event.is_conclusive for event in group_by_node(case)):
         symptom = f"not healthy ({state.message})"
     if not symptom and (failure := find_visible_failure(case, findings)):

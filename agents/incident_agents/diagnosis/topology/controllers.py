@@ -110,6 +110,7 @@ def find_taint_removers(case: Case, node: Object) -> list[Workload]:
 
 _METRICS_UNAVAILABLE = compile_lazily(
     r"metrics API: .{0,200}(could not find the requested resource|currently unable|no matches for|not found|unavail)"
+    r"|(could not find the requested resource|currently unable to handle the request) \(\w+ [\w.]*metrics\.k8s\.io"
     r"|no known available metric versions|metrics not available yet",
     re.IGNORECASE,
 )
@@ -124,6 +125,11 @@ def advise_on_missing_metrics(case: Case, message: str) -> tuple[str, list[Workl
     unhealthy = [w for w in servers if case.list_unhealthy_pods(w) or not w.ready]
     if unhealthy:
         return f"Fix {unhealthy[0].ref}: it serves the metrics API and is unhealthy.", unhealthy
+    if not servers and case.evidence.pasted:
+        return (
+            "Run kubectl get apiservices | grep metrics. If the API is missing, install its provider (metrics-server "
+            "for CPU and memory, an adapter for others). If it is unavailable, check the provider's pods."
+        ), []
     if not servers:
         return (
             "Install a metrics API provider (metrics-server for CPU and memory, an adapter for others): none was "

@@ -17,12 +17,11 @@ _FIELD = re.compile(r"(?P<path>spec\.\w+\{[^}]+\}): (?P<message>.*)", re.DOTALL)
 
 def parse_described_event(row: Mapping[str, str], about: Object, at: datetime) -> Object:
     """Parse a described event: ``Warning  BackOff  2m (x5 over 10m)  kubelet  spec.containers{web}: ...``."""
-    age = _AGE.match(row.get("Age", ""))
     field = _FIELD.fullmatch(message := row.get("Message", ""))
     involved = {"kind": about["kind"], "apiVersion": about["apiVersion"], **_get_name_and_namespace(about)}
     if field is not None:
         involved["fieldPath"], message = field["path"], field["message"]
-    times = (age["last"], age["first"] or age["last"], age["count"] or "1") if age is not None else ("", "", "1")
+    times = _split_age(row.get("Age", ""))
     return build_event(row.get("Type", ""), row.get("Reason", ""), message, row.get("From", ""), involved, times, at)
 
 
@@ -34,10 +33,16 @@ def parse_event_row(row: Mapping[str, str], kind: Kind | None, namespace: str, a
         involved |= {"apiVersion": kind.api_version, "namespace": namespace if kind.namespaced else ""}
     if row.get("SUBOBJECT"):
         involved["fieldPath"] = row["SUBOBJECT"]
-    last = row.get("LAST SEEN", "")
-    times = last, row.get("FIRST SEEN") or last, row.get("COUNT") or "1"
+    last, first, count = _split_age(row.get("LAST SEEN", ""))
+    times = last, row.get("FIRST SEEN") or first, row.get("COUNT") or count
     source = row.get("SOURCE", "").partition(",")[0]
     return build_event(row.get("TYPE", ""), row.get("REASON", ""), row.get("MESSAGE", ""), source, involved, times, at)
+
+
+def _split_age(text: str) -> tuple[str, str, str]:
+    """Split ``2m (x5 over 10m)`` into the last age, the first age and the count."""
+    age = _AGE.match(text)
+    return (age["last"], age["first"] or age["last"], age["count"] or "1") if age is not None else ("", "", "1")
 
 
 def build_event(

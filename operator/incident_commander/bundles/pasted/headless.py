@@ -12,7 +12,10 @@ _POD_STATE = (
 )
 _POD_NAME = r"[a-z0-9][a-z0-9.-]*-(?:[b-df-hj-np-tv-z2-9]{5}|\d{1,2})"
 """A name with a controller's suffix, which identifies a pod when columns are missing."""
+_LAST_SEEN = r"(?:\d\w*|<unknown>|<invalid>)(?: \(x\d+ over \w+\))?"
+"""An event's age. ``kubectl events`` adds the count, and also capitalises the object's kind."""
 _COLLAPSED_ROWS = (
+    re.compile(rf"(?:([a-z][a-z0-9-]*) )?({_LAST_SEEN}) (Normal|Warning) ([A-Z]\w+) ([A-Za-z]+/\S+) (\S.*)"),
     re.compile(r"(Type) (Reason) (Age) (From) (Message)"),
     re.compile(r"(-{4}) (-{6}) (-{3,4}) (-{4}) (-{7})"),
     re.compile(r"(Normal|Warning) ([A-Z]\w+) (\d+[smhd]\w*(?: \(x\d+ over \w+\))?) ([a-z][\w./-]+(?:, \S+)?) (\S.*)"),
@@ -26,10 +29,10 @@ _ROWS = tuple(
     re.compile(_NAMESPACE + " {2,}".join(cells))
     for cells in (
         (
-            r"(?P<LAST_SEEN>\d\w*|<unknown>)",
+            f"(?P<LAST_SEEN>{_LAST_SEEN})",
             "(?P<TYPE>Normal|Warning)",
             r"(?P<REASON>\w+)",
-            r"(?P<OBJECT>[a-z]+/\S+)",
+            r"(?P<OBJECT>[A-Za-z]+/\S+)",
             r"(?P<MESSAGE>\S.*)",
         ),
         (

@@ -26,6 +26,7 @@ _PULL_ERRORS = ("ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "Invali
 _START_ERROR = re.compile(r"failed to (?:start|create) container|OCI runtime|runc create|shim task")
 _WAITING = {
     "FailedMount": "ContainerCreating",
+    "FailedMapVolume": "ContainerCreating",
     "FailedAttachVolume": "ContainerCreating",
     "FailedCreatePodSandBox": "ContainerCreating",
 }

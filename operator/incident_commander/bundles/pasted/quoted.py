@@ -16,7 +16,10 @@ from incident_commander.ports import Object
 _REASONS = {
     "FailedScheduling": r"\d+/\d+ nodes are available: [^\"'`<]+",
     "FailedAttachVolume": r"(?:Multi-Attach error|AttachVolume\.\w+ failed) for volume .+",
-    "FailedMount": r"(?:MountVolume\.\w+ failed for volume|Unable to attach or mount volumes:) .+",
+    "FailedMount": r"(?:MountVolume\.\w+ failed (?:while expanding volume )?for volume"
+    r"|Unable to attach or mount volumes:) .+",
+    "FailedMapVolume": r"MapVolume\.\w+ failed for volume .+",
+    "VolumeResizeFailed": r"NodeExpandVolume\.\w+ failed for volume .+",
     "Unhealthy": r"(?:Readiness|Liveness|Startup) probe (?:failed|errored)\b.+",
     "FailedCreatePodSandBox": r"(?:Failed (?:to )?create pod sandbox|[Nn]etworkPlugin \w+ failed to set up pod"
     r"|failed to setup network for sandbox)\b.+",

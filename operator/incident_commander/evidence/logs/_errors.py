@@ -25,17 +25,19 @@ _TIMESTAMP = compile_lazily(r".{0,30}?\d\d:\d\d:\d\d")
 """A timestamp, which starts a log record."""
 _FAILURE = compile_lazily(
     r"(?i)(?<![\w=/.-])(?<!\b0 )(?<!\bno )(?:fail(?:ed|s|ure)|error|cannot|can't|could ?n[o']t|unable to|timed out"
-    r"|denied|refused|not found|exit (?:code|status) [1-9]\d*)"
+    r"|denied|refused|not found|exit(?:ed)? (?:with )?(?:code|status):? [1-9]\d*)"
     r"(?![\w=/-]|\.\w|\"?: *(?:0|false|null|<none>|\"\")(?![\w./]))"
     r"|^[< ]*HTTP/[\d.]+ [45]\d\d\b|\bcurl: \(\d+\)|\b100(?:\.0)?% packet loss"
 )
 """Failure wording and failed client commands, but not a name, a flag or a count of zero."""
 _REASON = compile_lazily(
     r"(?i)(?<!\b0 )\b(?:fail|missing|no such|invalid|refusing|unknown|abort(?:ed|ing)?|unrecogni[sz]ed|core dumped"
-    r"|already (?:running|in use|locked|started)|not (?:defined|supported|recogni[sz]ed|permitted)"
-    r"|segmentation fault|syntax error)\b"
+    r"|already (?:running|in use|locked|started)|not (?:defined|supported|recogni[sz]ed|permitted|understood|valid)"
+    r"|bad(?= \w)|malformed|unsupported|illegal|corrupt(?:ed)?|segmentation fault|syntax error)\b"
 )
 """Wording that can explain a known failure, but does not establish one."""
+_EVENT = compile_lazily(r"(?:^|\s)Warning\s+[A-Z][a-z]+(?:[A-Z][A-Za-z]*)+\s|\b[A-Za-z]+Volume\.[A-Z]\w+ failed\b")
+"""The type and reason of a Kubernetes event, or a volume operation of the kubelet."""
 _PROMPTS = ("$ ", "# ", "% ", "\u276f ")
 _RELAYED_LEVEL = compile_lazily(r"ERROR|FATAL|PANIC|SEVERE|CRITICAL")
 _SUCCESS = compile_lazily(
@@ -80,6 +82,11 @@ def reports_failure(line: str) -> bool:
     ):
         return False  # a command, the user's question or a table header
     return is_error(line) or (not is_below_warning(line) and bool(_FAILURE.search(line) or match_failure(line)))
+
+
+def is_kubernetes_event(line: str) -> bool:
+    """Return True if the line quotes a Warning event, which the kubelet or a controller wrote."""
+    return _EVENT.search(line) is not None
 
 
 def is_error_line(line: str) -> bool:

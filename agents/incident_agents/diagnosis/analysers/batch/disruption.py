@@ -12,7 +12,7 @@ from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.known_errors import advise_on_message
+from incident_agents.diagnosis.symptoms.known_errors import advise_on_core_message
 from incident_agents.diagnosis.topology.controllers import advise_on_missing_metrics
 from incident_agents.diagnosis.topology.custom_owners import find_replica_controllers
 from incident_agents.diagnosis.topology.injectors import get_annotation
@@ -297,7 +297,9 @@ def _build_hpa_finding(case: Case, hpa: Object, index: int, condition: dict[str,
             target=scaled_ref,
         )
     elif (
-        remedy := _advise_on_missing_metric(case, message) or metrics_remedy or advise_on_message(message).get("remedy")
+        remedy := _advise_on_missing_metric(case, message)
+        or metrics_remedy
+        or advise_on_core_message(message).get("remedy")
     ):
         facts["remedy"] = remedy
     elif "<unknown>" in message:

@@ -22,7 +22,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.logs._errors import is_below_warning
+from incident_commander.evidence.logs._errors import is_below_warning, is_kubernetes_event
 from incident_commander.ports import Object
 
 _MIN_RECOVERY_TIME = timedelta(hours=1)
@@ -44,6 +44,8 @@ def check_pasted_logs(case: Case) -> Iterator[Finding]:
                 error = reason.error if reason is not None else None
                 if reason is None or error is None or _has_recovered(case, workload, error):
                     continue
+                if error.everyday and reason.known_error and is_kubernetes_event(reason.known_error.match.string):
+                    continue  # The generic remedies assume that the application logged the line.
                 if error.quiet or not is_below_warning(reason.citation.value):
                     yield _build_finding(workload, pod, container.name, reason, error)
 

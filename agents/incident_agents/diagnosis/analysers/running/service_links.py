@@ -26,6 +26,8 @@ from incident_commander.evidence._workloads.ownership import selects_template
 from incident_commander.evidence.addresses import Address
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.logs._errors import has_error_wording, reports_failure
+from incident_commander.evidence.logs.failures import match_failure
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.ports import Object
@@ -60,6 +62,7 @@ class _Collision:
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each container that fails because of a service link variable."""
     for workload in case.workloads:
+        yield from _check_pasted_logs(case, workload)
         unhealthy = case.list_unhealthy_pods(workload)
         for container in pods.containers(unhealthy[0]) if unhealthy else ():
             if container.ready or fields.flag(unhealthy[0], "spec", "enableServiceLinks") is False:
@@ -71,6 +74,21 @@ def analyse(case: Case) -> Iterator[Finding]:
                 yield _build_finding(case, workload, unhealthy, container, collision)
             elif not case.evidence.logs and (new_service := _find_new_service(case, workload, container)) is not None:
                 yield _build_inferred_finding(workload, unhealthy, container, new_service)
+
+
+def _check_pasted_logs(case: Case, workload: Workload) -> Iterator[Finding]:
+    """Yield a finding for each container of unknown state whose pasted log rejects a link's value."""
+    for pod in workload.active_pods if case.evidence.pasted and not case.list_unhealthy_pods(workload) else ():
+        for container in (c for c in pods.containers(pod) if not fields.mapping(c.status, "state")):
+            collision = _match_by_value(case, workload, pod, container)
+            if collision is not None and _is_rejection(collision.log_line[1]):
+                yield _build_finding(case, workload, [pod], container, collision)
+
+
+def _is_rejection(line: str) -> bool:
+    """Return True if the line reports a problem with a value, and not a failed call to a valid address."""
+    call = match_failure(line)
+    return (reports_failure(line) or has_error_wording(line)) and not (call and call.kind.remote)
 
 
 def _find_new_service(case: Case, workload: Workload, container: pods.Container) -> Object | None:

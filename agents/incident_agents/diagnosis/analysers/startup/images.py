@@ -21,7 +21,7 @@ from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.known_errors import advise_on_message
+from incident_agents.diagnosis.symptoms.known_errors import advise_on_core_message
 from incident_agents.diagnosis.topology import image_reference
 from incident_agents.diagnosis.topology.names import find_closest_name
 from incident_agents.diagnosis.topology.registries import find_registry_workloads
@@ -135,7 +135,7 @@ def _build_findings(
                 explanation="The publisher moved this image.",
                 action=f"Use {new_image[:120]}, a copy in your own registry, or a newer image.",
             )
-        advice = advise_on_message(message)
+        advice = advise_on_core_message(message)
         yield build_workload_finding(
             failure.cause,
             workload,

@@ -12,7 +12,7 @@ from incident_agents.diagnosis.case import Case, find_claim, group_by
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.custom_resources import tools
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding, build_workload_finding
-from incident_agents.diagnosis.symptoms.known_errors import advise_on_message
+from incident_agents.diagnosis.symptoms.known_errors import advise_on_core_message
 from incident_agents.diagnosis.symptoms.platform_failures import Failure, load_failures, match_failure_mode
 from incident_agents.diagnosis.topology.controllers import find_controllers
 from incident_agents.diagnosis.topology.file_servers import find_server, server_of_volume
@@ -45,6 +45,8 @@ _VOLUME = re.compile(r'volume "(?P<volume>[^"]{1,253})"|volumes=\[(?P<list>[^\]\
 _PREFIXES = re.compile(r'Output: |desc = |for volume "[^"]{1,253}" ?:? ')
 """Prefixes that precede the underlying error in a kubelet message."""
 _DENIED = get_phrases("PermissionDenied", "Forbidden")
+_RESIZE = re.compile(r"while expanding volume|NodeExpand")
+"""The driver grows a file system as root, so a denial there says nothing about the pod's user."""
 
 _OWNERSHIP_EVENT = "VolumePermissionChangeInProgress"
 _FAILURES = load_failures("mount", Failure)
@@ -164,9 +166,10 @@ def _check_pod(case: Case, workload: Workload, pod: Object) -> Finding | None:
         "storage": storage_label,
         **captures,
     }
-    advice = advise_on_message(message)
+    advice = advise_on_core_message(message)
     cloud_advice = tools.advise_on_cloud_error(pod, message) if failure is None or failure.reason == "Timeout" else {}
-    denied = failure is None and not (cloud_advice or advice) and _DENIED.search(raw_message) is not None
+    is_resize = _RESIZE.search(raw_message) is not None
+    denied = failure is None and not (cloud_advice or advice or is_resize) and _DENIED.search(raw_message) is not None
     reason, problem, remedy = fields.text(events[0], "reason"), message, ""
     if failure is not None:
         reason, remedy = failure.reason, failure.remedy.format_map(placeholders)

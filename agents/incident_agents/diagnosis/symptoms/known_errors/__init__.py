@@ -2,7 +2,8 @@
 
 See docs/developing.md to add one. Each entry is a table named after the error, with these keys:
 
-phrases         patterns in lexicon syntax; default: the lexicon entries named in ``meanings``, or by the table name
+phrases         patterns in lexicon syntax; default: the lexicon entry with the table's name
+meanings        lexicon entries that match too, instead of that default
 means           a clause shown after the quoted line, if the message is not self-explanatory
 words           for node errors, the clause that follows the node's name
 explanation     what the error means, with closing punctuation; shown before the remedy and in the summary
@@ -56,6 +57,10 @@ _MAX_NAME_LENGTH = 60
 _FULL_STOP = re.compile(r"(?<=\w)\.$")
 _GENERIC_CATALOGUES = ("migrations", "stores", "programs")
 """Catalogues that apply to any application. They are matched last, after the product-specific ones."""
+_APPLICATION_CATALOGUES = frozenset(
+    {"dotnet", "elixir", "go", "java", "kubernetes_clients", "node", "php", "python", "ruby", "rust"}
+)
+"""Catalogues whose remedies change an application's code or settings."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -149,8 +154,9 @@ def read(path: Path) -> Iterable[KnownError]:
 
 
 def _build_error(rule: Rule, *, meanings: Iterable[str] = (), cause: str = "", **hints: Any) -> KnownError:
-    """Convert a catalogue rule to a KnownError. A rule without patterns uses the lexicon entries in ``meanings``."""
-    patterns = Phrases(rule.patterns) if rule.patterns else lexicon.get_phrases(*(meanings or [rule.name]))
+    """Convert a catalogue rule to a KnownError that matches its patterns and the lexicon entries in ``meanings``."""
+    shared = lexicon.get_phrases(*(meanings or ([] if rule.patterns else [rule.name])))
+    patterns = Phrases([*shared, *rule.patterns])
     typed = {key: hints.pop(key) for key in Remedy.__slots__ if key in hints}
     remedy = Remedy(rule.remedy, explanation=rule.meaning, error=rule.name, **typed)
     hints |= {"source": rule.link, "cause": Cause(cause) if cause else None}
@@ -196,6 +202,13 @@ def match_product_error(words: str) -> KnownErrorMatch | None:
 def advise_on_message(message: str) -> dict[str, str]:
     """Return the advice facts for an event or condition message, or an empty dict if it is not a known error."""
     match = match_product_error(message)
+    return match.advice if match is not None else {}
+
+
+def advise_on_core_message(message: str) -> dict[str, str]:
+    """Return the advice facts for a message of the kubelet or a built-in controller, where no application runs."""
+    excluded = _APPLICATION_CATALOGUES.union(_GENERIC_CATALOGUES)
+    match = match_known_error((e for e in prefilter_known_errors(message.lower()) if e.system not in excluded), message)
     return match.advice if match is not None else {}
 
 
