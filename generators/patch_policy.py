@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import textwrap
 from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
 from functools import reduce
 from pathlib import Path
 from typing import Any
@@ -61,6 +62,13 @@ _TEMPLATE = """{{- if (.Values.fixProposals).enabled }}
       expression: >-
         variables.templates.map(t, dyn(t).?spec.?volumes.orValue([]).filter(v,
         v.all(k, k in %(volume_keys)s)).map(v, v.name))
+    # The API server records a request's fields before it calls the mutating webhooks. So a label or annotation that
+    # the request's field manager does not own was not set by the patch.
+    - name: requested
+      expression: >-
+        variables.objects[1].metadata.?managedFields.orValue([]).filter(e,
+        e.manager == dyn(request.options).?fieldManager.orValue(e.manager)).map(e, dyn(e.fieldsV1))
+%(admitted)s
   validations:
 %(validations)s
 ---
@@ -114,7 +122,20 @@ spec:
   policyName: executor-fields-only.incidentcommander.io
   validationActions: [Deny]
 """
+_ADMITTED = """\
+    - name: %(field)sFromWebhooks
+      expression: >-
+        dyn(variables.objects[1].metadata.?%(field)s.orValue({})).filter(k,
+        size(variables.objects[1].metadata.?managedFields.orValue([])) > 0 &&
+        !variables.requested.exists(f, dyn(f)[?'f:metadata'][?'f:%(field)s'][?('f:' + k)].hasValue()))"""
 _SERVER_PATHS = ("/status", "/metadata/generation", "/metadata/managedFields")
+
+
+@dataclass(frozen=True, slots=True)
+class _MetadataKeys(Keys):
+    """The object's own labels or annotations, in which a mutating webhook may also set any key."""
+
+    field: str
 
 
 def _add_header(template: str) -> str:
@@ -127,6 +148,8 @@ def _translate(rule: Rule, pair: str, depth: int = 1) -> str:
     old, new, key, child = f"{pair}[0]", f"{pair}[1]", f"k{depth}", f"p{depth}"
     if isinstance(rule, Mapping | Keys):
         allowed = f"k.matches('^({rule.pattern})$')" if isinstance(rule, Keys) else f"k in {sorted(rule)}"
+        if isinstance(rule, _MetadataKeys):
+            allowed = f"{allowed} || " * bool(rule.pattern) + f"k in variables.{rule.field}FromWebhooks"
         terms = [f"{pair}.all(o, o.all(k, {allowed} || (k in {old} && k in {new} && {old}[k] == {new}[k])))"]
         members = rule if isinstance(rule, Mapping) else {}
         for nested in {id(r): r for r in members.values() if r is not None and r is not POD_TEMPLATE}.values():
@@ -153,7 +176,8 @@ def _translate(rule: Rule, pair: str, depth: int = 1) -> str:
 def _allow_server_fields(rule: Any) -> Rule:
     patterns = ["deprecated[.]daemonset[.]template[.]generation"]
     patterns += [rule["metadata"]["annotations"].pattern] if "metadata" in rule else []
-    return {**rule, "metadata": {"annotations": Keys("|".join(patterns)), "generation": None, "managedFields": None}}
+    maps = {"annotations": _MetadataKeys("|".join(patterns), "annotations"), "labels": _MetadataKeys("", "labels")}
+    return {**rule, "metadata": {**maps, "generation": None, "managedFields": None}}
 
 
 def _format_validation(expression: str, message: str) -> str:
@@ -171,6 +195,7 @@ def render() -> str:
     return _add_header(_TEMPLATE) % {
         "metadata": _METADATA % PATH.stem,
         "resources": _format_resources(ALLOWED_FIELDS),
+        "admitted": "\n".join(_ADMITTED % {"field": field} for field in ("annotations", "labels")),
         "volume_keys": ["name", *VOLUME_TYPES],
         "validations": "\n".join(
             _format_validation(expression, f"a proposed patch may change only the allowed fields of the {subject}")

@@ -55,15 +55,24 @@ redacted. The plan stores the edited lines, and salted digests in place of the l
 
 ## Limits
 
-- A patch has at most {MAX_PATCH_LENGTH:,} characters, {MAX_DEPTH} levels and {MAX_JSON_OPERATIONS} JSON operations,
-  and no YAML aliases or tags.
+- A patch has at most {MAX_PATCH_LENGTH:,} characters, {MAX_DEPTH} levels and {MAX_JSON_OPERATIONS} JSON operations.
+  In a FixProposal manifest or a Runbook, it has no YAML aliases, tags or repeated keys, and only YAML 1.1's numbers.
   It changes at most {MAX_CHANGED_FIELDS} fields; each named list item that it edits counts as one more.
 - It may not contain, test, copy, change or remove a credential. Use `text` for a file with a password in it.
 - Replicas, CPU and memory stay within the policy's `spec.limits`, so a CPU or memory limit cannot be removed.
 - One patch cannot both lower `replicas` and change the pod template.
-- A patch is refused if a mutating webhook alters its result.
+- If a container defines a variable twice, it gets the last entry. A change to only an earlier one is refused.
 - To deliver ConfigMap data, follow the patch with a RestartRollout step for each reader. The undo restores the data and
   then reverts the restarts.
+
+## Mutating webhooks
+
+A webhook may set the object's own labels and annotations, which an undo leaves in place. The admission policy uses
+`metadata.managedFields` to distinguish them from the patch's. If a webhook changes anything else, the patch is refused
+with the names of those fields, because they would be neither approved nor undone.
+
+On GKE Autopilot, a manifest's resources are unchanged if Autopilot has adjusted them to the live values. If it would
+adjust new values, the refusal lists the adjusted ones for you to propose.
 """
 
 

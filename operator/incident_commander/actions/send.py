@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from incident_commander.actions._job_template import build_stage_job
 from incident_commander.actions._patch.result import check_dry_run, redact_rejection
 from incident_commander.actions.value_sources import restore_values
 from incident_commander.actions.write import Address, Write
 from incident_commander.api import kinds
 from incident_commander.api._jobs import JobStage, PlannedJob
-from incident_commander.api.plan import Verb
+from incident_commander.api.names import GROUP
+from incident_commander.api.plan import Step, Verb
 from incident_commander.errors import ClusterError, NotFound
 from incident_commander.ports import ChangeHistory, Cluster, Object, PatchType, Propagation
 from incident_commander.ports.cluster import StrictPatch
+
+_PATCH_POLICY = f"patch-fields-only.{GROUP}"
 
 
 async def fetch_object(cluster: Cluster, at: Address) -> Object | None:
@@ -55,6 +60,8 @@ async def send(
         except ClusterError as error:
             if write.proposed:
                 error.args = (redact_rejection(str(error)),)
+                if dry_run and _PATCH_POLICY in str(error):
+                    await _explain_mutation(cluster, at, body, write.proposed, field_manager)
             raise
         if write.proposed and dry_run:
             check_dry_run(*write.proposed, at.kind.body(**result))
@@ -77,3 +84,19 @@ async def send(
         dry_run=dry_run,
     )
     return {}
+
+
+async def _explain_mutation(
+    cluster: Cluster, at: Address, body: Any, proposed: tuple[Step, Object], field_manager: str
+) -> None:
+    """Raise ``Invalid`` with the fields that a webhook changed, which the admission policy's denial does not name.
+
+    The policy matches only strict requests, so another dry run shows the mutated object.
+    """
+    try:
+        result = await cluster.patch(
+            at.kind, at.namespace, at.name, body, patch_type=PatchType.JSON, dry_run=True, field_manager=field_manager
+        )
+    except ClusterError:
+        return
+    check_dry_run(*proposed, at.kind.body(**result))

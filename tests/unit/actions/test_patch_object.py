@@ -210,3 +210,43 @@ def test_a_reader_sees_only_the_changed_line_of_a_file():
     live = build_live("ConfigMap") | {"data": {"app.conf": text.format("good day")}}
     (hunk,) = build_whole_diff(patch(json.dumps({"data": {"app.conf": text.format("bye")}}), live), live=live)
     assert hunk[1:] == [("-", '"  greeting good day;"'), ("+", '"  greeting bye;"')]
+
+
+def test_a_webhook_may_stamp_the_object_and_its_adjustments_are_named():
+    step, live = patch(web("resources: {limits: {memory: 300Mi}}")), build_live()
+    result = preview_patch(step, live)
+    result["metadata"] |= {"annotations": {"autopilot.gke.io/resource-adjustment": "{}"}, "labels": {"team": "a"}}
+    result["metadata"]["labels"] |= live["metadata"].get("labels", {})
+    check_dry_run(step, live, result)
+    result["spec"]["template"]["spec"]["containers"][0]["resources"]["limits"]["memory"] = "512Mi"
+    with pytest.raises(Invalid, match=r"mutating webhook .*resources\.limits\.memory as 512Mi"):
+        check_dry_run(step, live, result)
+    with pytest.raises(Refusal, match=r"/metadata/annotations/autopilot\.gke\.io"):
+        patch("metadata: {annotations: {autopilot.gke.io/resource-adjustment: x}}")
+
+
+@pytest.mark.parametrize(("memory", "changed"), [("100Mi", 1), ("200Mi", 2)])
+def test_resources_that_autopilot_adjusted_are_no_change(memory, changed):
+    live = build_live()
+    manifest = json.dumps({**live, "metadata": {"name": "web"}}).replace("128Mi", memory).replace("web:1", "web:2")
+    sides = {"input": "100Mi", "output": "128Mi"}
+    record = {side: {"containers": [{"name": "web", "limits": {"memory": size}}]} for side, size in sides.items()}
+    live["metadata"]["annotations"] = {"autopilot.gke.io/resource-adjustment": json.dumps(record)}
+    live["spec"]["template"]["spec"]["containers"][0]["env"][1]["name"] = "C"
+    manifest = manifest.replace("DB_PASSWORD", "C")
+    assert len(patch(manifest, live, "manifest").operations) == changed
+
+
+def test_only_the_last_entry_of_a_repeated_variable_can_be_changed():
+    live = build_live()
+    live["spec"]["template"]["spec"]["containers"][0]["env"].append({"name": "A", "value": "last"})
+    replace = f"[{{op: replace, path: {WEB}/env/%d/value, value: x}}]"
+    for text, patch_type in ((web("env: [{name: A, value: x}]"), "strategic"), (replace % 0, "json")):
+        with pytest.raises(Refusal, match="A is defined more than once"):
+            patch(text, live, patch_type)
+    assert [operation.path for operation in patch(replace % 3, live, "json").operations] == [f"{WEB}/env/3/value"]
+
+
+def test_a_restart_written_as_a_patch_points_to_the_action():
+    with pytest.raises(Refusal, match="--restart"):
+        patch("spec: {template: {metadata: {annotations: {kubectl.kubernetes.io/restartedAt: now}}}}")

@@ -40,6 +40,22 @@ spec:
       expression: >-
         variables.templates.map(t, dyn(t).?spec.?volumes.orValue([]).filter(v,
         v.all(k, k in ['name', 'configMap', 'downwardAPI', 'emptyDir'])).map(v, v.name))
+    # The API server records a request's fields before it calls the mutating webhooks. So a label or annotation that
+    # the request's field manager does not own was not set by the patch.
+    - name: requested
+      expression: >-
+        variables.objects[1].metadata.?managedFields.orValue([]).filter(e,
+        e.manager == dyn(request.options).?fieldManager.orValue(e.manager)).map(e, dyn(e.fieldsV1))
+    - name: annotationsFromWebhooks
+      expression: >-
+        dyn(variables.objects[1].metadata.?annotations.orValue({})).filter(k,
+        size(variables.objects[1].metadata.?managedFields.orValue([])) > 0 &&
+        !variables.requested.exists(f, dyn(f)[?'f:metadata'][?'f:annotations'][?('f:' + k)].hasValue()))
+    - name: labelsFromWebhooks
+      expression: >-
+        dyn(variables.objects[1].metadata.?labels.orValue({})).filter(k,
+        size(variables.objects[1].metadata.?managedFields.orValue([])) > 0 &&
+        !variables.requested.exists(f, dyn(f)[?'f:metadata'][?'f:labels'][?('f:' + k)].hasValue()))
   validations:
     - expression: >-
         request.kind.kind != 'Deployment' || variables.objects.all(o, o.all(k, k in ['metadata', 'spec'] || (k in
@@ -47,10 +63,12 @@ spec:
         ['spec'].all(k1, [variables.objects.map(o, k1 in o ? dyn(o[k1]) : dyn({}))].all(p1, p1[0] == p1[1] || p1.all(o, o.all(k,
         k in ['minReadySeconds', 'progressDeadlineSeconds', 'replicas', 'strategy', 'template'] || (k in p1[0] && k in p1[1] &&
         p1[0][k] == p1[1][k]))))) && ['metadata'].all(k1, [variables.objects.map(o, k1 in o ? dyn(o[k1]) : dyn({}))].all(p1,
-        p1[0] == p1[1] || p1.all(o, o.all(k, k in ['annotations', 'generation', 'managedFields'] || (k in p1[0] && k in p1[1] &&
-        p1[0][k] == p1[1][k]))) && ['annotations'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0] == p2[1] ||
-        p2.all(o, o.all(k, k.matches('^(deprecated[.]daemonset[.]template[.]generation)$') || (k in p2[0] && k in p2[1] &&
-        p2[0][k] == p2[1][k])))))))
+        p1[0] == p1[1] || p1.all(o, o.all(k, k in ['annotations', 'generation', 'labels', 'managedFields'] || (k in p1[0] && k
+        in p1[1] && p1[0][k] == p1[1][k]))) && ['annotations'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0]
+        == p2[1] || p2.all(o, o.all(k, k.matches('^(deprecated[.]daemonset[.]template[.]generation)$') || k in
+        variables.annotationsFromWebhooks || (k in p2[0] && k in p2[1] && p2[0][k] == p2[1][k]))))) && ['labels'].all(k2,
+        [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0] == p2[1] || p2.all(o, o.all(k, k in
+        variables.labelsFromWebhooks || (k in p2[0] && k in p2[1] && p2[0][k] == p2[1][k])))))))
       reason: Forbidden
       message: a proposed patch may change only the allowed fields of the Deployment
     - expression: >-
@@ -59,10 +77,12 @@ spec:
         ['spec'].all(k1, [variables.objects.map(o, k1 in o ? dyn(o[k1]) : dyn({}))].all(p1, p1[0] == p1[1] || p1.all(o, o.all(k,
         k in ['minReadySeconds', 'replicas', 'template', 'updateStrategy'] || (k in p1[0] && k in p1[1] && p1[0][k] ==
         p1[1][k]))))) && ['metadata'].all(k1, [variables.objects.map(o, k1 in o ? dyn(o[k1]) : dyn({}))].all(p1, p1[0] == p1[1]
-        || p1.all(o, o.all(k, k in ['annotations', 'generation', 'managedFields'] || (k in p1[0] && k in p1[1] && p1[0][k] ==
-        p1[1][k]))) && ['annotations'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0] == p2[1] || p2.all(o,
-        o.all(k, k.matches('^(deprecated[.]daemonset[.]template[.]generation)$') || (k in p2[0] && k in p2[1] && p2[0][k] ==
-        p2[1][k])))))))
+        || p1.all(o, o.all(k, k in ['annotations', 'generation', 'labels', 'managedFields'] || (k in p1[0] && k in p1[1] &&
+        p1[0][k] == p1[1][k]))) && ['annotations'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0] == p2[1] ||
+        p2.all(o, o.all(k, k.matches('^(deprecated[.]daemonset[.]template[.]generation)$') || k in
+        variables.annotationsFromWebhooks || (k in p2[0] && k in p2[1] && p2[0][k] == p2[1][k]))))) && ['labels'].all(k2,
+        [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0] == p2[1] || p2.all(o, o.all(k, k in
+        variables.labelsFromWebhooks || (k in p2[0] && k in p2[1] && p2[0][k] == p2[1][k])))))))
       reason: Forbidden
       message: a proposed patch may change only the allowed fields of the StatefulSet
     - expression: >-
@@ -71,10 +91,12 @@ spec:
         ['spec'].all(k1, [variables.objects.map(o, k1 in o ? dyn(o[k1]) : dyn({}))].all(p1, p1[0] == p1[1] || p1.all(o, o.all(k,
         k in ['minReadySeconds', 'template', 'updateStrategy'] || (k in p1[0] && k in p1[1] && p1[0][k] == p1[1][k]))))) &&
         ['metadata'].all(k1, [variables.objects.map(o, k1 in o ? dyn(o[k1]) : dyn({}))].all(p1, p1[0] == p1[1] || p1.all(o,
-        o.all(k, k in ['annotations', 'generation', 'managedFields'] || (k in p1[0] && k in p1[1] && p1[0][k] == p1[1][k]))) &&
-        ['annotations'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0] == p2[1] || p2.all(o, o.all(k,
-        k.matches('^(deprecated[.]daemonset[.]template[.]generation)$') || (k in p2[0] && k in p2[1] && p2[0][k] ==
-        p2[1][k])))))))
+        o.all(k, k in ['annotations', 'generation', 'labels', 'managedFields'] || (k in p1[0] && k in p1[1] && p1[0][k] ==
+        p1[1][k]))) && ['annotations'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0] == p2[1] || p2.all(o,
+        o.all(k, k.matches('^(deprecated[.]daemonset[.]template[.]generation)$') || k in variables.annotationsFromWebhooks || (k
+        in p2[0] && k in p2[1] && p2[0][k] == p2[1][k]))))) && ['labels'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) :
+        dyn({}))].all(p2, p2[0] == p2[1] || p2.all(o, o.all(k, k in variables.labelsFromWebhooks || (k in p2[0] && k in p2[1] &&
+        p2[0][k] == p2[1][k])))))))
       reason: Forbidden
       message: a proposed patch may change only the allowed fields of the DaemonSet
     - expression: >-
@@ -87,20 +109,24 @@ spec:
         ['spec'].all(k3, [p2.map(o, k3 in o ? dyn(o[k3]) : dyn({}))].all(p3, p3[0] == p3[1] || p3.all(o, o.all(k, k in
         ['activeDeadlineSeconds', 'backoffLimit', 'template', 'ttlSecondsAfterFinished'] || (k in p3[0] && k in p3[1] &&
         p3[0][k] == p3[1][k]))))))))) && ['metadata'].all(k1, [variables.objects.map(o, k1 in o ? dyn(o[k1]) : dyn({}))].all(p1,
-        p1[0] == p1[1] || p1.all(o, o.all(k, k in ['annotations', 'generation', 'managedFields'] || (k in p1[0] && k in p1[1] &&
-        p1[0][k] == p1[1][k]))) && ['annotations'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0] == p2[1] ||
-        p2.all(o, o.all(k, k.matches('^(deprecated[.]daemonset[.]template[.]generation)$') || (k in p2[0] && k in p2[1] &&
-        p2[0][k] == p2[1][k])))))))
+        p1[0] == p1[1] || p1.all(o, o.all(k, k in ['annotations', 'generation', 'labels', 'managedFields'] || (k in p1[0] && k
+        in p1[1] && p1[0][k] == p1[1][k]))) && ['annotations'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0]
+        == p2[1] || p2.all(o, o.all(k, k.matches('^(deprecated[.]daemonset[.]template[.]generation)$') || k in
+        variables.annotationsFromWebhooks || (k in p2[0] && k in p2[1] && p2[0][k] == p2[1][k]))))) && ['labels'].all(k2,
+        [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0] == p2[1] || p2.all(o, o.all(k, k in
+        variables.labelsFromWebhooks || (k in p2[0] && k in p2[1] && p2[0][k] == p2[1][k])))))))
       reason: Forbidden
       message: a proposed patch may change only the allowed fields of the CronJob
     - expression: >-
         request.kind.kind != 'ConfigMap' || variables.objects.all(o, o.all(k, k in ['data', 'metadata'] || (k in
         variables.objects[0] && k in variables.objects[1] && variables.objects[0][k] == variables.objects[1][k]))) &&
         ['metadata'].all(k1, [variables.objects.map(o, k1 in o ? dyn(o[k1]) : dyn({}))].all(p1, p1[0] == p1[1] || p1.all(o,
-        o.all(k, k in ['annotations', 'generation', 'managedFields'] || (k in p1[0] && k in p1[1] && p1[0][k] == p1[1][k]))) &&
-        ['annotations'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0] == p2[1] || p2.all(o, o.all(k,
-        k.matches('^(deprecated[.]daemonset[.]template[.]generation)$') || (k in p2[0] && k in p2[1] && p2[0][k] ==
-        p2[1][k])))))))
+        o.all(k, k in ['annotations', 'generation', 'labels', 'managedFields'] || (k in p1[0] && k in p1[1] && p1[0][k] ==
+        p1[1][k]))) && ['annotations'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0] == p2[1] || p2.all(o,
+        o.all(k, k.matches('^(deprecated[.]daemonset[.]template[.]generation)$') || k in variables.annotationsFromWebhooks || (k
+        in p2[0] && k in p2[1] && p2[0][k] == p2[1][k]))))) && ['labels'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) :
+        dyn({}))].all(p2, p2[0] == p2[1] || p2.all(o, o.all(k, k in variables.labelsFromWebhooks || (k in p2[0] && k in p2[1] &&
+        p2[0][k] == p2[1][k])))))))
       reason: Forbidden
       message: a proposed patch may change only the allowed fields of the ConfigMap
     - expression: >-
@@ -110,22 +136,27 @@ spec:
         k in ['internalTrafficPolicy', 'ports', 'publishNotReadyAddresses', 'selector', 'sessionAffinity',
         'sessionAffinityConfig', 'trafficDistribution'] || (k in p1[0] && k in p1[1] && p1[0][k] == p1[1][k]))))) &&
         ['metadata'].all(k1, [variables.objects.map(o, k1 in o ? dyn(o[k1]) : dyn({}))].all(p1, p1[0] == p1[1] || p1.all(o,
-        o.all(k, k in ['annotations', 'generation', 'managedFields'] || (k in p1[0] && k in p1[1] && p1[0][k] == p1[1][k]))) &&
-        ['annotations'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0] == p2[1] || p2.all(o, o.all(k,
-        k.matches('^(deprecated[.]daemonset[.]template[.]generation)$') || (k in p2[0] && k in p2[1] && p2[0][k] ==
-        p2[1][k])))))))
+        o.all(k, k in ['annotations', 'generation', 'labels', 'managedFields'] || (k in p1[0] && k in p1[1] && p1[0][k] ==
+        p1[1][k]))) && ['annotations'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0] == p2[1] || p2.all(o,
+        o.all(k, k.matches('^(deprecated[.]daemonset[.]template[.]generation)$') || k in variables.annotationsFromWebhooks || (k
+        in p2[0] && k in p2[1] && p2[0][k] == p2[1][k]))))) && ['labels'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) :
+        dyn({}))].all(p2, p2[0] == p2[1] || p2.all(o, o.all(k, k in variables.labelsFromWebhooks || (k in p2[0] && k in p2[1] &&
+        p2[0][k] == p2[1][k])))))))
       reason: Forbidden
       message: a proposed patch may change only the allowed fields of the Service
     - expression: >-
         request.kind.kind != 'Ingress' || variables.objects.all(o, o.all(k, k in ['metadata', 'spec'] || (k in
         variables.objects[0] && k in variables.objects[1] && variables.objects[0][k] == variables.objects[1][k]))) &&
         ['metadata'].all(k1, [variables.objects.map(o, k1 in o ? dyn(o[k1]) : dyn({}))].all(p1, p1[0] == p1[1] || p1.all(o,
-        o.all(k, k in ['annotations', 'generation', 'managedFields'] || (k in p1[0] && k in p1[1] && p1[0][k] == p1[1][k]))) &&
-        ['annotations'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0] == p2[1] || p2.all(o, o.all(k,
+        o.all(k, k in ['annotations', 'generation', 'labels', 'managedFields'] || (k in p1[0] && k in p1[1] && p1[0][k] ==
+        p1[1][k]))) && ['annotations'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0] == p2[1] || p2.all(o,
+        o.all(k,
         k.matches('^(deprecated[.]daemonset[.]template[.]generation|nginx[.]ingress[.]kubernetes[.]io/(backend-protocol|limit-(connections|rpm|rps)|proxy-(body|buffer)-size|proxy-(connect|read|send)-timeout))$')
-        || (k in p2[0] && k in p2[1] && p2[0][k] == p2[1][k]))))))) && ['spec'].all(k1, [variables.objects.map(o, k1 in o ?
-        dyn(o[k1]) : dyn({}))].all(p1, p1[0] == p1[1] || p1.all(o, o.all(k, k in ['defaultBackend', 'ingressClassName', 'rules']
-        || (k in p1[0] && k in p1[1] && p1[0][k] == p1[1][k])))))
+        || k in variables.annotationsFromWebhooks || (k in p2[0] && k in p2[1] && p2[0][k] == p2[1][k]))))) &&
+        ['labels'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0] == p2[1] || p2.all(o, o.all(k, k in
+        variables.labelsFromWebhooks || (k in p2[0] && k in p2[1] && p2[0][k] == p2[1][k]))))))) && ['spec'].all(k1,
+        [variables.objects.map(o, k1 in o ? dyn(o[k1]) : dyn({}))].all(p1, p1[0] == p1[1] || p1.all(o, o.all(k, k in
+        ['defaultBackend', 'ingressClassName', 'rules'] || (k in p1[0] && k in p1[1] && p1[0][k] == p1[1][k])))))
       reason: Forbidden
       message: a proposed patch may change only the allowed fields of the Ingress
     - expression: >-
@@ -134,9 +165,11 @@ spec:
         ['spec'].all(k1, [variables.objects.map(o, k1 in o ? dyn(o[k1]) : dyn({}))].all(p1, p1[0] == p1[1] || p1.all(o, o.all(k,
         k in ['hostnames', 'rules'] || (k in p1[0] && k in p1[1] && p1[0][k] == p1[1][k]))))) && ['metadata'].all(k1,
         [variables.objects.map(o, k1 in o ? dyn(o[k1]) : dyn({}))].all(p1, p1[0] == p1[1] || p1.all(o, o.all(k, k in
-        ['annotations', 'generation', 'managedFields'] || (k in p1[0] && k in p1[1] && p1[0][k] == p1[1][k]))) &&
+        ['annotations', 'generation', 'labels', 'managedFields'] || (k in p1[0] && k in p1[1] && p1[0][k] == p1[1][k]))) &&
         ['annotations'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0] == p2[1] || p2.all(o, o.all(k,
-        k.matches('^(deprecated[.]daemonset[.]template[.]generation)$') || (k in p2[0] && k in p2[1] && p2[0][k] ==
+        k.matches('^(deprecated[.]daemonset[.]template[.]generation)$') || k in variables.annotationsFromWebhooks || (k in p2[0]
+        && k in p2[1] && p2[0][k] == p2[1][k]))))) && ['labels'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2,
+        p2[0] == p2[1] || p2.all(o, o.all(k, k in variables.labelsFromWebhooks || (k in p2[0] && k in p2[1] && p2[0][k] ==
         p2[1][k])))))))
       reason: Forbidden
       message: a proposed patch may change only the allowed fields of the HTTPRoute
@@ -146,10 +179,12 @@ spec:
         ['spec'].all(k1, [variables.objects.map(o, k1 in o ? dyn(o[k1]) : dyn({}))].all(p1, p1[0] == p1[1] || p1.all(o, o.all(k,
         k in ['behavior', 'maxReplicas', 'metrics', 'minReplicas'] || (k in p1[0] && k in p1[1] && p1[0][k] == p1[1][k]))))) &&
         ['metadata'].all(k1, [variables.objects.map(o, k1 in o ? dyn(o[k1]) : dyn({}))].all(p1, p1[0] == p1[1] || p1.all(o,
-        o.all(k, k in ['annotations', 'generation', 'managedFields'] || (k in p1[0] && k in p1[1] && p1[0][k] == p1[1][k]))) &&
-        ['annotations'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0] == p2[1] || p2.all(o, o.all(k,
-        k.matches('^(deprecated[.]daemonset[.]template[.]generation)$') || (k in p2[0] && k in p2[1] && p2[0][k] ==
-        p2[1][k])))))))
+        o.all(k, k in ['annotations', 'generation', 'labels', 'managedFields'] || (k in p1[0] && k in p1[1] && p1[0][k] ==
+        p1[1][k]))) && ['annotations'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) : dyn({}))].all(p2, p2[0] == p2[1] || p2.all(o,
+        o.all(k, k.matches('^(deprecated[.]daemonset[.]template[.]generation)$') || k in variables.annotationsFromWebhooks || (k
+        in p2[0] && k in p2[1] && p2[0][k] == p2[1][k]))))) && ['labels'].all(k2, [p1.map(o, k2 in o ? dyn(o[k2]) :
+        dyn({}))].all(p2, p2[0] == p2[1] || p2.all(o, o.all(k, k in variables.labelsFromWebhooks || (k in p2[0] && k in p2[1] &&
+        p2[0][k] == p2[1][k])))))))
       reason: Forbidden
       message: a proposed patch may change only the allowed fields of the HorizontalPodAutoscaler
     - expression: >-

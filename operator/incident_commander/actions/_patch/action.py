@@ -22,6 +22,7 @@ from incident_commander.actions._patch.merge import refuse_patch
 from incident_commander.actions._patch.result import require_allowed
 from incident_commander.actions._patch.table import PATCHABLE_KINDS
 from incident_commander.actions._patch.text import omit_safe_edits, require_redacted_lines
+from incident_commander.actions._patch.variables import require_effective_variables
 from incident_commander.actions._restore.diff import MAX_CHANGED_FIELDS, diff_fields
 from incident_commander.actions._restore.table import SYSTEM_NAMESPACES
 from incident_commander.actions.action import Action, Parameters, StepRequest
@@ -106,6 +107,7 @@ def _build_step(request: StepRequest, result: Object, caution: str) -> Step:
     require_redacted_lines(target, result)
     before, after = normalize(target), normalize(result)
     require_bounds(request, before, after)
+    require_effective_variables(before, after)
     # The annotations that normalize() hides must survive, so the map is never written whole.
     for side in (before, after):
         side["metadata"].setdefault("annotations", {})

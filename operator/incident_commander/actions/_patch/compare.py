@@ -28,6 +28,7 @@ _DEFAULTED_OBJECTS = (
     *("/updateStrategy", "/strategy", "/rollingUpdate", "/persistentVolumeClaimRetentionPolicy"),
     *("/policyTypes", "/conversion", "/Job/spec/selector"),
 )
+_ALLOCATED = ("/clusterIP", "/healthCheckNodePort", "/nodePort")
 _AMOUNTS = ("/hard/", "/limits/", "/capacity/")
 _VERSION_KEYS = ("generation", "resourceVersion", "uid")
 
@@ -75,7 +76,7 @@ def list_omissions(manifest: Object, live: Object) -> list[str]:
         if entry.get("manager") in _DEPLOY_TOOLS:
             owned = {k: v for k, v in fields.mapping(entry, "fieldsV1").items() if k not in ("f:metadata", "f:status")}
             paths.update(_iter_omissions(owned, content, live, root, owns_defaults=entry.get("operation") != "Apply"))
-    return sorted(path.removeprefix(root) for path in paths)
+    return sorted(path.removeprefix(root) for path in paths if not path.endswith(_ALLOCATED))
 
 
 def _encode_secret(manifest: Object) -> Object:

@@ -95,7 +95,7 @@ def apply_defaults(value: Any, path: str) -> Any:
 
 def is_omitted(path: str, value: Any) -> bool:
     """Return True if the API server stores nothing for this value. Unlike an empty string, false is often stored."""
-    if path.rpartition("/")[0].endswith(STRING_MAPS) or "/data/" in path or "/labels/" in path:
+    if any(f"{name}/" in path for name in STRING_MAPS):
         return False
     return not value and (path.endswith(_OMITTED_IF_EMPTY) or isinstance(value, str | list))
 

@@ -25,7 +25,7 @@ MAX_DEPTH = 32
 KUBECTL_PATCH = Dialect(MAX_PATCH_LENGTH, MAX_DEPTH + 1)
 STORED_PATCH = Dialect(MAX_PATCH_LENGTH, MAX_DEPTH + 1, resolve_stored_scalar, is_strict=True)
 _UNKNOWN_POD_SPEC: Object = {"containers": [{"envFrom": [{}]}]}
-_STRIPPED_JSON = re.compile(r"""\s*[{\[]+(?:\s*\\".*|[\w$]+:(?:[^":]|:(?!\s))*)""", re.DOTALL)
+_STRIPPED_JSON = re.compile(r"""\s*[{\[]+(?:\s*\\".*|[\w$]+:(?!\s)(?:[^":]|:(?!\s))*)""", re.DOTALL)
 """JSON without its double quotes, or with the backslashes that were meant for another shell."""
 
 

@@ -25,6 +25,14 @@ def refuse_patch(problem: str) -> Refusal:
     return Refusal("InvalidPatch", f"the patch is invalid: {problem}")
 
 
+def refuse_hidden_variable(name: str) -> Refusal:
+    """Return the refusal of a patch that changes an earlier entry of a repeated variable."""
+    return refuse_patch(
+        f"the variable {name[:64]} is defined more than once, and the container gets the last entry, which would not"
+        " change; use a JSON patch to replace that entry, or to remove the duplicate"
+    )
+
+
 def merge(live: Any, patch: Any) -> Any:
     """Apply a JSON merge patch."""
     if not isinstance(patch, dict):
@@ -110,6 +118,8 @@ def _merge_items(live: list[Any], patch: list[Any], path: str, key: str) -> list
     items = [item for item, name in zip(live, _list_ids(live, path, key), strict=True) if name not in deleted]
     existing = [item[key] for item in items]
     for edit in edits:
+        if path.endswith("/env") and existing.count(edit[key]) > 1:
+            raise refuse_hidden_variable(str(edit[key]))
         if edit[key] in existing:
             index = existing.index(edit[key])
             items[index] = merge_strategically(items[index], edit, path)

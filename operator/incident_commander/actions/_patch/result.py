@@ -4,31 +4,46 @@ from __future__ import annotations
 
 from incident_commander.actions import withheld
 from incident_commander.actions._patch.apply import list_changed_fields, normalize
+from incident_commander.actions._patch.merge import iter_leaves
 from incident_commander.actions._patch.table import ALLOWED_FIELDS, PATCHABLE_KINDS, iter_violations
 from incident_commander.actions.fields import has_recorded_value
 from incident_commander.actions.json_patch import preview_patch
 from incident_commander.api.plan import Step
 from incident_commander.errors import Invalid, Refusal
 from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.kube import fields
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.ports import Object
+
+_RESTART_ADVICE = "to restart the pods, propose --restart KIND/NAME, which is the action RestartRollout"
+_MAX_NAMED_FIELDS = 6
 
 
 def check_dry_run(step: Step, live: Object, result: Object) -> None:
     """Raise ``Invalid`` unless the API server would store exactly the step's values, and change nothing else.
 
-    Anything that a mutating webhook adds would be neither approved nor undone.
+    Admission may set the object's own labels and annotations, as it does for any write. Anything else that it adds
+    would be neither approved nor undone.
     """
-    try:
-        require_allowed(live, result)
-    except Refusal as refusal:
-        raise Invalid(redact(f"after admission, {refusal}")) from None
     planned = withheld.resolve(preview_patch(step, live), live)
     altered = [operation.path for operation in step.operations if not has_recorded_value(result, operation)]
-    if differences := list_changed_fields(planned, result) or altered:
+    stamps = {
+        key: {name: value for name, value in values.items() if name in fields.mapping(result, "metadata", key)}
+        for key in ("labels", "annotations")
+        for values in [fields.mapping(planned, "metadata", key)]
+    }
+    result = {**result, "metadata": result["metadata"] | stamps}
+    if differences := list_changed_fields(planned, result) or altered or _find_violations(live, result):
+        stored = dict(iter_leaves(normalize(result), f"/{result['kind']}"))
+        names = [
+            f"{name} as {stored[name]}" if name in stored and "].resources." in name else name for name in differences
+        ]
         raise Invalid(
-            f"the API server or a webhook would store {', '.join(differences[:3])} of {step.target} differently, so"
-            " the patch could not be undone; write the values that kubectl patch --dry-run=server -o yaml shows"
+            redact(
+                f"a mutating webhook or the API server would change {step.target} differently from the patch, which"
+                f" could not be approved or undone: {', '.join(names[:_MAX_NAMED_FIELDS])}; put these fields in the"
+                " patch, with the values that kubectl patch --dry-run=server -o yaml shows, or a user must change it"
+            )
         )
 
 
@@ -40,9 +55,11 @@ def redact_rejection(message: str) -> str:
 
 def require_allowed(live: Object, result: Object) -> None:
     """Raise ``Refusal`` (``FieldNotAllowed``) if the objects differ outside the allow-list."""
-    rule = ALLOWED_FIELDS[PATCHABLE_KINDS[live["kind"]]]
-    if violation := next(iter_violations(rule, normalize(live), normalize(result)), ""):
-        raise Refusal(
-            "FieldNotAllowed",
-            f"{reference(live)}: a patch may not change {violation}; if the field is right, a user must change it",
-        )
+    if violations := _find_violations(live, result):
+        is_restart = "restartedat" in violations[0].lower()
+        advice = _RESTART_ADVICE if is_restart else "if the field is right, a user must change it"
+        raise Refusal("FieldNotAllowed", f"{reference(live)}: a patch may not change {violations[0]}; {advice}")
+
+
+def _find_violations(live: Object, result: Object) -> list[str]:
+    return list(iter_violations(ALLOWED_FIELDS[PATCHABLE_KINDS[live["kind"]]], normalize(live), normalize(result)))

@@ -129,7 +129,8 @@ def iter_violations(rule: Rule, old: Any, new: Any, path: str = "", pods: tuple[
                 enclosing = (old, new) if "volumes" in rule else pods
                 yield from iter_violations(rule[key], old.get(key), new.get(key), path + pointer(key), enclosing)
             else:
-                yield f"{path}{pointer(key)} (allowed at this level: {', '.join(sorted(rule))})"
+                member = _find_changed_member(old.get(key), new.get(key))
+                yield f"{path}{pointer(key)}{member} (allowed in {path or '/'}: {', '.join(sorted(rule))})"
     elif isinstance(rule, Keys):
         changed = sorted(key for key in {*old, *new} if old.get(key) != new.get(key))
         yield from (f"the key {key} in {path}" for key in changed if not re.fullmatch(rule.pattern, key))
@@ -142,6 +143,16 @@ def iter_violations(rule: Rule, old: Any, new: Any, path: str = "", pods: tuple[
             yield from iter_violations(rule.rule, before, after, path + pointer(index), pods)
     elif _list_protected(rule, old, pods[0]) != _list_protected(rule, new, pods[1]):
         yield f"the items of {path} that {describe_protected(rule)}"
+
+
+def _find_changed_member(old: Any, new: Any) -> str:
+    """Return the pointer to the first member in which two different objects differ, or else an empty one."""
+    sides = [side for side in (old, new) if side is not None]
+    if all(isinstance(side, dict) for side in sides):
+        for key in sorted({key for side in sides for key in side}):
+            if fields.value(old, key) != fields.value(new, key):
+                return pointer(key) + _find_changed_member(fields.value(old, key), fields.value(new, key))
+    return ""
 
 
 def describe_protected(rule: ItemsWithout | Volumes) -> str:

@@ -75,7 +75,7 @@ def _build_kustomization(directory: Path) -> str:
 def _flatten(documents: list[Any], source: str) -> Iterator[Object]:
     for document in filter(lambda item: item not in (None, {}), documents):
         kind = fields.text(document, "kind")
-        if kind.endswith("List") and isinstance(document.get("items", ""), list | None):
+        if fields.items(document, "items") or (kind.endswith("List") and document.get("items", "") in ([], None)):
             # The items of a typed list, such as DeploymentList, have no kind of their own.
             type_meta = {"apiVersion": document.get("apiVersion"), "kind": kind.removesuffix("List")}
             items = [type_meta | item if isinstance(item, dict) else item for item in document["items"] or ()]

@@ -121,6 +121,7 @@ class FixTools:
             until=lambda fix: fix.status.phase not in (FixPhase.PENDING, FixPhase.VOTING),
         )
         note = "" if is_new else f'This fix was submitted earlier. Once it has finished, after="{name}" repeats it.'
+        note = "; ".join(filter(None, (*selection.notes, note)))
         return self._present(proposal, note=note, warning=await self.describe_excess_permissions(namespace))
 
     async def wait_for_fix(

@@ -31,7 +31,7 @@ def resolve_scalar(text: str) -> Scalar:
         return float(text.replace(".", ""))
     if text[0] not in "+-0123456789" and not _FRACTION.fullmatch(text):
         return text
-    digits = text.replace("_", "")
+    digits = re.sub("^0b([-+])", r"\g<1>0b", text.replace("_", ""))  # go-yaml also accepts a sign after 0b.
     if match := _INTEGER.fullmatch(digits):
         number = int(digits, 8 if match["octal"] else 0)
         if -(2**63) <= number < (2**63 if digits[0] == "+" else 2**64):
