@@ -71,6 +71,17 @@ def test_the_wrong_revert_is_not_called_a_recovery(site):
     assert "Not recovered" in site.revert(site.find_ids("cm")[0], code=8)
 
 
+def test_a_service_is_not_created_if_its_pinned_address_is_taken(site):
+    spec = {"clusterIP": "10.96.0.77", "ports": [{"port": 53}]}
+    applied = {"kubectl.kubernetes.io/last-applied-configuration": json.dumps({"spec": spec})}
+    site.world.api.create(kinds.SERVICE, "shop", {"metadata": {"name": "dns", "annotations": applied}, "spec": spec})
+    site.world.clock.advance(60)
+    site.world.api.delete(kinds.SERVICE, "shop", "dns")
+    site.world.api.create(kinds.SERVICE, "shop", {"metadata": {"name": "other"}, "spec": spec})
+    output = " ".join(site.revert(site.find_ids("svc/dns")[0], code=1).split())
+    assert "Service/shop/other now uses 10.96.0.77" in output
+
+
 def test_a_later_edit_of_another_line_is_kept(site):
     site.edit(BAD)
     site.edit(BAD + "\ncolour: blue")
