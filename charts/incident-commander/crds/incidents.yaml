@@ -3615,6 +3615,12 @@ spec:
                                     The Helm release whose values this step overrides. Its next upgrade may undo the step.
                                   type: string
                                   maxLength: 256
+                                leftovers:
+                                  description: >-
+                                    The fields of this step that the object's next deployment keeps, and the command that
+                                    removes them.
+                                  type: string
+                                  maxLength: 8192
                                 job:
                                   description: >-
                                     The template and parameters of a custom fix. Commands are redacted and only displayed.

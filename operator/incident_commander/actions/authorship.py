@@ -105,6 +105,12 @@ def last_writer(obj: Object, paths: Iterable[str]) -> tuple[bool, FieldManager |
     return bool(holders), _find_last_external(holders)
 
 
+def list_overwritten_authors(obj: Object, paths: Iterable[str]) -> list[FieldManager]:
+    """Return the last external writer of each field. Removed fields have none, so the last editor stands in."""
+    writers = [writer for path in paths if (writer := last_writer(obj, [path])[1]) is not None]
+    return writers or [editor for editor in list_editors(obj) if not editor.is_controller_manager][:1]
+
+
 def _find_last_external(holders: Iterable[FieldManager]) -> FieldManager | None:
     """Return the latest field manager other than the executor and kube-controller-manager, or None."""
     others = (holder for holder in holders if not holder.is_executor and not holder.is_controller_manager)

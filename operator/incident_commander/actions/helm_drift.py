@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from incident_commander.actions.authorship import last_writer, list_editors
+from incident_commander.actions.authorship import list_overwritten_authors
 from incident_commander.actions.ownership import OwnershipKind, causes_drift, get_ownership
 from incident_commander.actions.write import RESTORING_ACTIONS
 from incident_commander.api.incident import Incident, StepOutcome
@@ -19,11 +19,7 @@ def find_outdated_release(step: Step, target: Object) -> str | None:
     if owner.kind is not OwnershipKind.HELM or step.verb is not Verb.PATCH or not causes_drift(step):
         return None
     if step.action in RESTORING_ACTIONS:
-        writers = [last_writer(target, [operation.path])[1] for operation in step.operations]
-        # A removed field has no manager, so fall back to the object's last editor.
-        authors = [w for w in writers if w is not None] or [
-            e for e in list_editors(target) if not e.is_controller_manager
-        ][:1]
+        authors = list_overwritten_authors(target, (operation.path for operation in step.operations))
         if authors and all(author.manager.startswith("kubectl") for author in authors):
             return None
     return owner.name[:253]

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
+from incident_commander.actions._deployers.identify import find_previous_applier
 from incident_commander.actions._job_template import build_stage_job
 from incident_commander.actions._patch.result import check_dry_run, redact_rejection
+from incident_commander.actions.handover import prepare_recreation
 from incident_commander.actions.value_sources import restore_values
 from incident_commander.actions.write import Address, Write
 from incident_commander.api import kinds
@@ -68,6 +70,9 @@ async def send(
         return result
     if write.verb is Verb.CREATE:
         body = await read_stage_job(cluster, at, write.job, JobStage.FIX) if write.job else body
+        if write.recreates and history is not None:
+            versions = await history.versions(at.kind, at.namespace, at.name)
+            body = prepare_recreation(body, find_previous_applier(versions))
         return await cluster.create(at.kind, at.namespace, body, dry_run=dry_run, field_manager=field_manager)
     if write.verb is Verb.EVICT:
         await cluster.evict(

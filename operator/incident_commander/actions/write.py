@@ -68,6 +68,8 @@ class Write:
     """If set, the body is built from this template."""
     proposed: tuple[Step, Object] | None = None
     """A PatchObject step and the live object, with which the result of a dry run is compared."""
+    recreates: bool = False
+    """Whether the created object existed before, and returns to its previous applier."""
 
 
 def get_address(target: TargetRef) -> Address:
@@ -90,18 +92,24 @@ def written_address(step: Step | StepRecord) -> Address:
     )
 
 
+def is_configuration(step: Step) -> bool:
+    """Return False for a containment or a trigger, which a deployment must neither lift nor repeat."""
+    return not ACTION_TRAITS[step.action].is_liftable and not step.is_trigger
+
+
 def build_apply_request(step: Step, current: Object) -> Write:
     """Build the request that applies the step to exactly the version ``current`` of its target.
 
     Raises ``Refusal`` (``TargetReplaced``, ``PreImageChanged``), or ``ValueError`` if the step writes nothing.
     """
     if step.verb is Verb.PATCH:
-        request = _patch_request(step, current, json_patch(step, current), restores=step.action in RESTORING_ACTIONS)
+        request = _patch_request(step, current, json_patch(step, current), restores=is_configuration(step))
         return replace(request, proposed=(step, current)) if step.is_patch else request
     if current or not recreates_target(step):
         require_target(step, current)
     if step.verb is Verb.CREATE:
-        return Write(Verb.CREATE, written_address(step), _decode_created_object(step.operations), job=step.job)
+        manifest = _decode_created_object(step.operations)
+        return Write(Verb.CREATE, written_address(step), manifest, job=step.job, recreates=recreates_target(step))
     if step.verb in (Verb.DELETE, Verb.EVICT):
         uid, version = (fields.text(current, "metadata", key) for key in ("uid", "resourceVersion"))
         return Write(step.verb, get_address(step.target), uid=uid, resource_version=version)
@@ -179,7 +187,7 @@ def build_undo_request(record: StepRecord, live: Object | None) -> Write:
             f"{at}: the change may have been made externally, so it is not reverted",
         )
     if record.verb is Verb.DELETE:
-        return Write(Verb.CREATE, at, _decode_created_object(record.undo_operations))
+        return Write(Verb.CREATE, at, _decode_created_object(record.undo_operations), recreates=True)
     if live is None:
         raise ValueError(f"{at} does not exist")
     if record.verb is Verb.CREATE:

@@ -495,6 +495,8 @@ class StepRecord(Model):
     """Field manager that reverted this step before the operator did."""
     helm_release: ShortText | None = None
     """The Helm release whose values this step overrides. Its next upgrade may undo the step."""
+    leftovers: Annotated[str, Field(max_length=8192)] | None = None
+    """The fields of this step that the object's next deployment keeps, and the command that removes them."""
     job: PlannedJob | None = None
     runs: Annotated[list[JobRun], Field(max_length=3)] | None = None
     """The Jobs that were started from the template, in order."""

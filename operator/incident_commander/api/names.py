@@ -71,8 +71,9 @@ ANNOTATION_HEALTHY_REVISION = f"{GROUP}/last-healthy-revision"
 
 FIELD_MANAGER_COORDINATOR = "incident-commander-coordinator"
 FIELD_MANAGER_EXECUTOR = "incident-commander-executor"
+FIELD_MANAGER_REVERT = "kubectl-incident-revert"
 FIELD_MANAGER_HANDOVER = "incident-commander-handover"
-"""Identifies, in the audit log, the executor's requests that change only field ownership."""
+"""Identifies, in the audit log, the requests that change only field ownership."""
 FIELD_MANAGER_GATEWAY = "incident-commander-gateway"
 EVENT_COMPONENT = "incident-commander"
 

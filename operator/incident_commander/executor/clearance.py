@@ -8,6 +8,7 @@ from datetime import timedelta
 from itertools import takewhile
 from typing import TypeVar
 
+from incident_commander.actions._deployers.leftovers import describe_step_leftovers
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.actions.helm_drift import find_outdated_release
 from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
@@ -122,7 +123,8 @@ class Clearance:
             attempt = record.new_attempt(incident, plan, self._clock.now()).model_copy(update={"before": before})
             for index, checked in enumerate(cleared):
                 release = find_outdated_release(checked.step, checked.target)
-                attempt = record.with_step(attempt, index, helm_release=release)
+                leftovers = describe_step_leftovers(checked.step, readings[index].context.situation) or None
+                attempt = record.with_step(attempt, index, helm_release=release, leftovers=leftovers)
             self._ledger.reserve(incident, attempt)
             return plan, attempt, cleared
 

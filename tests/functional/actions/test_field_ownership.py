@@ -10,13 +10,13 @@ from typing import Any
 
 import pytest
 
-from incident_commander.actions.authorship import get_authorship
+from incident_commander.actions.authorship import get_authorship, last_writer
 from incident_commander.actions.send import send
 from incident_commander.actions.write import build_apply_request, written_address
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.api import kinds
 from incident_commander.api.incident import StepOutcome
-from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
+from incident_commander.api.names import FIELD_MANAGER_EXECUTOR, FIELD_MANAGER_REVERT
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Conflict
@@ -25,6 +25,7 @@ from incident_commander.executor.write import already_written, write
 from incident_commander.ports import Object
 from tests.controlplane import ControlPlane
 from tests.functional.actions.test_patches_are_accepted import Bench, _record
+from tests.functional.installed import APPLY_PATCH
 
 pytestmark = pytest.mark.apiserver
 
@@ -160,3 +161,51 @@ async def test_owner_overrides_a_raised_limit(owner: Owner, server_side: bool) -
     target = await owner.apply(release(1, resources=memory("64Mi")), server_side=server_side)
     await owner.fix(await owner.plan(ActionName.SET_RESOURCES, target, container="web", memory="128Mi"))
     assert container_of(await owner.apply(release(1, resources=memory("96Mi"))))["resources"] == memory("96Mi")
+
+
+async def patch_container(owner: Owner, **container: Any) -> Step:
+    patch = {"spec": {"template": {"spec": {"containers": [{"name": "web", **container}]}}}}
+    target = await owner.read(kinds.DEPLOYMENT, "web")
+    return await owner.fix(await owner.plan(ActionName.PATCH_OBJECT, target, patch=json.dumps(patch)))
+
+
+@pytest.mark.parametrize("server_side", [True, False])
+async def test_a_second_applier_does_not_prune_a_fix(
+    owner: Owner, control_plane: ControlPlane, server_side: bool
+) -> None:
+    await owner.apply(release(1), server_side=server_side)
+    containers = [{"name": "web", "env": [{"name": "TRACING", "value": "on"}]}]
+    injected = kinds.DEPLOYMENT.body(metadata={"name": "web"}, spec={"template": {"spec": {"containers": containers}}})
+    path = f"{kinds.DEPLOYMENT.path(owner.namespace, 'web')}?fieldManager=injector"
+    control_plane.request("PATCH", path, injected, APPLY_PATCH)
+    await patch_container(owner, command=["serve"], env=[{"name": "MODE", "value": "safe"}])
+    container = container_of(control_plane.request("PATCH", path, injected, APPLY_PATCH))
+    assert (container["command"], len(container["env"])) == (["serve"], 2)
+    if server_side:
+        container = container_of(await owner.apply(release(2)))
+        assert ("command" in container, container["env"]) == (False, containers[0]["env"])
+
+
+async def test_a_field_that_is_added_again_is_pruned_again(owner: Owner) -> None:
+    await owner.apply(release(1))
+    for version in (2, 3):
+        await patch_container(owner, command=["serve"])
+        assert "command" not in container_of(await owner.apply(release(version)))
+
+
+async def test_an_undo_does_not_give_a_manual_variable_to_the_owner(owner: Owner) -> None:
+    await owner.apply(release(1))
+    await owner.kubectl("set", "env", "deployment/web", "MANUAL=1")
+    step = await patch_container(owner, env=[{"name": "MANUAL", "$patch": "delete"}])
+    assert await owner.undo(step) == (StepOutcome.UNDONE, "Undone")
+    assert container_of(await owner.apply(release(2)))["env"] == [{"name": "MANUAL", "value": "1"}]
+
+
+async def test_fields_of_an_earlier_revert_are_released_and_stay_attributed_to_it(owner: Owner) -> None:
+    await owner.apply(release(1))
+    await owner.kubectl("set", "image", "deployment/web", "web=web:0", f"--field-manager={FIELD_MANAGER_REVERT}")
+    await patch_container(owner, command=["serve"])
+    _, author = last_writer(await owner.read(kinds.DEPLOYMENT, "web"), ["/spec/template/spec/containers/0/image"])
+    assert author is not None
+    assert author.manager == FIELD_MANAGER_REVERT
+    assert container_of(await owner.apply(release(2)))["image"].endswith(":2")

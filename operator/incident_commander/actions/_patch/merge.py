@@ -44,7 +44,7 @@ def merge(live: Any, patch: Any) -> Any:
 
 def merge_strategically(live: Any, patch: Any, path: str) -> Any:
     """Apply a strategic merge patch. The path of a whole object is ``/KIND``."""
-    if isinstance(patch, list) and (merge_key := _find_merge_key(path)):
+    if isinstance(patch, list) and (merge_key := find_merge_key(path)):
         return _merge_items(live or [], patch, path, merge_key)
     if not isinstance(patch, dict):
         return patch
@@ -59,7 +59,7 @@ def merge_strategically(live: Any, patch: Any, path: str) -> Any:
         if key not in ("$patch", "$retainKeys") and not key.startswith(_ORDER):
             result[key] = merge_strategically(live.get(key), value, f"{path}/{key}")
     for key, items in result.items():
-        if _ORDER + key in patch and (merge_key := _find_merge_key(f"{path}/{key}")):
+        if _ORDER + key in patch and (merge_key := find_merge_key(f"{path}/{key}")):
             _list_ids(items, key, merge_key)
             order = _list_ids(patch[_ORDER + key], _ORDER + key, merge_key)
             result[key] = _sort_items(items, order, _list_ids(live.get(key, []), key, merge_key), merge_key)
@@ -73,7 +73,7 @@ def prune(live: Any, applied: Any, manifest: Any, path: str) -> Any:
             return {}
         retained = (key for key in live if key in manifest or key not in applied)
         return {key: prune(live[key], applied.get(key), manifest.get(key), f"{path}/{key}") for key in retained}
-    if all(isinstance(side, list) for side in (live, applied, manifest)) and (key := _find_merge_key(path)):
+    if all(isinstance(side, list) for side in (live, applied, manifest)) and (key := find_merge_key(path)):
         old, new = (dict(zip(_list_ids(side, path, key), side, strict=True)) for side in (applied, manifest))
         items = (item for item in live if item[key] in new or item[key] not in old)
         return [prune(item, old.get(item[key]), new.get(item[key]), path) for item in items]
@@ -87,13 +87,14 @@ def iter_leaves(value: Any, path: str, label: str = "") -> Iterator[tuple[str, A
             yield from iter_leaves(child, f"{path}/{key}", f"{label}.{key}" if label else key)
     elif isinstance(value, list):
         for index, item in enumerate(value):
-            name = item.get(_find_merge_key(path), index) if isinstance(item, dict) else index
+            name = item.get(find_merge_key(path), index) if isinstance(item, dict) else index
             yield from iter_leaves(item, path, f"{label}[{name}]")
     else:
         yield label, value
 
 
-def _find_merge_key(path: str) -> str | None:
+def find_merge_key(path: str) -> str | None:
+    """Return the field that identifies the items of a list, or None if the list is replaced whole."""
     return next((key for suffix, key in _MERGE_KEYS.items() if path.endswith(f"/{suffix}")), None)
 
 

@@ -20,6 +20,8 @@ class PreviewedStep(Model):
     """The diff that the approver would see: each field's path, its old value after - and its new value after +."""
     undo: str
     """How the step is undone, or why it cannot be."""
+    leftovers: str | None = None
+    """The fields that the object's next deployment would keep, and the command that removes them."""
 
 
 class PreviewRefusal(Model):

@@ -22,6 +22,8 @@ def print_preview(out: Console, preview: FixPreview, namespace: str) -> None:
         out.print(styled(f"Step {number}: {step.summary}", "bold"))
         for line in step.diff.removesuffix("\n").split("\n") if step.diff else []:
             out.print(styled(f"  {line}", _DIFF_STYLES.get(line[:1], ""), sys.maxsize), soft_wrap=True)
+        if step.leftovers:
+            out.print(styled(f"  Warning: {step.leftovers}", "yellow", sys.maxsize), soft_wrap=True)
         out.print(styled(f"  Undo: {step.undo}"), end="\n\n")
     is_allowed = not preview.refusals
     rows = {
@@ -57,4 +59,4 @@ def print_verdict(out: Console, result: FixProposalResult) -> None:
     for check in result.failed_checks:
         out.print(styled(f"Check not passed: {check}", "yellow"))
     reason = f" ({result.reason})" if result.reason not in ("", result.verdict) else ""
-    out.print(styled(f"{result.verdict}{reason}: {result.message}".removesuffix(": "), "bold"))
+    out.print(styled(f"{result.verdict}{reason}: {result.message}".removesuffix(": "), "bold"), soft_wrap=True)

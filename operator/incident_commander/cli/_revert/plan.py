@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
+from incident_commander.actions._deployers.leftovers import describe_leftovers, describe_recreation
 from incident_commander.actions._restore.combine import combine_changes
 from incident_commander.actions._restore.compute import Restore, RestoreRefused
 from incident_commander.actions._restore.table import Method
@@ -13,16 +14,18 @@ from incident_commander.actions.ownership import OwnershipKind, get_ownership
 from incident_commander.actions.rollouts import require_rolling
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
+from incident_commander.api.names import FIELD_MANAGER_REVERT
 from incident_commander.errors import Refusal
 from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, mounts, pods
+from incident_commander.evidence.kube.managed_fields import owned_paths
 from incident_commander.evidence.kube.owners import Objects, list_pods
 from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS
 from incident_commander.planning.blast_radius import StepImpact, find_data_folder
 from incident_commander.planning.data import require_no_data_loss
-from incident_commander.ports import Object
+from incident_commander.ports import Object, Version
 
 _FIRST = (kinds.NAMESPACE, kinds.ROLE, kinds.CLUSTER_ROLE, kinds.SERVICE_ACCOUNT, kinds.CONFIG_MAP)
 """Kinds that other objects refer to."""
@@ -112,6 +115,26 @@ def list_warnings(restore: Restore) -> Iterator[str]:
         yield "existing pods keep any injected sidecars or defaults until you run `kubectl rollout restart`"
     if _replaces_pods(restore) and (obstacle := _explain_unsafe_restart(subject)):
         yield obstacle
+
+
+def list_leftovers(
+    restores: Sequence[Restore], history: Mapping[str, Sequence[Version]], *, is_undo: bool
+) -> list[str]:
+    """Describe what the next deployment keeps of each write. Undoing a reverted edit leaves nothing."""
+    notes = []
+    for restore in restores:
+        if restore.live is None:
+            notes.append(describe_recreation(history[reference(get_subject(restore))]))
+        elif restore.result is not None and not (is_undo and restore.method is Method.PATCH):
+            reverted = restore.values if restore.method is Method.PATCH else ()
+            notes.append(describe_leftovers(restore.kind, restore.live, restore.result, reverted))
+    return list(filter(None, notes))
+
+
+def has_unreleased_fields(live: Object) -> bool:
+    """Return True if an earlier revert still owns fields of the object."""
+    entries = fields.items(live, "metadata", "managedFields")
+    return any(fields.text(entry, "manager") == FIELD_MANAGER_REVERT and owned_paths(entry) for entry in entries)
 
 
 def _list_images(obj: Object) -> list[str]:

@@ -10,6 +10,7 @@ from typing import Literal
 
 from pydantic import AwareDatetime, BaseModel, ValidationError
 
+from incident_commander.actions._deployers.identify import find_deployer
 from incident_commander.api.kinds import SERVICE, Kind
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.files import read_objects
@@ -35,7 +36,10 @@ class Write(BaseModel):
         identity = fields.namespace(named) or None, fields.name(named), fields.text(named, "metadata", "uid")
         digest = compute_digest(content) if content else ""
         pinned = list_pinned_fields(obj) if obj and self.kind == SERVICE else ()
-        return Version(self.kind, *identity, self.at, "", content, digest, created=self.before is None, pinned=pinned)
+        author = "" if self.after else fields.text(find_deployer(obj or {}), "manager")  # Its re-creation needs it.
+        return Version(
+            self.kind, *identity, self.at, author, content, digest, created=self.before is None, pinned=pinned
+        )
 
 
 def save_writes(path: Path, writes: Sequence[Write]) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shlex
+import sys
 from collections import defaultdict
 from collections.abc import Collection, Sequence
 from contextlib import suppress
@@ -10,14 +11,24 @@ from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
 
+from incident_commander.actions._deployers.identify import find_previous_applier
+from incident_commander.actions._deployers.release import describe_failed_handover, hand_over_fields
+from incident_commander.actions._patch.merge import merge
 from incident_commander.actions._restore.allocations import release_taken_ports
 from incident_commander.actions._restore.combine import combine_changes, has_autoscaler
 from incident_commander.actions._restore.compute import Obstacle, Restore, RestoreRefused
+from incident_commander.actions._restore.diff import diff_fields
 from incident_commander.actions._restore.table import Method
 from incident_commander.actions.fields import read
+from incident_commander.actions.handover import prepare_handover, prepare_recreation
+from incident_commander.actions.send import send
+from incident_commander.actions.write import Address
+from incident_commander.actions.write import Write as Request
 from incident_commander.api import kinds
+from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef, format_time
-from incident_commander.api.names import ANNOTATION_RESTARTED_AT, ANNOTATION_RETRIED_AT
+from incident_commander.api.names import ANNOTATION_RESTARTED_AT, ANNOTATION_RETRIED_AT, FIELD_MANAGER_REVERT
+from incident_commander.api.plan import Verb
 from incident_commander.cli._revert import plan, recovery
 from incident_commander.cli._revert.preview import render_preview
 from incident_commander.cli._revert.undo_file import Write, load_changes, save_writes
@@ -36,11 +47,10 @@ from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.content import get_content
 from incident_commander.evidence.kube.owners import Objects
 from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS
-from incident_commander.ports import Object, PatchType, Version
+from incident_commander.ports import Object, Version
 
 _History = dict[str, Sequence[Version]]
 _VERBS = {Method.CREATE: "Created", Method.DELETE: "Deleted"}
-_FIELD_MANAGER = "kubectl-incident-revert"
 _MAX_CHANGES, _MAX_MEASURED_WORKLOADS = 50, 20
 _EXIT_CODES = {recovery.Result.RECOVERED: ExitCode.DONE, recovery.Result.INCONCLUSIVE: ExitCode.UNDECIDED}
 
@@ -71,14 +81,16 @@ async def revert(ctx: CommandContext, options: Options) -> ExitCode:
     namespaces = {change.version.namespace or ctx.namespace for change in changes}
     incidents = await _find_incidents(ctx, options.ids, namespaces, changed_at)
     objects = await _read_objects(ctx, namespaces | set(map(fields.namespace, incidents)))
-    restores = await _compute_writes(ctx, changes, history, objects, is_undo=options.undo is not None)
+    restores = await _compute_writes(ctx, changes, history, objects, options)
+    leftovers = plan.list_leftovers(restores, history, is_undo=options.undo is not None)
     needed = plan.list_follow_ups(restores, objects, changed_at)
     follow_ups = [f for f in needed if options.restart or f.obstacle or not f.is_restart]
     for change in changes:
         ctx.out.print(styled(f"{format_time(change.version.at)}  {change.ref}  {change.summary}"), soft_wrap=True)
     for line in render_preview(restores, follow_ups):
         ctx.out.print(line, soft_wrap=True)
-    await _test_writes(ctx, restores, follow_ups)
+    _print_leftovers(ctx, leftovers)
+    await _test_writes(ctx, restores, follow_ups, history)
     if options.dry_run:
         ctx.out.print(styled("The dry run passed. Nothing was written."))
         return ExitCode.DONE
@@ -93,15 +105,21 @@ async def revert(ctx: CommandContext, options: Options) -> ExitCode:
             unmeasured = "" if max_wait else "--timeout is 0"
         except (ClusterError, MetricsUnavailable) as error:  # Failed monitoring must not block the fix.
             baselines, unmeasured = [], str(error)
-        await _apply(ctx, restores, follow_ups, path)
+        await _apply(ctx, restores, follow_ups, history, path)
         result, message = recovery.Result.INCONCLUSIVE, f"the service was not measured: {unmeasured}"
         if not unmeasured:
             ctx.out.print(styled(f"Waiting up to {options.timeout} for a recovery. Ctrl-C keeps the revert."))
             result, message = await recovery.wait_for_recovery(ctx, metrics, baselines, incidents, max_wait)
     ctx.out.print(styled(f"{result}: {message}. The revert stays in place.", "bold"), soft_wrap=True)
+    _print_leftovers(ctx, leftovers)
     if metrics is None and not unmeasured:
         ctx.out.print(styled("Errors and latency were not measured, because --prometheus-url is not set."))
     return _EXIT_CODES.get(result, ExitCode.REGRESSED)
+
+
+def _print_leftovers(ctx: CommandContext, leftovers: Sequence[str]) -> None:
+    for note in leftovers:
+        ctx.out.print(styled(f"Warning: {note}.", "yellow", sys.maxsize), soft_wrap=True)
 
 
 async def _read_changes(ctx: CommandContext, options: Options) -> tuple[list[ObjectChange], _History]:
@@ -110,7 +128,8 @@ async def _read_changes(ctx: CommandContext, options: Options) -> tuple[list[Obj
         problem = f"name either 1 to {_MAX_CHANGES} change IDs, or --undo FILE"
         raise CommandError("revert", problem, f"`{ctx.program} changes {ctx.flag()}` lists the IDs", ExitCode.USAGE)
     if options.undo:
-        return load_changes(options.undo), {}
+        changes = load_changes(options.undo)
+        return changes, {change.ref: [change.before] if change.before else [] for change in changes}
     confirmed = [await read_confirmed_change(ctx, id_, options.operator_namespace) for id_ in set(options.ids)]
     changes = sorted((c for c, _ in confirmed), key=lambda c: (c.version.at, c.version.order, c.ref), reverse=True)
     return changes, {change.ref: versions for change, versions in confirmed}
@@ -145,7 +164,7 @@ async def _read_objects(ctx: CommandContext, namespaces: Collection[str]) -> Obj
 
 
 async def _compute_writes(
-    ctx: CommandContext, changes: Sequence[ObjectChange], history: _History, objects: Objects, *, is_undo: bool
+    ctx: CommandContext, changes: Sequence[ObjectChange], history: _History, objects: Objects, options: Options
 ) -> list[Restore]:
     restores = []
     for ref in dict.fromkeys(change.ref for change in changes):
@@ -154,7 +173,7 @@ async def _compute_writes(
         ctx.set_operation(f"revert {ref}", version.namespace)
         with suppress(NotFound):
             live = version.kind.body(**await ctx.cluster.get(version.kind, version.namespace, version.name))
-        if is_undo and live and fields.text(live, "metadata", "uid") != version.uid:
+        if options.undo and live and fields.text(live, "metadata", "uid") != version.uid:
             raise ctx.build_error("it is not the object in the undo file", "check the cluster and --context")
         is_autoscaled = has_autoscaler(ref, objects)
         try:
@@ -169,6 +188,8 @@ async def _compute_writes(
                     advice = f"nothing was written; to also revert the later {', '.join(later)}, run `{command}`"
                 raise ctx.build_error(str(refusal), advice) from refusal
             ctx.out.print(styled(f"Note: {refusal}."), soft_wrap=True)
+            if live and not options.dry_run and plan.has_unreleased_fields(live):
+                await _hand_over(ctx, version.kind, live)  # An earlier run was interrupted after its write.
     if not restores:
         raise ctx.build_error("there is nothing to change", "check whether the change was already reverted")
     return plan.sort_writes([await _check_allocations(ctx, restore, objects) for restore in restores])
@@ -200,10 +221,12 @@ def _list_affected(
     return list(workloads.values())[:_MAX_MEASURED_WORKLOADS]
 
 
-async def _test_writes(ctx: CommandContext, restores: Sequence[Restore], follow_ups: Sequence[plan.FollowUp]) -> None:
+async def _test_writes(
+    ctx: CommandContext, restores: Sequence[Restore], follow_ups: Sequence[plan.FollowUp], history: _History
+) -> None:
     """Dry-run the writes. Those after a change to admission are skipped, because they may depend on it."""
     for restore in restores:
-        await _write(ctx, restore, dry_run=True)
+        await _write(ctx, restore, history, dry_run=True)
         if restore.kind in (kinds.VALIDATING_WEBHOOK, kinds.MUTATING_WEBHOOK, kinds.RESOURCE_QUOTA):
             return
     for follow_up in follow_ups:
@@ -211,7 +234,7 @@ async def _test_writes(ctx: CommandContext, restores: Sequence[Restore], follow_
 
 
 async def _apply(
-    ctx: CommandContext, restores: Sequence[Restore], follow_ups: Sequence[plan.FollowUp], path: Path
+    ctx: CommandContext, restores: Sequence[Restore], follow_ups: Sequence[plan.FollowUp], history: _History, path: Path
 ) -> None:
     for restore in restores:
         await _read_unchanged(ctx, restore)
@@ -220,7 +243,7 @@ async def _apply(
         save_writes(path, writes[: index + 1])
         if not index:
             ctx.print_command("To undo", f"{ctx.program} revert --undo {shlex.quote(str(path))}")
-        stored = await _write(ctx, restore)
+        stored = await _write(ctx, restore, history)
         if restore.live is None:  # The response to a patch may include edits by others, which an undo must keep.
             writes[index].after = stored
         ctx.out.print(styled(f"{_VERBS.get(restore.method, 'Reverted')} {reference(plan.get_subject(restore))}."))
@@ -229,32 +252,36 @@ async def _apply(
         await _annotate(ctx, follow_up)
 
 
-async def _read_unchanged(ctx: CommandContext, restore: Restore) -> str:
-    """Return the object's resourceVersion, unless something that the write removes has changed since the preview."""
+async def _read_unchanged(ctx: CommandContext, restore: Restore) -> Object:
+    """Return the live object, unless something that the write removes has changed since the preview."""
     subject, kind = plan.get_subject(restore), restore.kind
     ctx.set_operation(f"revert {reference(subject)}", fields.namespace(subject))
     if restore.live is None:
-        return ""
+        return {}
     live = await ctx.cluster.get(kind, fields.namespace(subject) or None, fields.name(subject))
     old, new = get_content(kind, subject), get_content(kind, live)
     if any(read(old, path) != read(new, path) for path in restore.values) if restore.values else old != new:
         raise ctx.build_error("it changed after the preview", "run the command again")
-    return fields.text(live, "metadata", "resourceVersion")
+    return live
 
 
-async def _write(ctx: CommandContext, restore: Restore, *, dry_run: bool = False) -> Object | None:
-    subject, kind, cluster = plan.get_subject(restore), restore.kind, ctx.cluster
+async def _write(ctx: CommandContext, restore: Restore, history: _History, *, dry_run: bool = False) -> Object | None:
+    subject, kind = plan.get_subject(restore), restore.kind
     namespace, name = fields.namespace(subject) or None, fields.name(subject)
-    version = await _read_unchanged(ctx, restore)
+    live = await _read_unchanged(ctx, restore)
     if restore.live is None:
-        return await cluster.create(kind, namespace, subject, dry_run=dry_run, field_manager=_FIELD_MANAGER)
+        manifest = prepare_recreation(subject, find_previous_applier(history[reference(subject)]))
+        stored = await ctx.cluster.create(
+            kind, namespace, manifest, dry_run=dry_run, field_manager=FIELD_MANAGER_REVERT
+        )
+        if not dry_run:
+            await _hand_over(ctx, kind, stored, recreated=True)
+        return stored
     if restore.result is None:
-        uid = fields.text(subject, "metadata", "uid")
-        await cluster.delete(kind, namespace, name, uid=uid, resource_version=version, dry_run=dry_run)
+        uid, version = fields.text(subject, "metadata", "uid"), fields.text(live, "metadata", "resourceVersion")
+        await ctx.cluster.delete(kind, namespace, name, uid=uid, resource_version=version, dry_run=dry_run)
         return None
-    return await cluster.patch(
-        kind, namespace, name, restore.patch, patch_type=PatchType.JSON, dry_run=dry_run, field_manager=_FIELD_MANAGER
-    )
+    return await _patch(ctx, restore, live, dry_run=dry_run)
 
 
 async def _annotate(ctx: CommandContext, follow_up: plan.FollowUp, *, dry_run: bool = False) -> None:
@@ -264,5 +291,28 @@ async def _annotate(ctx: CommandContext, follow_up: plan.FollowUp, *, dry_run: b
     ctx.set_operation(f"{'restart' if follow_up.is_restart else 'annotate'} {reference(follow_up.workload)}", namespace)
     key = ANNOTATION_RESTARTED_AT if follow_up.is_restart else ANNOTATION_RETRIED_AT
     metadata: Object = {"metadata": {"annotations": {key: format_time(ctx.now())}}}
-    patch = {"spec": {"template": metadata}} if follow_up.is_restart else metadata
-    await ctx.merge(follow_up.kind, namespace, name, patch, _FIELD_MANAGER, dry_run=dry_run)
+    live = await ctx.cluster.get(follow_up.kind, namespace, name)
+    result = merge(live, {"spec": {"template": metadata}} if follow_up.is_restart else metadata)
+    await _patch(
+        ctx, Restore(follow_up.kind, Method.PATCH, live, result, *diff_fields("", live, result)), live, dry_run=dry_run
+    )
+
+
+async def _patch(ctx: CommandContext, restore: Restore, live: Object, *, dry_run: bool) -> Object:
+    at = Address(restore.kind, fields.namespace(live) or None, fields.name(live))
+    request = Request(Verb.PATCH, at, [*restore.patch, *prepare_handover(live, restores=True)])
+    stored = await send(ctx.cluster, request, dry_run=dry_run, field_manager=FIELD_MANAGER_REVERT)
+    if not dry_run:
+        await _hand_over(ctx, restore.kind, stored)
+    return stored
+
+
+async def _hand_over(ctx: CommandContext, kind: Kind, obj: Object, *, recreated: bool = False) -> None:
+    """Return field ownership. A failure only warns, because the remaining writes of the revert are more urgent."""
+    at = Address(kind, fields.namespace(obj) or None, fields.name(obj))
+    try:
+        warning = await hand_over_fields(ctx.cluster, at, obj, recreated=recreated)
+    except ClusterError as error:
+        warning = f"{describe_failed_handover(error.reason)}, unless you run this command again"
+    if warning:
+        ctx.out.print(styled(f"Warning: {at}: {warning}.", "yellow"), soft_wrap=True)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from incident_commander.actions._deployers.leftovers import append_leftovers, list_leftovers
 from incident_commander.api._fix_proposal import LABEL_FIX_PROPOSAL, UNDO_REFUSED, FixProposal, FixVerdict
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import (
@@ -146,6 +147,8 @@ def finish_fix(view: View, step: Transition) -> Transition:
     if end is None and (seen := view.observation) and seen.manual_undo:
         message = f"{run.message}. The fix was not undone because {seen.changed_since}. {seen.manual_undo}"
         run = run.model_copy(update={"message": message[:1024]})
+    if attempt is not None and list_leftovers([attempt]):
+        run = run.model_copy(update={"message": append_leftovers(run.message, view.incident)})
     update = {"fix_proposal": None, "fix_run": run, "phase": end.phase if end else step.status.phase}
     if all(entry.reason != Reason.PROPOSER_REPLACED for entry in step.status.timeline):
         update["proposer"] = None  # The standby only gave a second opinion.

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from datetime import timedelta
 
+from incident_commander.actions._deployers.leftovers import append_leftovers
 from incident_commander.actions.helm_drift import describe_outdated_releases
 from incident_commander.api._effect import FixEffect
 from incident_commander.api._jobs import JobResult, JobRun, JobStage
@@ -185,6 +186,7 @@ def finish_verified(view: View, draft: Draft, message: str) -> Transition:
         contained = _add_partial_reverts(view, f"contained but not fixed: {escalations[0].summary}")
         if drift:
             contained = f"{contained.rstrip('.')}. {drift}"
+        contained = append_leftovers(contained, view.incident)
         return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.ESCALATED, contained, resolved=False).build()
     message = _add_partial_reverts(view, message)
     if drift:
@@ -195,6 +197,7 @@ def finish_verified(view: View, draft: Draft, message: str) -> Transition:
     if plan is not None and rolled_back is not None and not plan.is_proposed_fix:
         cause = next((h.summary for h in view.incident.status.hypotheses if h.cause is plan.cause), plan.cause.value)
         message = f"{message}. Fix the cause before {rolled_back.short_ref} is released again: {cause}"
+    message = append_leftovers(message, view.incident)
     is_declared = view.incident.spec.predicted and view.incident.spec.prediction is None
     is_prevented = is_declared or (plan is not None and is_preventive(view.incident, plan))
     verification = draft.fields.get("verification", view.incident.status.verification) or Verification()

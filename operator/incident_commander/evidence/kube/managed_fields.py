@@ -1,7 +1,7 @@
-"""Read ``metadata.managedFields``, including the executor's record of the fields that it released. Pure.
+"""Read ``metadata.managedFields``, including the record of the fields that were written and released. Pure.
 
-The executor gives up ownership of the fields it writes (``actions.handover``), so the raw entries no longer show who
-wrote them. It records that under marker keys in ``fieldsV1``. A marker names a field that no object has: the API server
+The executor and the revert command give up the fields that they write (``actions.handover``), so the raw entries no
+longer show the writer. Marker keys in ``fieldsV1`` record it. A marker names a field that no object has: the API server
 stores it, and it never conflicts. Unlike an annotation, it changes neither the object's content nor its generation.
 """
 
@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
+from incident_commander.api.names import FIELD_MANAGER_EXECUTOR, FIELD_MANAGER_REVERT
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
 
@@ -18,7 +18,7 @@ FieldPath = tuple[str, ...]
 """The ``fieldsV1`` keys that lead to one field."""
 
 RELEASED = "f:incidentcommander.io/released"
-"""In the executor's entry: the fields that it wrote and no longer owns."""
+"""In a writer's entry: the fields that it wrote and no longer owns."""
 RETURNED = "f:incidentcommander.io/returned"
 """In an owner's entry: it holds released fields and has not applied since.
 
@@ -26,13 +26,15 @@ A server-side apply replaces the whole entry, so the marker disappears even if t
 """
 PENDING = "f:incidentcommander.io/pending"
 """In an owner's entry, between a write and its handover: field ownership before the write."""
-_MARKERS = frozenset({RELEASED, RETURNED, PENDING})
+DISPLACED = "f:incidentcommander.io/displaced"
+"""In an owner's entry: other managers' fields that a write changed or removed. An undo must not give them to it."""
+_MARKERS = frozenset({RELEASED, RETURNED, PENDING, DISPLACED})
 
 
 def entries_by_author(obj: Object) -> list[Object]:
     """Return the managedFields entries with each field listed under the manager that wrote it.
 
-    A released field is the executor's until another manager changes or applies it.
+    A released field is its writer's until another manager changes or applies it.
     """
     entries = fields.items(obj, "metadata", "managedFields")
     if all(_MARKERS.isdisjoint(fields.mapping(entry, "fieldsV1")) for entry in entries):
@@ -40,22 +42,29 @@ def entries_by_author(obj: Object) -> list[Object]:
     released = released_paths(entries)
     result = []
     for entry in entries:
-        paths = owned_paths(entry) | released if is_executor(entry) else owned_paths(entry) - released
+        paths = owned_paths(entry)
+        paths = paths | list_released_paths(entry, entries) if is_writer(entry) else paths - released
         if paths:
             result.append({**entry, "fieldsV1": encode_paths(paths)})
     return result
 
 
 def released_paths(entries: list[Object]) -> set[FieldPath]:
-    """Return the fields that the executor released and that no other manager has changed or applied since."""
-    released: set[FieldPath] = set()
-    claimed: set[FieldPath] = set()
-    for entry in entries:
-        if is_executor(entry):
-            released |= decode_paths(fields.mapping(entry, "fieldsV1", RELEASED))
-        elif RETURNED not in fields.mapping(entry, "fieldsV1"):
-            claimed |= owned_paths(entry)
-    return released - claimed
+    """Return the fields that any writer released and that no other manager has changed or applied since."""
+    return {path for entry in entries for path in list_released_paths(entry, entries)}
+
+
+def list_released_paths(writer: Object, entries: list[Object]) -> set[FieldPath]:
+    """Return the fields that one entry released and that no other manager has changed or applied since."""
+    if not (released := decode_paths(fields.mapping(writer, "fieldsV1", RELEASED))):
+        return released
+    others = (entry for entry in entries if entry != writer and RETURNED not in fields.mapping(entry, "fieldsV1"))
+    return released.difference(*map(owned_paths, others))
+
+
+def is_writer(entry: Object) -> bool:
+    """Return True for an entry that releases its fields: the executor's, or that of ``kubectl incident revert``."""
+    return is_executor(entry) or fields.text(entry, "manager") == FIELD_MANAGER_REVERT
 
 
 def is_executor(entry: Object) -> bool:

@@ -11,6 +11,8 @@ from incident_agents.assembly import build_evidence_source
 from incident_agents.history import SerialHistory
 from incident_agents.preflight import RulebookReader
 from incident_agents.verification.agent import VerificationAgent
+from incident_commander.actions._deployers.leftovers import describe_step_leftovers
+from incident_commander.actions.action import Situation
 from incident_commander.api._fix_proposal import FixProposal
 from incident_commander.api._fix_proposal.preview import FixPreview, PreviewedStep, PreviewRefusal
 from incident_commander.api.blast_radius import BlastRadius
@@ -28,7 +30,7 @@ from incident_commander.guards.chain import BEFORE_APPROVAL
 from incident_commander.history.words.plans import describe_verification
 from incident_commander.planning._approval.permissions import list_required_permissions
 from incident_commander.planning._fix_proposals.relevance import list_config_readers
-from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics, Object
+from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics
 from incident_commander.settings import Settings
 from incident_commander.verification._service.served import USERS_SERVED
 from incident_commander.verification.delivery import describe_untested_readers
@@ -99,7 +101,7 @@ def _build_preview(
     return FixPreview(
         refusals=[PreviewRefusal(reason=ballot.reason, message=ballot.message)] if is_refused else [],
         incident=incident.metadata.name if incident.metadata.uid else None,
-        steps=[_build_step(step, rulebook.situations[str(step.target)].target) for step in plan.steps],
+        steps=[_build_step(step, rulebook.situations[str(step.target)]) for step in plan.steps],
         blast_radius=_confine_radius(plan.blast_radius, incident.metadata.namespace) if plan.blast_radius else None,
         passed_guards=[name for name, _ in BEFORE_APPROVAL if all(denial.guard != name for denial in denials)],
         checks=[
@@ -112,7 +114,8 @@ def _build_preview(
     )
 
 
-def _build_step(step: Step, live: Object) -> PreviewedStep:
+def _build_step(step: Step, situation: Situation) -> PreviewedStep:
+    live = situation.target
     return PreviewedStep(
         target=str(step.target),
         summary=step.summary,
@@ -120,6 +123,7 @@ def _build_step(step: Step, live: Object) -> PreviewedStep:
         undo="the object's fields are restored, but not data that the application changed"
         if step.undo.possible
         else f"not possible: {step.undo.reason}",
+        leftovers=describe_step_leftovers(step, situation) or None,
     )
 
 
