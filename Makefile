@@ -242,6 +242,9 @@ e2e: $(STAMP) ## run the core scenarios on the cluster in KUBECONFIG, or on the 
 e2e-kind: $(STAMP) ## run `make try`, then the tutorial and the core scenarios on its installation (ARGS=--help)
 	@$(BIN)/python -m e2e.trial test $(ARGS)
 
+e2e-kind-local: $(STAMP) ## the same with Podman and a locally built node, which it then deletes (needs root; no registry)
+	@export TRY_NODE_IMAGE=local; trap '$(BIN)/python -m e2e.trial down' EXIT; $(BIN)/python -m e2e.trial test
+
 e2e-failed: $(STAMP) ## rerun the scenarios that failed in the last run
 	@$(BIN)/python -m e2e --failed
 
@@ -324,11 +327,13 @@ bench-recovery: $(STAMP) ## measure fault to recovery on the reference stack (SU
 
 image: BUILD = build --tag "$(IMAGE)" $(addprefix --platform=,$(PLATFORM)) $(addprefix --build-arg=,$(IMAGE_ARGS)) .
 image: NATIVE = linux/$(subst x86_64,amd64,$(subst aarch64,arm64,$(shell uname -m)))
+# Even `podman info` breaks a running local cluster.
+image: CLUSTER_PIDS = $(or $(INCIDENT_COMMANDER_CLUSTER),/var/lib/incident-commander-cluster)/pids
 image: ## build the container image (IMAGE=name:tag; PLATFORM=linux/amd64 must match the cluster's nodes)
 	@echo "==> building for $(or $(PLATFORM),this machine ($(NATIVE)); set PLATFORM if the nodes differ)"
 	@if docker info >/dev/null 2>&1; then docker $(BUILD); \
-	elif [ -n "$(PLATFORM)" ] && podman info >/dev/null 2>&1; then podman $(BUILD); \
-	elif [ -n "$(filter-out $(NATIVE),$(PLATFORM))" ]; then echo "PLATFORM=$(PLATFORM) needs a running Docker or Podman." >&2; exit 1; \
+	elif [ -n "$(PLATFORM)" ] && [ ! -d "$(CLUSTER_PIDS)" ] && podman info >/dev/null 2>&1; then podman $(BUILD); \
+	elif [ -n "$(filter-out $(NATIVE),$(PLATFORM))" ]; then echo "PLATFORM=$(PLATFORM) needs a running Docker or Podman. Podman needs \`make cluster-down\` first if the local cluster is up." >&2; exit 1; \
 	else e2e/cluster/load-image "$(IMAGE)" --build . --only-build $(addprefix --build-arg=,$(IMAGE_ARGS)); fi
 
 release: node ## build all release artefacts of the last commit into dist/ (TAG=v1.2.3 checks the version)

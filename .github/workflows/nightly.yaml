@@ -54,3 +54,18 @@ jobs:
       - uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
         if: failure()
         with: {name: "logs-${{ matrix.stage }}", path: out}
+  # The local node needs root and conda, and Podman cannot share a machine with the local cluster.
+  kind:
+    strategy:
+      matrix: {stage: [e2e-kind-local]}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with: {go-version: "1.26", cache: false}
+      - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends debian-archive-keyring
+      - run: sudo env "PATH=$PATH:$CONDA/condabin" make test-release STAGE="${{ matrix.stage }}"
+      - uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
+        if: failure()
+        with: {name: "logs-${{ matrix.stage }}", path: out}

@@ -11,15 +11,15 @@ import sys
 import time
 from pathlib import Path
 
-from e2e.harness import pages, runner, scenario
+from e2e.harness import pages, report, runner, scenario
 from e2e.harness.entrypoint import run_suite
-from e2e.harness.manifests import ROOT
+from e2e.harness.manifests import OUT, ROOT
 from e2e.harness.monitoring import Monitoring
 from e2e.harness.waiting import Failure, Teller
 from e2e.trial import images, installation
 from e2e.trial.access import Access, connect
-from e2e.trial.kind import AUDIT_LOG, NAME, Kind
-from e2e.trial.progress import Progress, format_duration
+from e2e.trial.kind import AUDIT_LOG, LOCAL, NAME, Kind, require_no_local_cluster
+from e2e.trial.progress import Progress, follow, format_duration
 from e2e.trial.story import Story
 from e2e.trial.workspace import Workspace
 
@@ -36,7 +36,10 @@ def main(arguments: list[str]) -> int:
     parser = argparse.ArgumentParser(
         prog="python -m e2e.trial",
         description=__doc__,
-        epilog="KUBECONFIG is ignored. TRY_KUBECONFIG selects an existing cluster instead of kind; see e2e/README.md.",
+        epilog=(
+            "KUBECONFIG is ignored. TRY_KUBECONFIG selects an existing cluster instead of kind. TRY_NODE_IMAGE selects "
+            "kind's node image, and its value `local` builds one without a registry. See e2e/README.md."
+        ),
     )
     parser.set_defaults(only=None)
     commands = parser.add_subparsers(dest="command", required=True)
@@ -44,7 +47,11 @@ def main(arguments: list[str]) -> int:
     commands.add_parser("open", help="forward ports to the console and the monitoring stack")
     commands.add_parser("down", help="remove the trial")
     test = commands.add_parser("test", help="run `up`, the tutorial's commands and the core scenarios")
-    test.add_argument("--only", choices=("tutorial", "scenarios"), help="run one part on an existing trial")
+    test.add_argument(
+        "--only",
+        choices=("tutorial", "scenarios", "failed"),
+        help="run one part, or the scenarios that failed in the last run, on an existing trial",
+    )
     options = parser.parse_args(arguments)
     code = run_suite(_run(options.command, options.only), name="trial")
     if code and options.command == "up" and _WORKSPACE.provider:
@@ -63,6 +70,8 @@ async def _run(command: str, only: str | None) -> int:
         return 0
     if installs:
         progress.heading("Installation")
+    if installs and not external and _WORKSPACE.node_image == LOCAL:
+        await _build_local_node(progress)
     async with progress.step("Prerequisites", transient=not installs):
         kind = await _WORKSPACE.activate(external, progress)
     if command == "down":
@@ -79,6 +88,12 @@ async def _run(command: str, only: str | None) -> int:
             return 0
         monitoring = await (_install_and_play(kind, access) if installs else access.forward_monitoring())
         return await _test(kind, monitoring, only) if command == "test" else 0
+
+
+async def _build_local_node(progress: Progress) -> None:
+    async with progress.step("Local node image"):
+        require_no_local_cluster()  # Before a long build rather than after it.
+        await follow([sys.executable, "-m", "e2e.kind.local_node"], {}, _WORKSPACE.folder / "command.log", progress)
 
 
 async def _install_and_play(kind: Kind | None, access: Access) -> Monitoring:
@@ -100,9 +115,11 @@ async def _install_and_play(kind: Kind | None, access: Access) -> Monitoring:
     healthy_since = time.time()
     async with progress.step("Incident Commander, with a policy that allows rollbacks in the shop"):
         await installation.install_operator(api, progress)
-    if kind is not None:
+    if kind is not None and kind.has_registry:
         async with progress.step("Grafana"):
             await installation.install_grafana(api, progress)
+    else:
+        progress.console.print("- Grafana is not installed, because this cluster may be unable to pull its image")
     progress.heading("A bad release")
     incident = await Story(api, monitoring, progress).play(healthy_since)
     progress.heading(f"Finished in {format_duration(progress.elapsed())}. Next steps")
@@ -111,7 +128,7 @@ async def _install_and_play(kind: Kind | None, access: Access) -> Monitoring:
 
 
 async def _test(kind: Kind | None, monitoring: Monitoring, only: str | None) -> int:
-    if only != "scenarios":
+    if only in (None, "tutorial"):
         await pages.follow_tutorial(_WORKSPACE.kubeconfig, Teller("tutorial"))
     if only == "tutorial":
         return 0
@@ -119,7 +136,10 @@ async def _test(kind: Kind | None, monitoring: Monitoring, only: str | None) -> 
         if not os.access(AUDIT_LOG, os.R_OK) or not AUDIT_LOG.stat().st_size:
             raise Failure(f"{AUDIT_LOG} is empty or unreadable; run `make try-down` and try again")
         os.environ["E2E_AUDIT_LOG"] = str(AUDIT_LOG)
-    return await runner.run(scenario.find([]), by_chart=True, whole=False, installed=monitoring)
+    names = report.failed(OUT) if only == "failed" else []
+    if only == "failed" and not names:
+        raise Failure("no scenario failed in the last run; nothing to rerun")
+    return await runner.run(scenario.find(names), by_chart=True, whole=False, installed=monitoring)
 
 
 async def _remove(kind: Kind | None, progress: Progress) -> None:

@@ -77,7 +77,9 @@ async def connect(progress: Progress) -> AsyncIterator[Access]:
     async def poll() -> None:
         ready = await run("kubectl", "get", "--raw=/readyz", "--request-timeout=10s", check=False)
         if ready.code:
-            raise NotYet(f"{ready.said[-300:]}. If the cluster no longer exists, delete out/try")
+            raise NotYet(
+                f"{ready.said[-300:]}. If its node is stopped, run `make try`; if the cluster is gone, delete out/try"
+            )
 
     async with progress.step("Connecting to the cluster", transient=True):
         await wait_for("the API server", poll, seconds=60, say=progress, every=2)

@@ -2,23 +2,34 @@
 
 from __future__ import annotations
 
-import asyncio
 import os
+import re
 import shutil
 import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
+import yaml
+
+from e2e.cluster.parts import processes
+from e2e.cluster.parts.images import list_build_flags
 from e2e.harness.commands import run
 from e2e.harness.manifests import ROOT
-from e2e.harness.processes import Program
 from e2e.harness.waiting import Failure, Teller
+from e2e.kind import local_node
 from e2e.trial.images import Build
+from e2e.trial.progress import follow
 
 NAME = "incident-commander-trial"
 CONFIG = ROOT / "e2e" / "kind" / "cluster.yaml"
 AUDIT_LOG = Path("out/kind/audit/audit.log")
 """Relative to the working directory, like the mount in ``CONFIG``."""
+LOCAL = "local"
+"""The value of TRY_NODE_IMAGE that selects the image of ``local_node``."""
+_NODE = f"{NAME}-control-plane"
+_RECORD = "/kind/trial"
+"""A file in the node, written once kind has finished. It names the node's image and the audit log that it mounts."""
+_FIRST_MINOR_WITHOUT_CGROUP_V1 = 35
 _PROVIDER = "KIND_EXPERIMENTAL_PROVIDER"
 _ADVICE = {
     "docker": "Start Docker, and check that your user may access its socket",
@@ -30,22 +41,40 @@ _MIN_MEMORY_BYTES = 3.5 * 2**30
 """A virtual machine with 4 GiB reports slightly less."""
 
 
-async def find_engine() -> str:
-    """Return the first working container engine. Raises ``Failure`` with each engine's problem."""
-    preferred = os.environ.get(_PROVIDER)
+def resolve_image(selection: str) -> str:
+    """Return the node image for a value of TRY_NODE_IMAGE, which may be empty."""
+    if selection == LOCAL:
+        return local_node.compute_name()
+    return selection or str(yaml.safe_load(CONFIG.read_text())["nodes"][0]["image"])
+
+
+def require_no_local_cluster() -> None:
+    """Raise ``Failure`` if the local cluster is up. Even `podman info` would leave its pods unable to terminate."""
+    if any(processes.pid_of(name) for name in processes.names()):
+        raise Failure(
+            "the local cluster (e2e/cluster) is up, and Podman would break it by mounting /run/netns. "
+            "Run `make cluster-down` first"
+        )
+
+
+async def find_engine(selection: str = "") -> str:
+    """Return the first engine that can run the selected node image. Raises ``Failure`` with each engine's problem."""
+    preferred = "podman" if selection == LOCAL else os.environ.get(_PROVIDER)
     if preferred and preferred not in _ADVICE:
         raise Failure(f"{_PROVIDER}={preferred} is not supported; set it to docker or podman")
     problems = []
     for engine in [preferred] if preferred else _ADVICE:
-        if not (problem := await _check_engine(engine)):
+        if not (problem := await _check_engine(engine, resolve_image(selection))):
             return engine
         problems.append(f"  {engine} {problem}.")
     raise Failure("\n".join(["the trial needs Docker or Podman:", *problems, "`make demo` needs neither."]))
 
 
-async def _check_engine(engine: str) -> str:
+async def _check_engine(engine: str, image: str) -> str:
     if shutil.which(engine) is None:
         return "is not installed"
+    if engine == "podman":
+        require_no_local_cluster()
     # The podman-docker alias fails here, because its template fields are Podman's.
     info = await run(engine, "info", "--format", _MEMORY_FIELDS[engine], check=False)
     memory = int(info.out) if info.out.strip().isdigit() else 0
@@ -54,34 +83,57 @@ async def _check_engine(engine: str) -> str:
     if memory < _MIN_MEMORY_BYTES:
         return f"has {memory / 2**30:.1f} GiB of memory. Give its virtual machine at least 4 GiB"
     cgroups = await run(engine, "info", "--format", _CGROUP_FIELDS[engine], check=False)
-    if cgroups.out.strip() in ("1", "v1"):
+    if cgroups.out.strip() in ("1", "v1") and _needs_cgroup_v2(image):
         return (
-            "uses cgroup v1, but the node needs v2. Update its host, or boot it with systemd.unified_cgroup_hierarchy=1"
+            "uses cgroup v1, but Kubernetes 1.35 and newer need v2. Set TRY_NODE_IMAGE to a node image of "
+            "Kubernetes 1.34, or boot the host with systemd.unified_cgroup_hierarchy=1"
         )
     return ""
 
 
+def _needs_cgroup_v2(image: str) -> bool:
+    """Return True if the image's tag names a Kubernetes whose kubelet refuses cgroup v1."""
+    version = re.search(r":v1\.(\d+)", image)
+    return version is not None and int(version[1]) >= _FIRST_MINOR_WITHOUT_CGROUP_V1
+
+
 @dataclass(frozen=True)
 class Kind:
-    """The trial's kind cluster. Logs and image archives are written beside ``kubeconfig``."""
+    """The trial's kind cluster. Logs and image archives are written beside ``kubeconfig``.
+
+    ``selection`` is the value of TRY_NODE_IMAGE.
+    """
 
     engine: str
+    selection: str
     kubeconfig: Path
     say: Teller
 
+    @property
+    def has_registry(self) -> bool:
+        """False for the local node, which has only the images that were built for it."""
+        return self.selection != LOCAL
+
     async def start(self) -> None:
-        """Create the cluster, or start its stopped node, and write the kubeconfig."""
-        if NAME in (await run("kind", "get", "clusters", env={_PROVIDER: self.engine})).out.split():
-            await run(self.engine, "start", f"{NAME}-control-plane")
+        """Start the existing node if it is complete and current, or else create one. Write the kubeconfig."""
+        image = resolve_image(self.selection)
+        record = f"{image} {AUDIT_LOG.absolute()}"
+        exists = NAME in (await run("kind", "get", "clusters", env={_PROVIDER: self.engine})).out.split()
+        if exists and await self._restart() == record:
             await self._run("kind", "export", "kubeconfig", *self._flags)
             return
-        AUDIT_LOG.parent.mkdir(parents=True, exist_ok=True)
-        AUDIT_LOG.touch()
-        await self._run("kind", "create", "cluster", *self._flags, f"--config={CONFIG}", "--wait=5m")
+        if exists:
+            await self.delete()
+        _create_audit_log()
+        await self._run(
+            "kind", "create", "cluster", *self._flags, f"--config={CONFIG}", f"--image={image}", "--wait=5m"
+        )
+        await run(self.engine, "exec", "--interactive", _NODE, "tee", _RECORD, stdin=record)
 
     async def supply(self, build: Build) -> None:
         """Build an image and load it into the node."""
         arguments = [f"--build-arg={argument}" for argument in build.arguments]
+        arguments += [] if self.has_registry else list_build_flags()
         await self._run(self.engine, "build", f"--tag={build.name}", *arguments, str(build.context))
         # `kind load docker-image` always calls docker. Docker from a snap cannot write to /tmp.
         with tempfile.TemporaryDirectory(dir=self.kubeconfig.parent) as scratch:
@@ -94,24 +146,23 @@ class Kind:
         await self._run("kind", "delete", "cluster", *self._flags)
         shutil.rmtree(AUDIT_LOG.parent, ignore_errors=True)
 
+    async def _restart(self) -> str:
+        """Start the node and return its record, which is empty if it cannot start or its creation did not finish."""
+        if not AUDIT_LOG.exists():
+            # A running node would keep writing to the deleted file.
+            await self._run(self.engine, "stop", _NODE)
+            _create_audit_log()
+        await run(self.engine, "start", _NODE, check=False)
+        return (await run(self.engine, "exec", _NODE, "cat", _RECORD, check=False)).out
+
     @property
     def _flags(self) -> tuple[str, str]:
         return f"--name={NAME}", f"--kubeconfig={self.kubeconfig}"
 
     async def _run(self, *command: str) -> None:
-        """Run a slow command and report its latest output line."""
-        log = self.kubeconfig.with_name("command.log")
-        log.unlink(missing_ok=True)
-        program = Program(command[0], command, {_PROVIDER: self.engine}, log)
-        await program.start()
-        assert program.process is not None
-        exited = asyncio.ensure_future(program.process.wait())
-        try:
-            while not exited.done():
-                await asyncio.wait([exited], timeout=1)
-                if log.stat().st_size:
-                    self.say(program.tail(1).strip())
-        finally:
-            await program.end()
-        if exited.result():
-            raise Failure(f"`{' '.join(command)}` failed. The end of {log}:\n{program.tail(20)}")
+        await follow(command, {_PROVIDER: self.engine}, self.kubeconfig.with_name("command.log"), self.say)
+
+
+def _create_audit_log() -> None:
+    AUDIT_LOG.parent.mkdir(parents=True, exist_ok=True)
+    AUDIT_LOG.touch()

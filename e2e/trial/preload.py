@@ -5,7 +5,6 @@ The monitoring images are made from local binaries and take their upstream names
 
 from __future__ import annotations
 
-import re
 import sys
 import tempfile
 from pathlib import Path
@@ -26,21 +25,28 @@ def preload(_arguments: list[str]) -> None:
 
 
 def load_monitoring() -> None:
+    for name, contents in prepare_monitoring().items():
+        with tempfile.TemporaryDirectory() as scratch:
+            archive = Path(scratch, "image.tar")
+            node.pack(archive, name, contents)
+            node.load(archive)
+
+
+def prepare_monitoring() -> dict[str, node.Contents]:
+    """Install the monitoring stack's binaries, and return the contents of its images by name."""
     layout.run([str(layout.HERE / "binaries"), "prometheus", "kube-state-metrics"])
     debian.install(["prometheus-alertmanager"])
     alertmanager = Path("/usr/bin/prometheus-alertmanager")
-    libraries = map(Path, re.findall(r"/\S+", layout.run(["ldd", str(alertmanager)])))
-    _load(images.ALERTMANAGER, alertmanager, *libraries, *Path("/usr/share/prometheus/alertmanager").glob("*.tmpl"))
-    _load(images.PROMETHEUS, layout.module_bin("prometheus") / "prometheus")
-    _load(images.KUBE_STATE_METRICS, layout.module_bin("kube-state-metrics") / "kube-state-metrics")
+    templates = {str(path.relative_to("/")): path for path in Path("/usr/share/prometheus/alertmanager").glob("*.tmpl")}
+    return {
+        images.ALERTMANAGER: _describe(alertmanager, node.find_libraries(alertmanager) | templates),
+        images.PROMETHEUS: _describe(layout.module_bin("prometheus") / "prometheus", {}),
+        images.KUBE_STATE_METRICS: _describe(layout.module_bin("kube-state-metrics") / "kube-state-metrics", {}),
+    }
 
 
-def _load(name: str, binary: Path, *dependencies: Path) -> None:
-    files = {binary.name: binary} | {str(path.relative_to("/")): path for path in dependencies}
-    with tempfile.TemporaryDirectory() as scratch:
-        archive = Path(scratch, "image.tar")
-        node.pack(archive, name, node.Contents([f"/{binary.name}"], files, user="65534:65534"))
-        node.load(archive)
+def _describe(binary: Path, dependencies: dict[str, Path]) -> node.Contents:
+    return node.Contents([f"/{binary.name}"], {binary.name: binary} | dependencies, user="65534:65534")
 
 
 if __name__ == "__main__":

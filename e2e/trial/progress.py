@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager
+from pathlib import Path
 
 from rich.console import Console
 from rich.status import Status
 from rich.text import Text
 
-from e2e.harness.waiting import Teller, meanwhile
+from e2e.harness.processes import Program
+from e2e.harness.waiting import Failure, Teller, meanwhile
 
 _LOG_INTERVAL_SECONDS = 30
 
@@ -54,6 +56,25 @@ class Progress(Teller):
                 status.update(line)
             else:
                 self.console.print("…", line, soft_wrap=True)
+
+
+async def follow(command: Sequence[str], environment: Mapping[str, str], log: Path, say: Teller) -> None:
+    """Run a slow command and report its latest output line. Raises ``Failure`` with the end of ``log``."""
+    log.parent.mkdir(parents=True, exist_ok=True)
+    log.unlink(missing_ok=True)
+    program = Program(command[0], command, environment, log)
+    await program.start()
+    assert program.process is not None
+    exited = asyncio.ensure_future(program.process.wait())
+    try:
+        while not exited.done():
+            await asyncio.wait([exited], timeout=1)
+            if log.stat().st_size:
+                say(program.tail(1).strip())
+    finally:
+        await program.end()
+    if exited.result():
+        raise Failure(f"`{' '.join(command)}` failed. The end of {log}:\n{program.tail(20)}")
 
 
 def format_duration(seconds: float) -> str:

@@ -10,8 +10,9 @@ from pathlib import Path
 from e2e.harness.commands import run
 from e2e.harness.operator import PROGRAMS
 from e2e.harness.waiting import Failure, Teller
+from e2e.kind import local_node
 from e2e.trial import tools
-from e2e.trial.kind import Kind, find_engine
+from e2e.trial.kind import LOCAL, Kind, find_engine, require_no_local_cluster
 
 _EXTERNAL = "external"
 _CLUSTER_OVERRIDES = ("HELM_KUBE", "INCIDENT_COMMANDER_", "KUBERNETES_")
@@ -29,8 +30,12 @@ class Workspace:
     @property
     def provider(self) -> str:
         """``docker``, ``podman`` or ``external``; empty if no trial was started."""
-        record = self.folder / "provider"
-        return record.read_text() if record.exists() else ""
+        return self._read_record("provider")
+
+    @property
+    def node_image(self) -> str:
+        """TRY_NODE_IMAGE, or else the value that the trial was started with."""
+        return os.environ.get("TRY_NODE_IMAGE") or self._read_record("node-image")
 
     async def activate(self, external: Path | None, say: Teller) -> Kind | None:
         """Point this process at the trial's tools and kubeconfig. Return None for an external cluster."""
@@ -39,8 +44,11 @@ class Workspace:
             raise Failure(f"TRY_KUBECONFIG={external} is not a file; unset it to use kind")
         if external is not None and self.provider not in ("", _EXTERNAL):
             raise Failure("a trial on kind exists; unset TRY_KUBECONFIG and run `make try-down` first")
-        provider = _EXTERNAL if external else self.provider or await find_engine()
-        kind = None if provider == _EXTERNAL else Kind(provider, self.kubeconfig, say)
+        self._apply_node_settings()
+        provider = _EXTERNAL if external else self.provider or await find_engine(self.node_image)
+        if provider == "podman":
+            require_no_local_cluster()
+        kind = None if provider == _EXTERNAL else Kind(provider, self.node_image, self.kubeconfig, say)
         self._set_environment()
         for tool in (tools.KUBECTL, tools.HELM, *([tools.KIND] if kind else [])):
             await tools.provide(tool, self.folder / "bin", say)
@@ -48,8 +56,22 @@ class Workspace:
             context = await run("kubectl", "config", "view", f"--kubeconfig={external}", "--minify", "--flatten")
             self.kubeconfig.touch(mode=0o600)
             self.kubeconfig.write_text(context.out)
+        (self.folder / "node-image").write_text(self.node_image)
         (self.folder / "provider").write_text(provider)
         return kind
+
+    def _read_record(self, name: str) -> str:
+        record = self.folder / name
+        return record.read_text() if record.exists() else ""
+
+    def _apply_node_settings(self) -> None:
+        """Use the local node's tools and Podman settings if it is selected. An existing trial cannot switch."""
+        is_local = self.node_image == LOCAL
+        if self.provider and is_local != (self._read_record("node-image") == LOCAL):
+            raise Failure("a trial with another node image exists; unset TRY_NODE_IMAGE and run `make try-down` first")
+        if is_local:
+            folder = local_node.find_folder()
+            os.environ.update(PATH=f"{folder}:{os.environ['PATH']}", CONTAINERS_CONF=str(folder / "containers.conf"))
 
     def _set_environment(self) -> None:
         for name in [name for name in os.environ if name.startswith(_CLUSTER_OVERRIDES)]:

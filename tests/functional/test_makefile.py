@@ -20,6 +20,7 @@ def make(tmp_path):
             (tmp_path / name).write_text(f'#!/bin/sh\necho "{name} $*" >&2\n{script}\n')
             (tmp_path / name).chmod(0o755)
         command, env = ["make", "-f", MAKEFILE, *arguments], {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
+        env["INCIDENT_COMMANDER_CLUSTER"] = str(tmp_path / "cluster")
         return subprocess.run(command, cwd=tmp_path, env=env, capture_output=True, text=True, check=False)
 
     return run
@@ -53,6 +54,13 @@ def test_the_missing_venv_package_is_named(make):
 def test_the_image_is_built_for_the_requested_platform(make, running, expected):
     scripts = {"uname": "echo arm64", "docker": "exit 1", "podman": "exit 1", running: ""}
     assert expected in make(scripts, "image", "IMAGE=a", "PLATFORM=linux/amd64").stderr
+
+
+def test_podman_is_not_run_beside_the_local_cluster(make):
+    scripts = {"uname": "echo arm64", "docker": "exit 1", "podman": "", "cluster/pids/kubelet.pid": ""}
+    errors = make(scripts, "image", "PLATFORM=linux/amd64").stderr
+    assert "make cluster-down" in errors
+    assert "podman info" not in errors
 
 
 def test_help_lists_twelve_of_the_targets_in_help_all(make):

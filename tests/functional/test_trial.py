@@ -7,8 +7,10 @@ import io
 import os
 import platform
 import re
+import shutil
 import tarfile
 from collections.abc import AsyncIterator, Iterator
+from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
 from typing import cast
@@ -19,9 +21,11 @@ from aiohttp import web
 from aiohttp.test_utils import TestServer
 
 from charts.helm import CHART
+from e2e.cluster.parts import processes
 from e2e.harness import beside
 from e2e.harness.api import Api, Json
 from e2e.harness.waiting import Failure, Teller
+from e2e.kind import local_node
 from e2e.trial import images, installation, kind, tools
 from e2e.trial.workspace import Workspace
 
@@ -32,6 +36,7 @@ ENOUGH_MEMORY = f"echo {8 * 2**30}"
 def isolate(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     """Leave only the test's own scripts on PATH."""
     monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(processes, "PID_FOLDER", tmp_path / "pids")
     with mock.patch.dict(os.environ, {"PATH": str(tmp_path), "XDG_CACHE_HOME": str(tmp_path / "cache")}, clear=True):
         yield
 
@@ -116,7 +121,9 @@ async def test_an_unusable_engine_is_explained(scripts: dict[str, str], message:
 
 @pytest.mark.parametrize(("clusters", "verb"), [("kind", "create"), (kind.NAME, "export")])
 async def test_kind_uses_the_working_engine_and_its_own_kubeconfig(tmp_path: Path, clusters: str, verb: str) -> None:
-    install(docker="exit 1", podman=ENOUGH_MEMORY)
+    await (await activate(tmp_path / "earlier")).start()
+    install(docker="exit 1")
+    os.truncate("calls", 0)
     install(kind=f"echo v0.33.0 {clusters}", kubectl="echo v1.35.0", helm="echo v4.2.0")
     os.environ.update(KUBECONFIG="production", HELM_KUBECONTEXT="production", DOCKER_DEFAULT_PLATFORM="production")
     workspace = Workspace(tmp_path / "try")
@@ -131,6 +138,101 @@ async def test_kind_uses_the_working_engine_and_its_own_kubeconfig(tmp_path: Pat
     assert "podman: kind load image-archive" in read_text("calls")
     with pytest.raises(Failure, match="a trial on kind exists"):
         await workspace.activate(tmp_path / "calls", Teller())
+
+
+async def activate(folder: Path, *, clusters: str = "", podman: str = "") -> kind.Kind:
+    """Return the trial's cluster on a Podman whose ``exec`` reads and writes the file ``record``."""
+    node = 'case "$*" in *" cat "*) /bin/cat record; exit;; *" tee "*) /bin/cat > record;; esac'
+    install(podman=f"{podman}\n{node}\n{ENOUGH_MEMORY}")
+    install(kind=f"echo v0.33.0 {clusters}", kubectl="echo v1.35.0", helm="echo v4.2.0")
+    cluster = await Workspace(folder / "try").activate(None, Teller())
+    assert cluster is not None
+    os.truncate("calls", 0)
+    return cluster
+
+
+def list_lifecycle_calls() -> list[str]:
+    return re.findall(r"(?:kind|podman) (create|delete|export|start|stop) ", read_text("calls"))
+
+
+@pytest.mark.parametrize(
+    ("image", "accepted"),
+    [
+        ("kindest/node:v1.34.3", True),
+        ("localhost:5000/node:v1.34.0-custom@sha256:0a", True),
+        ("mirror.example/v1.36/node:latest", True),
+        ("kindest/node:v1.35.0", False),
+        ("kindest/node:v1.100.1@sha256:0a", False),
+    ],
+)
+async def test_cgroup_v1_is_refused_only_for_a_node_that_needs_v2(tmp_path: Path, image: str, accepted: bool) -> None:
+    os.environ["TRY_NODE_IMAGE"] = image
+    with nullcontext() if accepted else pytest.raises(Failure, match=r"cgroup v1.*TRY_NODE_IMAGE"):
+        await (await activate(tmp_path, podman="case $3 in *Cgroup*) echo v1; exit;; esac")).start()
+        assert f"--image={image}" in read_text("calls")
+
+
+async def test_a_complete_node_is_reused(tmp_path: Path) -> None:
+    await (await activate(tmp_path)).start()
+    await (await activate(tmp_path, clusters=kind.NAME)).start()
+    assert list_lifecycle_calls() == ["start", "export"]
+
+
+@pytest.mark.parametrize("defect", ["interrupted", "cannot start", "other image", "other checkout"])
+async def test_an_unusable_node_is_replaced(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, defect: str) -> None:
+    cluster = await activate(tmp_path)
+    if defect == "interrupted":
+        install(kind='[ "$1" != create ]')
+    with pytest.raises(Failure, match="kind create") if defect == "interrupted" else nullcontext():
+        await cluster.start()
+    if defect == "other image":
+        os.environ["TRY_NODE_IMAGE"] = "kindest/node:v1.34.3"
+    if defect == "other checkout":
+        monkeypatch.setattr(kind, "AUDIT_LOG", "elsewhere" / kind.AUDIT_LOG)
+    podman = 'case "$*" in start*|*" cat "*) exit 125;; esac' if defect == "cannot start" else ""
+    await (await activate(tmp_path, clusters=kind.NAME, podman=podman)).start()
+    assert list_lifecycle_calls()[-2:] == ["delete", "create"]
+
+
+async def test_a_restart_creates_the_audit_log_before_the_node_mounts_it(tmp_path: Path) -> None:
+    await (await activate(tmp_path)).start()
+    shutil.rmtree("out")
+    mount = f'[ "$1" != start ] || [ -f {kind.AUDIT_LOG} ] || exit 125'
+    await (await activate(tmp_path, clusters=kind.NAME, podman=mount)).start()
+    assert list_lifecycle_calls() == ["stop", "start", "export"]
+
+
+@pytest.mark.parametrize("has_trial", [False, True])
+async def test_podman_is_never_run_beside_the_local_cluster(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, has_trial: bool
+) -> None:
+    await activate(tmp_path)
+    monkeypatch.setattr(processes, "names", lambda: ["containerd"])
+    monkeypatch.setattr(processes, "pid_of", lambda _name: 1)
+    with pytest.raises(Failure, match="make cluster-down"):
+        await Workspace(tmp_path / ("try" if has_trial else "new")).activate(None, Teller())
+    assert read_text("calls") == ""
+
+
+async def test_a_new_shell_keeps_the_local_node_and_its_podman_settings(tmp_path: Path) -> None:
+    with mock.patch.dict(os.environ, TRY_NODE_IMAGE="local"):
+        await activate(tmp_path)
+    install(docker=ENOUGH_MEMORY)
+    cluster = await activate(tmp_path, podman='echo "$CONTAINERS_CONF" > settings')
+    await cluster.start()
+    await cluster.supply(images.BUILDS[0])
+    assert f"--image={local_node.compute_name()}" in read_text("calls")
+    assert "--pull-never" in read_text("calls")
+    assert read_text("settings") == f"{local_node.find_folder()}/containers.conf\n"
+
+
+@pytest.mark.parametrize(("first", "second"), [("local", "kindest/node:v1.34.3"), ("", "local")])
+async def test_a_trial_is_removed_before_its_podman_settings_change(tmp_path: Path, first: str, second: str) -> None:
+    with mock.patch.dict(os.environ, TRY_NODE_IMAGE=first):
+        await activate(tmp_path)
+    os.environ["TRY_NODE_IMAGE"] = second
+    with pytest.raises(Failure, match="make try-down"):
+        await activate(tmp_path)
 
 
 class Cluster:

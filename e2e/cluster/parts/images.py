@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import io
 import json
+import re
 import shutil
 import subprocess
 import tarfile
@@ -28,6 +29,7 @@ PYTHON_BASE = "docker.io/library/python:3.11-slim-bookworm"
 _PAUSE_C, _BUSYBOX_SH = Path(__file__).with_name("pause.c"), Path(__file__).with_name("busybox.sh")
 _CERTIFICATES = Path("/etc/ssl/certs/ca-certificates.crt")
 _PIP_CONFIGURATION = Path("/etc/pip.conf")
+_LOADER = "/lib64/ld-linux-x86-64.so.2"
 _SUITE = "bookworm"
 _PYTHON_PACKAGES = "python3,python3-venv,ca-certificates"
 _DEFAULT_PATH = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -53,7 +55,7 @@ def ensure(name: str) -> None:
                 load(_python_archive())
                 return
             archive = Path(scratch) / "image.tar"
-            pack(archive, name, _contents(name, Path(scratch)))
+            pack(archive, name, contents_of(name, Path(scratch)))
             load(archive)
 
 
@@ -77,27 +79,29 @@ def build(context: Path, dockerfile: Path | None, name: str, arguments: Sequence
     with step("Debian packages for building images"):
         debian.install(["buildah"])
     recipe = dockerfile or context / "Dockerfile"
-    if PYTHON_BASE in recipe.read_text() and not _in_buildah(PYTHON_BASE):
+    if PYTHON_BASE in recipe.read_text() and not is_in_buildah(PYTHON_BASE):
         archive = _python_archive()
         with step(f"base image {PYTHON_BASE}"):
             watch(["buildah", "pull", "--quiet", f"docker-archive:{archive}:{PYTHON_BASE}"])
     with step(f"building {name}"):
-        command = [
-            "buildah",
-            "build",
-            "--isolation=chroot",
-            "--network=host",
-            "--pull-never",
-            "--layers",
-            f"--tag={name}",
-        ]
+        command = ["buildah", "build", "--isolation=chroot", "--layers", *list_build_flags(), f"--tag={name}"]
         command += [f"--build-arg={argument}" for argument in arguments]
-        # pip may need the host's index configuration and CA certificates.
-        for path in (_CERTIFICATES.parent, _PIP_CONFIGURATION):
-            if path.exists():
-                command += ["--volume", f"{path}:{path}:ro"]
         if subprocess.run([*command, f"--file={recipe}", str(context)], check=False, stdout=2).returncode:
             raise ClusterError(f"cannot build {name}; see buildah's output above")
+
+
+def list_build_flags() -> list[str]:
+    """Return the flags with which buildah or Podman builds without a registry."""
+    # pip may need the host's index configuration and CA certificates.
+    volumes = [f"--volume={path}:{path}:ro" for path in (_CERTIFICATES.parent, _PIP_CONFIGURATION) if path.exists()]
+    return ["--network=host", "--pull-never", *volumes]
+
+
+def find_libraries(*binaries: Path) -> dict[str, Path]:
+    """Return the loader and the shared libraries that the binaries need, by their path in an image."""
+    # conda-forge's Go binaries name the loader, although ldd calls them static.
+    paths = [_LOADER, *re.findall(r"(/\S+) \(0x", run(["ldd", *map(str, binaries)]))]
+    return {path.lstrip("/"): Path(path) for path in paths}
 
 
 def load_from_buildah(name: str) -> None:
@@ -166,7 +170,8 @@ def _add(
     tar.addfile(member, io.BytesIO(data))
 
 
-def _contents(name: str, scratch: Path) -> Contents:
+def contents_of(name: str, scratch: Path) -> Contents:
+    """Return the contents of one of the cluster's own images. Compiled files are written to ``scratch``."""
     if name == PAUSE:
         program = scratch / "pause"
         run(["cc", "-Os", "-static", "-o", str(program), str(_PAUSE_C)])
@@ -218,7 +223,8 @@ def _python_archive() -> Path:
     return archive
 
 
-def _in_buildah(name: str) -> bool:
+def is_in_buildah(name: str) -> bool:
+    """Return True if the image is in buildah's storage, which Podman shares."""
     command = ["buildah", "inspect", "--type=image", name]
     return subprocess.run(command, check=False, capture_output=True).returncode == 0
 

@@ -14,9 +14,10 @@ from tests.suites import SUITES
 
 ROOT = Path(__file__).resolve().parents[3]
 COMMON = ["venv", "lint", "lint-workflows", "console-packages", "console-lint", "test"]
+LIVE = ["e2e-reference-fast", "e2e-kind-local"]
 TARGETS = {
     "run": [*COMMON, "test-smoke", "test-campaign-smoke", "test-browser-smoke"],
-    "release": [*COMMON, "test-simulation", "test-integration", "test-campaign", "test-browser", "e2e-reference-fast"],
+    "release": [*COMMON, "test-simulation", "test-integration", "test-campaign", "test-browser", *LIVE],
 }
 LOGS = {"run": "out/ci", "release": "out/release"}
 
@@ -100,6 +101,11 @@ def test_the_deadline_stops_and_names_a_hung_stage(run, script):
 def test_the_summary_counts_the_tests(run):
     result = run("run", failing="test", failure="echo '== 12 passed, 1 skipped in 3s =='")
     assert read_summary(result)["test"].endswith(" s (12 passed)")
+
+
+def test_kind_starts_after_the_stages_that_use_the_local_cluster(run):
+    finished = "[ -e out/release/e2e.result ] && [ -e out/release/e2e-reference-fast.result ]"
+    assert run("release", failing="e2e-kind-local", failure=finished).returncode == 0
 
 
 def test_one_release_stage_runs_alone(run):
