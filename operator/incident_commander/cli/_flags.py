@@ -16,7 +16,7 @@ _GLOBAL = re.compile(r"(?:-n|--namespace|--context|--kubeconfig)(?P<value>=.*|(?
 
 def normalize_arguments(root: Any, arguments: Sequence[str]) -> list[str]:
     """Accept ``-X=VALUE``, ``--switch=BOOLEAN``, and connection options before the command's name."""
-    command, names, leading, rest = root, [], [], list(arguments)
+    command, names, leading, rest = root, [], list[str](), list(arguments)
     while rest and hasattr(command, "commands"):
         if match := _GLOBAL.fullmatch(rest[0]):
             count = 1 if match["value"] else 2

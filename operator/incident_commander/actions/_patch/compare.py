@@ -47,7 +47,7 @@ def is_patchable(manifest: Object) -> bool:
 def list_differences(manifest: Object, live: Object) -> list[str]:
     """Return the paths of the fields that applying the manifest would change. They contain no values."""
     kind = find_kind(manifest)
-    if kind not in ALLOWED_FIELDS or manifest.get("apiVersion") != kind.api_version:
+    if kind is None or kind not in ALLOWED_FIELDS or manifest.get("apiVersion") != kind.api_version:
         content = get_content(kind or kinds.CONFIG_MAP, _encode_secret(manifest))
         if "aggregationRule" in content:  # A controller writes this ClusterRole's rules.
             content.pop("rules", None)

@@ -22,6 +22,7 @@ _SEPARATOR = re.compile(r"^---[^\S\n]*(?:#.*)?\n\ufeff?", re.MULTILINE)
 _JSON_SPACE = re.compile(r"[ \t\r\n]*")
 _CHARACTERS_PER_VALUE = 256
 """A long string counts as several values, so that its aliases cannot exhaust memory."""
+_MAX_RETRY_LENGTH = 32_768
 _AMBIGUOUS_KEY = "a key is repeated or is not a string; remove or quote it"
 
 
@@ -52,10 +53,17 @@ def load_documents(text: str, dialect: Dialect) -> list[Any]:
         return documents
     if match := yaml.reader.Reader.NON_PRINTABLE.search(text):
         raise DocumentError(syntax.describe_character_at(text, match.start()))
-    builder, text = _Builder(dialect), _SEPARATOR.sub("---\n", text)
+    return _load_yaml(_SEPARATOR.sub("---\n", text), dialect, yaml.CSafeLoader)
+
+
+def _load_yaml(text: str, dialect: Dialect, parser: Any) -> list[Any]:
+    builder = _Builder(dialect)
     try:
-        return builder.read_yaml(yaml.parse(text, yaml.CSafeLoader))
+        return builder.read_yaml(yaml.parse(text, parser))
     except yaml.MarkedYAMLError as error:
+        # Stored patches may rely on PyYAML's slower parser, which accepts {a:{b: c}}.
+        if parser is yaml.CSafeLoader and "unexpected ':'" in str(error.problem) and len(text) <= _MAX_RETRY_LENGTH:
+            return _load_yaml(text, dialect, yaml.loader.SafeLoader)
         if "nesting depth" in str(error.problem):  # libyaml reads ahead, and may reach its own limit first.
             raise builder.refuse_depth() from None
         raise DocumentError(syntax.locate_yaml_error(error, text)) from None

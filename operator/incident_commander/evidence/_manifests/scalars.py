@@ -10,7 +10,7 @@ import yaml
 
 Scalar = str | int | float | bool | None
 
-_WORDS: dict[str, Scalar] = {
+_WORDS = {
     spelling: value
     for words, value in (("y yes true on", True), ("n no false off", False), ("~ null", None))
     for word in words.split()

@@ -71,7 +71,7 @@ def _replace_character(character: str) -> str:
 
 def _parses_beyond(text: str, line: int) -> bool:
     try:
-        all(event.start_mark.line <= line for event in yaml.parse(text, yaml.CSafeLoader))
+        all(event.start_mark and event.start_mark.line <= line for event in yaml.parse(text, yaml.CSafeLoader))
     except yaml.MarkedYAMLError as error:
         return error.problem_mark is not None and error.problem_mark.line > line
     return True
