@@ -14,6 +14,7 @@ from incident_commander.ports import Object
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
 from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
+from tests.simulation.test_proposed_fix_verdicts import Store, set_variable
 
 
 @pytest.mark.parametrize(("author", "release"), [("helm", "shop"), ("kubectl-set", None)])
@@ -41,3 +42,18 @@ async def test_outcome_names_the_outdated_release(author: str, release: str | No
     ended = next(entry for entry in incident.status.timeline if entry.outcome is Outcome.REMEDIATED)
     notice = build_notice(incident, ended.serial, "Ended", world.clock.now())
     assert ("Helm release shop" in notice.wanted) is bool(release)
+
+
+async def test_the_verdict_names_a_variable_that_helm_3_would_keep() -> None:
+    def annotate(deployment: Object) -> Object:
+        deployment = copy.deepcopy(deployment)
+        deployment["metadata"].setdefault("annotations", {})["meta.helm.sh/release-name"] = "shop"
+        return deployment
+
+    store = Store("errors")
+    store.world.api.change(kinds.DEPLOYMENT, "shop", "api", annotate, manager="helm")
+    await store.wait(600)
+    await store.propose(set_variable("ok"))
+
+    assert "keeps containers[api].env[MODE]" in store.status.message
+    assert store.status.message.endswith(""""env":[{"name":"MODE","$patch":"delete"}]}]}}}}'`""")
