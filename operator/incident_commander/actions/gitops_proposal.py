@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from incident_commander.actions.action import Action, Parameters, StepRequest
 from incident_commander.actions.ownership import find_declared_owner
-from incident_commander.actions.steps import check, require_parameter
+from incident_commander.actions.steps import check
 from incident_commander.api.plan import ActionName, Step, Undo, Verb
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import reference
@@ -36,7 +36,7 @@ class GitOpsProposal(Action):
 
         Refuse a target that can be patched directly because no controller would revert it.
         """
-        name = require_parameter(request, "action")
+        name = request.parameters.get("action", "")
         check(replace(request, parameters={"action": name}))
         action = self._actions.get(name)
         if action is None:
