@@ -273,6 +273,10 @@ e2e-gitops: $(STAMP) ## fix workloads through a real Argo CD and Gitea on the lo
 	@e2e/cluster/binaries helm > /dev/null
 	@$(BIN)/python -m e2e.gitops $(ARGS)
 
+e2e-flux: $(STAMP) ## install, upgrade and uninstall the chart through a real Flux on the local cluster (ARGS=--help)
+	@e2e/cluster/binaries helm > /dev/null
+	@GOTOOLCHAIN=auto $(BIN)/python -m e2e.flux $(ARGS)
+
 e2e-chart: $(STAMP) ## run the core scenarios against the image and Helm chart
 	@$(BIN)/python -m e2e --chart
 
@@ -362,4 +366,4 @@ release-notes: $(STAMP) ## write release notes from the commits since the last t
 .PHONY: test-properties bench-scale bench-mutation bench-mutation-tests docs test-api generate dashboards picture
 .PHONY: image manifests e2e-proposals e2e-reverts e2e-reference e2e-reference-fast e2e-chart e2e-console e2e-lifecycle
 .PHONY: lint-workflows release wheel chart-package sbom image-archive release-notes
-.PHONY: e2e-gitops test-argocd test-gitops-rendering test-tracing test-terraform test-minimum test-families test-campaign test-controllers
+.PHONY: e2e-flux e2e-gitops test-argocd test-gitops-rendering test-tracing test-terraform test-minimum test-families test-campaign test-controllers

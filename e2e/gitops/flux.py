@@ -42,7 +42,7 @@ class Kustomization(Layout):
 
     async def is_synced(self, commit: str) -> bool:
         live = await self.api.get(path_of(self.objects[-1]))
-        return _is_ready(live) and fields.text(live, "status", "lastAppliedRevision").endswith(commit)
+        return is_ready(live) and fields.text(live, "status", "lastAppliedRevision").endswith(commit)
 
 
 class FluxGenerator(Kustomization):
@@ -80,7 +80,7 @@ class HelmRelease(Kustomization):
         return release + await render_chart(checkout, self.namespace, values)
 
     async def is_synced(self, commit: str) -> bool:
-        return await super().is_synced(commit) and _is_ready(await self.api.get(path_of(self.reconciler)))
+        return await super().is_synced(commit) and is_ready(await self.api.get(path_of(self.reconciler)))
 
 
 class FailedHelmRelease(HelmRelease):
@@ -89,6 +89,7 @@ class FailedHelmRelease(HelmRelease):
     timeout = "15s"
 
 
-def _is_ready(obj: Json) -> bool:
+def is_ready(obj: Json) -> bool:
+    """Return True if the current generation of a Flux object is Ready."""
     expected = {"type": "Ready", "status": "True", "observedGeneration": obj["metadata"]["generation"]}
     return any(expected.items() <= condition.items() for condition in fields.items(obj, "status", "conditions"))

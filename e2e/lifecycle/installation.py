@@ -45,7 +45,7 @@ async def check_uninstall(context: Context) -> None:
     keys = await context.read_keys()
     path = f"{incidents(_ROTATED.namespace)}/{(await _ROTATED.read_incident(context))['metadata']['name']}"
     await context.run_helm("uninstall", "--wait")
-    await wait_for("the release's objects to be deleted", lambda: _poll_release(context), seconds=120, say=context.log)
+    await wait_for_uninstall(context)
     context.check(await context.api.find(path) is not None, "the Incidents are kept")
     context.check(await context.read_keys() == keys, "the keys are kept")
     await context.api.delete(path)
@@ -64,7 +64,7 @@ async def check_reinstall(context: Context) -> None:
     await context.docs.removes()
     namespaces = [outage.namespace for outage in (*UPGRADED, _ROTATED)]
     await run("kubectl", "delete", "namespace", *namespaces, "--wait=false")
-    await _wait_for_deletion(context, *namespaces, OPERATOR_NAMESPACE)
+    await wait_for_deletion(context, *namespaces, OPERATOR_NAMESPACE)
 
 
 async def check_docs(context: Context) -> None:
@@ -77,16 +77,23 @@ async def check_docs(context: Context) -> None:
     await context.docs.operates()
     await context.docs.uninstalls()
     await context.docs.removes()
-    await _wait_for_deletion(context, SHOP, OPERATOR_NAMESPACE)
+    await wait_for_deletion(context, SHOP, OPERATOR_NAMESPACE)
     context.log(f"✓ {len(context.docs.pasted)} command blocks behave as documented")
 
 
-async def _wait_for_deletion(context: Context, *namespaces: str) -> None:
+async def wait_for_deletion(context: Context, *namespaces: str) -> None:
+    """Wait until the namespaces no longer exist."""
+
     async def poll() -> None:
         if remaining := [name for name in namespaces if await context.api.find(f"/api/v1/namespaces/{name}")]:
             raise NotYet(", ".join(remaining))
 
     await wait_for("the namespaces to be deleted", poll, seconds=180, say=context.log)
+
+
+async def wait_for_uninstall(context: Context) -> None:
+    """Wait until every object of the release is deleted."""
+    await wait_for("the release's objects to be deleted", lambda: _poll_release(context), seconds=120, say=context.log)
 
 
 async def _poll_release(context: Context) -> None:
