@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import datetime, timedelta
@@ -16,7 +17,7 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
 from incident_commander.evidence.logs import Level
-from incident_commander.evidence.logs._errors import get_severity, is_error
+from incident_commander.evidence.logs._errors import get_severity, has_error_wording, is_error, parse_http_status
 from incident_commander.evidence.logs._rates import RecentHistory
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.transcript import IndexedLog, LineGroup
@@ -26,6 +27,9 @@ _MAX_PAUSE_FACTOR = 10
 _PAUSE = timedelta(seconds=10)
 _MIN_RECENCY = 0.95
 """Stricter than ``RECENCY_CURRENT``, because a healthy gateway keeps reporting a past backend outage."""
+_MIN_REASON_RATIO = 0.25
+"""A line that explains failed requests is logged for at least this fraction of them."""
+_STATUS_FIELD = re.compile(r'status(?:_?code)?"?[:=] ?"?5\d\d\b', re.IGNORECASE)
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,6 +47,8 @@ class Failing:
     """The start of the current run of errors. Errors before a long pause are excluded."""
     log_started_at: datetime | None
     """The start of the log that contains the errors."""
+    reason: Citation | None = None
+    """The error or warning that accompanies the most frequent error, if that only records a response."""
 
     def began_after(self, at: datetime, within: timedelta) -> bool:
         """Return True if the log starts before ``at`` and the errors began no more than ``within`` after it."""
@@ -94,7 +100,26 @@ def measure_log_failures(case: Case, logs: Iterable[IndexedLog]) -> Failing | No
     citations = tuple(citing.cite_log(parsed.log, group.line) for group, parsed in ordered[:2])
     by_log = group_by(((parsed, group) for group, parsed in errors), lambda pair: pair[0])
     hourly = max(rate for log, lines in by_log.items() for rate in RecentHistory([log]).measure_rates(lines))
-    return Failing(failed / total, hourly, citations, _find_onset(top_group, top_log), top_log.started_at)
+    onset, reason = _find_onset(top_group, top_log), _cite_reason(top_group, top_log)
+    return Failing(failed / total, hourly, citations, onset, top_log.started_at, reason)
+
+
+def _cite_reason(top: LineGroup, parsed: IndexedLog) -> Citation | None:
+    """Cite the most frequent error, or else warning, that is logged together with an access log's failures."""
+    if not _is_response(top.line) or has_error_wording(extract_message(top.line)):
+        return None
+    candidates = (
+        group
+        for group in parsed.remarks
+        if group.count >= _MIN_REASON_RATIO * top.count and group.last >= top.indexes[len(top.indexes) // 2]
+        if get_severity(group.line) >= Level.WARN and not _is_response(group.line)
+    )
+    best = max(candidates, key=lambda group: (get_severity(group.line), group.count), default=None)
+    return citing.cite_log(parsed.log, best.line) if best else None
+
+
+def _is_response(line: str) -> bool:
+    return bool(parse_http_status(line) or _STATUS_FIELD.search(line))
 
 
 def _ends_in_failures(parsed: IndexedLog, successes: int, failures: set[int]) -> bool:

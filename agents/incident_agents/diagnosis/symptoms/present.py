@@ -166,7 +166,7 @@ def _find_request_symptoms(case: Case) -> Iterator[Symptom]:
             is_severe = failures.ratio >= _MIN_ERROR_RATIO and failures.hourly >= _MIN_ERRORS_PER_HOUR
             yield Symptom(
                 f"{workload.ref} is running, but {failures.ratio:.0%} of its log records are errors "
-                f"({extract_message(failures.citations[0].value, 160)})",
+                f"({extract_message((failures.reason or failures.citations[0]).value, 160)})",
                 frozenset({workload.ref}),
                 is_severe and case.is_in_scope(workload.ref, workload.namespace),
                 failures.citations,
