@@ -28,14 +28,15 @@ _HARMLESS = compile_lazily(
     r"|trace|debug|info|notice|warn|warning|error|fatal|critical|dev|development|test|staging|prod|production"
     r"|json|text|yaml|tcp|udp|https?|grpc|tls|utc|utf-?8|localhost"
     r"|-?\d{1,7}(?:\.\d{1,6})?(?:[nuµm]?s|[mhd%]|[kmgt]i?b?)?|v?\d{1,4}(?:\.\d{1,4}){1,3}(?:/\d\d?)?|v\d{1,3})"
-    r"|\$\([\w.-]+\)|\$\{[\w.-]+\}|-X(?:m[xsn]|ss)\d+[kKmMgG]?|-XX:[+-]?[A-Za-z]+(?:=[\d.]+[kKmMgG]?)?"
+    r"|\$\([\w.-]+\)|\$\{[\w.-]+\}|SIG[A-Z]{3,5}[12]?|-X(?:m[xsn]|ss)\d+[kKmMgG]?|-XX:[+-]?[A-Za-z]+(?:=[\d.]+[kKmMgG]?)?"
     rf"|{_PATH}|(?:{_HOST})?:\d{{2,5}}|{_HOST}\.(?:svc|local|internal|example|com|net|org|io)"
     rf"|(?:jdbc:)?[a-z][a-z0-9+]*://{_HOST}(?::\d{{1,5}})?(?:{_PATH})?"
 )
 _DESCRIPTIVE_NAME = compile_lazily(
     r"(?:host|hostname|addr|address|server|service|endpoint|upstream|backend|port|region|zone|mode|level|format|env"
     r"|environment|profile|type|driver|engine|strategy|policy|protocol|scheme|locale|lang|tz|namespace|topic|queue"
-    r"|database|db.?name|schema|table|bucket|feature|version|dir|file|size|byte|limit|count|timeout|worker|currency)s?$",
+    r"|database|db.?name|schema|table|bucket|feature|version|dir|file|size|byte|limit|count|timeout|worker|currency"
+    r"|signal|on.?(?:error|failure)|(?<!trans)action|behaviou?r|algorithm|encoding|charset|codec|compression)s?$",
     re.IGNORECASE,
 )
 _IDENTIFIER = compile_lazily(r"[A-Za-z0-9][\w./-]{0,62}")
