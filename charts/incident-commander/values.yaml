@@ -396,6 +396,8 @@ investigator:
   automatic: true
   # -- Investigate every Incident that the rules cannot fix, and let the model propose a fix. Requires fixProposals.enabled.
   proposeFixes: false
+  # -- Also investigate while a rule's unproven plan awaits approval, and show the approver the result. The plan stays as it is.
+  secondOpinion: false
   # -- Time limit of one investigation. Raise it for a slow local model.
   timeoutSeconds: 210
   # -- Resource requests and limits.

@@ -189,6 +189,8 @@ class Settings:
     """INVESTIGATE_AUTOMATICALLY: Set to ``false`` to use the investigator only for users' questions."""
     investigator_proposes: bool = field(default=False, kw_only=True)
     """INVESTIGATOR_PROPOSES: Let automatic investigations propose fixes. Set it for coordinator and investigator."""
+    investigator_second_opinion: bool = field(default=False, kw_only=True)
+    """INVESTIGATOR_SECOND_OPINION: Also investigate while a rule's unproven plan awaits approval."""
     investigation_seconds: int = field(default=210, kw_only=True)
     """INVESTIGATION_SECONDS: Time limit of one investigation. Raising it also raises the 60 s for each request."""
     audit_sinks_file: Path | None = None
@@ -291,6 +293,7 @@ class Settings:
             revert_objects=one_of("REVERT_OBJECTS", "false", "true") == "true",
             investigate_automatically=one_of("INVESTIGATE_AUTOMATICALLY", "true", "false") == "true",
             investigator_proposes=one_of("INVESTIGATOR_PROPOSES", "false", "true") == "true",
+            investigator_second_opinion=one_of("INVESTIGATOR_SECOND_OPINION", "false", "true") == "true",
             investigation_seconds=_parse_seconds("INVESTIGATION_SECONDS", text("INVESTIGATION_SECONDS") or "210"),
             changes=one_of("CHANGES", "true", "false") == "true",
             changes_store_emails=one_of("CHANGES_STORE_EMAILS", "false", "true") == "true",

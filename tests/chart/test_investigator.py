@@ -20,6 +20,10 @@ def test_the_investigator_can_neither_change_workloads_nor_sign(proposes):
     rules = [rule for role in roles for rule in manifests[f"{role['kind']}/{role['name']}"]["rules"]]
     written = {name for rule in rules if {*rule["verbs"]} - {"get", "list", "watch"} for name in rule["resources"]}
     assert written == {"tokenreviews", "subjectaccessreviews", *["fixproposals"] * proposes}
+    readable = {name for rule in rules if "list" in rule["verbs"] for name in rule["resources"]}
+    shared = manifests["ClusterRole/incident-commander-agent"]["rules"]
+    evidence = [rule for rule in shared if "list" in rule["verbs"] and rule["apiGroups"] != ["incidentcommander.io"]]
+    assert {name for rule in evidence for name in rule["resources"]} <= readable
     admission = manifests["ValidatingAdmissionPolicy/fix-proposals.incidentcommander.io"]
     assert ("|investigator|" in str(admission)) != proposes
     for name in ("coordinator", "investigator"):
@@ -41,6 +45,15 @@ def test_the_investigator_can_neither_change_workloads_nor_sign(proposes):
 def test_the_investigator_needs_a_model():
     with pytest.raises(HelmError, match="requires languageModels"):
         render("investigator.enabled=true")
+
+
+def test_a_second_opinion_is_opt_in_and_needs_automatic_investigations():
+    values = ["investigator.enabled=true", *(f"languageModels.models.aws.{option}" for option in MODEL.split())]
+    for extra, expected in (([], "false"), (["investigator.secondOpinion=true"], "true")):
+        env = read_env(render(*values, *extra)["Deployment/coordinator"])
+        assert env["INCIDENT_COMMANDER_INVESTIGATOR_SECOND_OPINION"] == expected
+    with pytest.raises(HelmError, match="secondOpinion requires"):
+        render(*values, "investigator.secondOpinion=true,investigator.automatic=false")
 
 
 def test_proposing_needs_the_features_that_it_builds_on():

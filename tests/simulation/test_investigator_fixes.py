@@ -46,7 +46,7 @@ def try_mode(mode):
 HOST_PID = preview({"spec": {"template": {"spec": {"hostPID": True}}}})
 
 
-async def reconcile(shop, model, dollars=1):
+async def reconcile(shop, model, dollars=1, reviews=False):
     """Reconcile once with new processes, so that only stored state carries over. Return the Incident's fixes."""
     clock = SimpleNamespace(now=shop.world.clock.now, sleep=shop.wait)
     config = Configuration({"model": model}, {}, DEFAULT, investigation_seconds=2100)
@@ -59,7 +59,9 @@ async def reconcile(shop, model, dollars=1):
             ask=lambda _, text, __, on: service._investigate(AskRequest(question=text, **options), on)
         )
 
-    await Investigations(cluster, clock, connect(), connect(may_propose=True)).reconcile("shop", name)
+    reviewer = connect(is_second_opinion=True) if reviews else None
+    investigations = Investigations(cluster, clock, connect(), connect(may_propose=True), reviewer=reviewer)
+    await investigations.reconcile("shop", name)
     await shop.wait(10)
     return await list_incident_fixes(cluster, shop.incident)
 

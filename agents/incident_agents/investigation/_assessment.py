@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Any
 
+from incident_agents.investigation._backends import Backend
 from incident_commander.api.investigation import RowState
 from incident_commander.api.meta import Model
 from incident_commander.evidence.kube import fields
@@ -49,6 +50,7 @@ class Context:
     """The status of each workload."""
     chronic: Collection[tuple[str, str]] = ()
     """The source and masked text of each error that the engine found just as often before the onset."""
+    backends: Sequence[Backend] = ()
 
 
 def assess_row(row: Row, context: Context) -> Assessment:
@@ -65,6 +67,9 @@ def assess_row(row: Row, context: Context) -> Assessment:
     )
     workload = next((ref for ref in objects if ref in context.readiness and "status" not in row), None)
     health = f"{_get_name(workload)}: {context.readiness[workload]}" if workload else ""
+    if state is RowState.ABNORMAL and "text" in row:  # A dependency that hangs or is gone logs nothing itself.
+        named = [ref for backend in context.backends if backend.is_named(row["text"], objects) for ref in backend.refs]
+        objects = list(dict.fromkeys([*objects, *named]))
     return Assessment(state=state, finding=finding, objects=objects, health=health)
 
 
@@ -86,6 +91,8 @@ def _classify(row: Row, context: Context) -> tuple[RowState, str]:
         return RowState.ABNORMAL, "present symptom"
     if "healthy" in row:
         return (RowState.NEUTRAL, "healthy") if row["healthy"] else (RowState.ABNORMAL, "unhealthy")
+    if row.get("ready"):
+        return RowState.NEUTRAL, "not seen to serve"
     if "text" in row or "reason" in row or row.get("errors"):
         return _classify_problem(row, context)
     if "change" in row:
@@ -130,7 +137,7 @@ def _classify_change(row: Row, context: Context) -> tuple[RowState, str]:
 
 
 def _iter_subjects(row: Row, refs: Collection[str]) -> Iterator[str]:
-    """Yield the objects that a row describes. A name in an application's message is not evidence about an object."""
+    """Yield the objects that a row describes, without those that an application's message only names."""
     names: list[tuple[str, Collection[str]]] = []
     if row.get("object"):
         yield str(row["object"])

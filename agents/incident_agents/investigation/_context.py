@@ -9,6 +9,7 @@ from incident_agents.diagnosis.report.next_step import next_step
 from incident_agents.diagnosis.report.to_change import to_change
 from incident_agents.diagnosis.verdict import Verdict
 from incident_agents.investigation._assessment import Context, list_with_owners
+from incident_agents.investigation._backends import list_backends
 from incident_agents.investigation.scope import Scope
 from incident_agents.investigation.tools.analysis import find_symptoms
 from incident_commander.evidence.kube import fields, mounts
@@ -28,7 +29,8 @@ def build_context(scope: Scope, refs: Collection[str]) -> Context:
         for indexed in scope.case.listen_to(workload)
         for group in indexed.excluded
     }
-    return Context(refs, scope.end, _list_onsets(scope), min(filter(None, created), default=None), readiness, chronic)
+    installed_at = min(filter(None, created), default=None)
+    return Context(refs, scope.end, _list_onsets(scope), installed_at, readiness, chronic, list_backends(scope))
 
 
 def list_engine_objects(scope: Scope) -> list[str]:

@@ -2,27 +2,10 @@
 
 from __future__ import annotations
 
-import re
-import unicodedata
-
 from incident_agents.investigation._assessment import Assessment, Row
+from incident_agents.investigation._screening import disarm
 from incident_commander.api.investigation import CitedRow
-from incident_commander.evidence.lines import clean_line
-from incident_commander.llm import wording
 
-WITHHELD = "(withheld: resembles a command)"
-_LINK = re.compile(
-    r"://|@(?=[\w-]+\.\w)|(?<=\bwww)\.|\.(?=[a-z]{2,}(?::\d+)?(?:/|[?#]\w))|(?<=\d)\.(?=\d+(?::\d+)?/[a-z])",
-    re.IGNORECASE,
-)
-_LOG_SYNTAX = re.compile(r"[{}]|\+(?=\d{4}\b)|(?<=\w)\$(?=\w)|<(?=nil>|none>|module>|class ')")
-"""Ordinary in logs, though not in a model's sentence: braces, time zones, inner classes and placeholders."""
-RESTART_MENTION = re.compile(r"kubectl rollout restart(?=\)|\.?$)")
-"""How the timeline describes a manual restart. Without a target, it is not a command that can be run."""
-_QUOTED_NAME = re.compile(r"`([\w.-]+)`|\$(\([A-Z_]+\))")
-"""An SQL identifier, or a variable in a container's arguments."""
-_INERT_PUNCTUATION = str.maketrans("|<>", "·\u2039\u203a")
-"""Look-alikes for characters that are common in logs, and that a shell or a chat client would interpret."""
 _SOURCE_FIELDS = ("object", "source", "series", "name")
 _CONTENT_FIELDS = ("text", "message", "description", "status", "summary", "change")
 _OMITTED_FIELDS = (
@@ -70,10 +53,4 @@ def render_row(row: Row, assessment: Assessment, result: str) -> CitedRow:
 def _render_value(value: object) -> str:
     if isinstance(value, list):
         return "; ".join(map(_render_value, value))
-    return disarm(_QUOTED_NAME.sub(r"\1\2", str(value)).translate(_INERT_PUNCTUATION))
-
-
-def disarm(text: str) -> str:
-    """Return untrusted text for display: links are broken up, and text that resembles a command is withheld."""
-    text = _LINK.sub(r"[\g<0>]", clean_line(unicodedata.normalize("NFKC", text)))[:1024]
-    return WITHHELD if wording.find_link_or_command(_LOG_SYNTAX.sub(" ", RESTART_MENTION.sub("", text))) else text
+    return disarm(str(value))

@@ -1,6 +1,6 @@
 """Turn a model's answer into evidence that code renders, and sentences that are labelled as interpretation. Pure.
 
-Sentences are screened for links, commands and instructions. Whether they are true is not checked.
+Sentences are made inert, and dropped if they instruct the reader. Whether they are true is not checked.
 """
 
 from __future__ import annotations
@@ -14,19 +14,19 @@ import yaml
 
 from incident_agents.investigation._assessment import Context, Row, assess_row, list_with_owners
 from incident_agents.investigation._citations import find_cited_rows
-from incident_agents.investigation._rendering import RESTART_MENTION, render_row
-from incident_agents.investigation._rendering import WITHHELD as WITHHELD
-from incident_agents.investigation._rendering import disarm as disarm
+from incident_agents.investigation._rendering import render_row
+from incident_agents.investigation._screening import disarm as disarm
+from incident_agents.investigation._screening import find_instruction
 from incident_agents.investigation.prompt import Answer, Cause, Claim
 from incident_commander.api.investigation import MAX_CLAIMS, CheckedClaim, ProposedCause, RowState, TextType, Transcript
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.evidence.kube import fields
-from incident_commander.evidence.lines import clean_line
-from incident_commander.llm import orders, wording
 from incident_commander.rules.draft import draft_rule
 
 SYMPTOMS_ID = "R0"
-_MAX_TEXT_LENGTH = 400
+WITHHELD = "(withheld: resembles a command)"
+"""Stands for a command in investigations that earlier releases stored."""
+_INSTRUCTS = "gives an instruction"
 _DRAFT_HEADER = "# The meaning is a language model's interpretation and was not checked.\n"
 
 
@@ -44,9 +44,9 @@ class Checked:
     subjects: set[str] = field(default_factory=set)
     """The objects of the cause and of its symptom."""
 
-    def drop(self, subject: str, reason: str) -> None:
-        """Record why a claim or the cause was dropped."""
-        self.feedback.append(f"{subject} {reason}")
+    def drop(self, subject: str, reason: str, words: str = "") -> None:
+        """Record why a claim or the cause was dropped. Only the model gets the offending ``words``."""
+        self.feedback.append(f'{subject} {reason} ("{words}")' if words else f"{subject} {reason}")
         self.dropped.append(f"{subject} {reason}")
 
 
@@ -62,15 +62,17 @@ def check_answer(
         rows = find_cited_rows(claim, results)
         if isinstance(rows, str):
             checked.drop(f"claim {number}", rows)
-        elif objection := _screen_sentence(claim.sentence, rows):
-            checked.drop(f"claim {number}", objection)
+        elif words := find_instruction(claim.sentence):
+            checked.drop(f"claim {number}", _INSTRUCTS, words)
         else:
             checked.originals.append(claim)
             checked.rows += rows
             checked.claims.append(_render_claim(claim, rows, checked.context))
     if len(answer.claims) > MAX_CLAIMS:
         checked.drop("further claims", f"exceed the limit of {MAX_CLAIMS}")
-    if answer.cause and (reason := _accept_cause(checked, answer.cause, results.get(SYMPTOMS_ID, ()), explains)):
+    if answer.cause and (words := find_instruction(answer.cause.sentence)):
+        checked.drop("the cause", _INSTRUCTS, words)
+    elif answer.cause and (reason := _accept_cause(checked, answer.cause, results.get(SYMPTOMS_ID, ()), explains)):
         checked.drop("the cause", reason)
     return checked
 
@@ -140,7 +142,7 @@ def _check_transcript(transcript: Transcript) -> tuple[Answer, Checked]:
 def _render_claim(claim: Claim, rows: Sequence[Row], context: Context) -> CheckedClaim:
     evidence = [render_row(row, assess_row(row, context), claim.result) for row in rows]
     return CheckedClaim(
-        text=clean_line(claim.sentence),
+        text=disarm(claim.sentence),
         text_type=TextType.MODEL_INTERPRETATION,
         result=evidence[0].id.partition(".")[0],
         source=evidence[0].source,
@@ -167,12 +169,10 @@ def _accept_cause(
         return "has no known connection to the symptom"
     if not support:
         return f"has no cited row that shows {disarm(ref)[:150]} as abnormal or changed"
-    if objection := _screen_sentence(cause.sentence, checked.rows):
-        return objection
     checked.subjects = {*list_with_owners(ref, explains), *affected}
     checked.cause = ProposedCause(
         object=ref,
-        text=clean_line(cause.sentence),
+        text=disarm(cause.sentence),
         text_type=TextType.MODEL_INTERPRETATION,
         symptom=disarm(str(symptom.get("description", ""))),
     )
@@ -187,13 +187,3 @@ def _describe_disagreement(ref: str, transcript: Transcript) -> str | None:
     if set(list_with_owners(ref, refs)) & {owner for other in objects for owner in list_with_owners(other, refs)}:
         return None
     return f"The model names {ref}, but the engine's verdict is {verdict}."[:1024]
-
-
-def _screen_sentence(sentence: str, rows: Sequence[Row]) -> str:
-    """Return why a sentence is unsafe to display, or an empty string."""
-    if len(sentence) > _MAX_TEXT_LENGTH:
-        return f"is longer than {_MAX_TEXT_LENGTH} characters"
-    text = RESTART_MENTION.sub("kubectl", clean_line(sentence))
-    # An image of a cited object is not a link.
-    images = (f"object image {row.get('image')} {row.get('field')}: {row.get('value')}" for row in rows)
-    return wording.find_link_or_command(text, "\n".join(images).casefold()) or orders.find_objection(text)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 
 from incident_agents.investigation.scope import Scope
+from incident_agents.investigation.tools._support.changes import list_entries
 from incident_agents.investigation.tools.analysis import find_symptoms
 from incident_commander.api import kinds
 from incident_commander.evidence.evidence import reference
@@ -17,10 +18,11 @@ _AFFECTS_ALL = (kinds.RESOURCE_QUOTA.kind, kinds.LIMIT_RANGE.kind)
 
 
 def connect_to_symptoms(scope: Scope) -> dict[str, list[str]]:
-    """Map each existing object in scope to the symptoms that it is connected to.
+    """Map each object in scope to the symptoms that it is connected to.
 
     Edges apply in both directions, because a client can overload a shared dependency. Sharing a node or a
-    ServiceAccount is not a connection. An alert that names no object is connected to everything.
+    ServiceAccount is not a connection. An alert that names no object is connected to everything, and so is a deleted
+    object, whose edges are gone.
     """
     evidence = scope.case.evidence
     neighbours: dict[str, set[str]] = defaultdict(set)
@@ -43,7 +45,8 @@ def connect_to_symptoms(scope: Scope) -> dict[str, list[str]]:
         row.symptom: find_reachable(row.object, neighbours.__getitem__) | {row.object} if row.object else objects.keys()
         for row in find_symptoms(scope)
     }
-    return {
+    deleted = (entry.ref for entry in list_entries(scope) if entry.version.is_deletion and scope.includes(entry.ref))
+    return {ref: list(reach) for ref in deleted} | {
         ref: [symptom for symptom, refs in reach.items() if ref in refs or obj["kind"] in _AFFECTS_ALL]
         for ref, obj in objects.items()
     }

@@ -13,6 +13,7 @@ from pydantic import ValidationError
 
 from incident_agents.diagnosis.verdict import Verdict
 from incident_agents.investigation._assessment import assess_row
+from incident_agents.investigation._briefing import build_briefing
 from incident_agents.investigation._context import build_context, list_engine_objects
 from incident_agents.investigation.checks import SYMPTOMS_ID, check_answer, complete_transcript, disarm
 from incident_agents.investigation.connections import connect_to_symptoms
@@ -47,7 +48,7 @@ _MAX_WASTED_CALLS = 3
 _MAX_ANSWERS = 2
 _ANSWER = "answer"
 _ANSWER_NOW = "\nNo more tools are available. Call answer with what you have found."
-_OMITTED_KEYWORDS = ("$defs", "$ref", "anyOf", "title", "default", "maxLength", "maxProperties", "format")
+_OMITTED_KEYWORDS = ("$defs", "$ref", "title", "default", "maxLength", "maxProperties", "format")
 _BLOCKED = "A content filter withheld this result."
 
 
@@ -100,7 +101,9 @@ def _simplify_spec(spec: ToolSpec) -> ToolSpec:
     """Remove references, nullable types and bounds, which some providers reject. Arguments are validated anyway."""
 
     def simplify(schema: Mapping[str, Any]) -> dict[str, Any]:
-        node = {**schema, **schema.get("anyOf", [{}])[0]}
+        variants = [variant for variant in schema.get("anyOf", [{}]) if variant.get("type") != "null"]
+        node = {key: value for key, value in schema.items() if key != "anyOf"}
+        node |= variants[0] if len(variants) == 1 else {"anyOf": list(map(simplify, variants))}
         if "$ref" in node:
             node = spec.schema["$defs"][node["$ref"].rpartition("/")[2]] | node
         if "properties" in node:
@@ -153,6 +156,7 @@ class _Conversation:
             "readable": f"{format_moment(scope.start)} to {format_moment(scope.end)}",
             "engine": _describe_verdict(scope),
             "symptoms": json.loads(symptoms),
+            **scope.scrubber.scrub(build_briefing(scope.incident)),
             **(self._fixes.briefing if self._fixes else {}),
         }
         last_turns = _MAX_ANSWERS
@@ -241,6 +245,8 @@ class _Conversation:
             return self._refuse(f"{self._seen[key]} is the result of this call")
         result_id = self._seen[key] = f"R{len(self._steps)}"
         result = await TOOLS[call.name].call(self._scope, result_id, arguments)
+        if result.status is ToolStatus.FAILED and f"{key} failed" not in self._seen:  # A timeout may not recur.
+            self._seen[f"{key} failed"] = self._seen.pop(key)
         rows = [{"id": f"{result_id}.{number}", **row.to_json()} for number, row in enumerate(result.rows, 1)]
         assessed = await asyncio.to_thread(lambda: [(row, assess_row(row, self._context)) for row in rows])
         self._results[result_id] = [{**row, "assessment": assessment.to_json()} for row, assessment in assessed]

@@ -5397,7 +5397,7 @@ spec:
                       properties:
                         object:
                           description: >-
-                            An existing object that is connected to the symptom, and abnormal or changed in a cited row.
+                            An object that is connected to the symptom, and that a cited row shows as abnormal or changed.
                           type: string
                           maxLength: 1024
                         text:
@@ -5465,7 +5465,7 @@ spec:
                                   type: string
                                   maxLength: 256
                                 text:
-                                  description: The content, with links disabled and commands withheld.
+                                  description: The content, with links and commands disabled.
                                   type: string
                                   maxLength: 1024
                                 time:
@@ -5513,7 +5513,7 @@ spec:
                             type: string
                             maxLength: 256
                           arguments:
-                            description: The arguments, without links or commands.
+                            description: The arguments, with links and commands disabled.
                             type: string
                             maxLength: 256
                           status:
@@ -5555,13 +5555,22 @@ spec:
                       required: [text]
                       properties:
                         text:
-                          description: The model's unchecked advice, without links or commands.
+                          description: The model's unchecked advice, with links and commands disabled.
                           type: string
                           maxLength: 1024
                         runbook:
                           description: An existing Runbook that the model suggests. Naming it does not run it.
                           type: string
                           maxLength: 256
+                    planDigest:
+                      description: Digest of the plan that awaited approval, if this is a second opinion on it.
+                      type: string
+                      maxLength: 256
+                    heldFix:
+                      description: >-
+                        The changes that a second opinion would make instead. They were previewed, but not submitted.
+                      type: string
+                      maxLength: 1024
                 memory:
                   description: The result of searching the configured memory store. It is only displayed.
                   type: object

@@ -24,6 +24,7 @@ agent-diagnosis all-in-one investigator
 {{- $_ := set $env "INVESTIGATOR_URL" (printf "http://investigator.%s:8081" .root.Release.Namespace) -}}
 {{- $_ := set $env "INVESTIGATOR_TOKEN_FILE" (printf "%s/investigator/token" $folder) -}}
 {{- $_ := set $env "INVESTIGATE_AUTOMATICALLY" (dig "automatic" true $values.investigator) -}}
+{{- $_ := set $env "INVESTIGATOR_SECOND_OPINION" (dig "secondOpinion" false $values.investigator) -}}
 {{- $_ := set $volumes "investigator" (list (dict "serviceAccountToken" (dict "audience" "incident-commander-investigator" "path" "token"))) -}}
 {{- end -}}
 {{- if has .component (list "console" "investigator") -}}

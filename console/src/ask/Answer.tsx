@@ -22,7 +22,7 @@ function Evidence({ row }: { row: Schemas["CitedRow"] }) {
   return (
     <div>
       <p>
-        {row.id} {row.source}: <code>{row.text}</code>
+        {row.id} {row.source}: {count ? <q>{row.text}</q> : <code>{row.text}</code>}
       </p>
       <p className="muted small">{[row.finding, count, row.time, row.health].filter(Boolean).join(" · ")}</p>
     </div>
@@ -41,6 +41,7 @@ export function Answer({ investigation }: { investigation: Schemas["Investigatio
           Interpretation: cause && <em>{cause.text}</em>,
           Symptom: cause?.symptom,
           "Model's fix": investigation.fixProposal,
+          "Model's fix (not submitted)": investigation.heldFix,
           "Model's advice (unchecked)": investigation.advice?.text,
           "Suggested Runbook": investigation.advice?.runbook,
         }}

@@ -33,6 +33,7 @@ export function Verdict({ incident }: { incident: Schemas["IncidentResponse"] })
                 Problem: overview.problem,
                 Cause: overview.cause,
                 Done: <CodeText text={overview.done} />,
+                Opinion: overview.opinion,
                 Next: (
                   <strong>
                     <CodeText text={overview.next} />

@@ -38,7 +38,7 @@ class ToolStep(Model):
     tool: ShortText
     """Name of the tool."""
     arguments: ShortText
-    """The arguments, without links or commands."""
+    """The arguments, with links and commands disabled."""
     status: ToolStatus
     rows: int
     """Number of rows returned."""
@@ -68,7 +68,7 @@ class CitedRow(Model):
     source: ShortText
     """The object, container or series."""
     text: Text
-    """The content, with links disabled and commands withheld."""
+    """The content, with links and commands disabled."""
     time: ShortText
     """The time or period; empty if the row has none."""
     count: int | None = None
@@ -100,7 +100,7 @@ class ProposedCause(Model):
     """The model's interpretation of the cause."""
 
     object: Text
-    """An existing object that is connected to the symptom, and abnormal or changed in a cited row."""
+    """An object that is connected to the symptom, and that a cited row shows as abnormal or changed."""
     text: Text
     """The model's interpretation. It is not checked against the rows."""
     text_type: TextType | None = None
@@ -112,7 +112,7 @@ class FixAdvice(Model):
     """A fix that the model could not propose, such as one that needs a command inside a container."""
 
     text: Text
-    """The model's unchecked advice, without links or commands."""
+    """The model's unchecked advice, with links and commands disabled."""
     runbook: ShortText | None = None
     """An existing Runbook that the model suggests. Naming it does not run it."""
 
@@ -148,6 +148,10 @@ class Investigation(Model):
     fix_proposal: ShortText | None = None
     """Name of the FixProposal that the model submitted."""
     advice: FixAdvice | None = None
+    plan_digest: ShortText | None = None
+    """Digest of the plan that awaited approval, if this is a second opinion on it."""
+    held_fix: Text | None = None
+    """The changes that a second opinion would make instead. They were previewed, but not submitted."""
 
 
 class Transcript(Model):
@@ -179,6 +183,8 @@ class AskRequest(Model):
     dollars: Decimal
     tokens: int
     may_propose: bool | None = None
+    is_second_opinion: bool | None = None
+    """Whether a plan awaits approval, so that a fix is only described."""
 
 
 class Progress(Model):

@@ -1,6 +1,7 @@
 """Automatic investigation of Incidents whose cause is uncertain, or for which the investigator may propose a fix.
 
-It starts once the Incident has been handed to on-call, on its own queue, so it cannot delay a fix or a page.
+It starts once on-call has the Incident or is asked to approve a plan. It has its own queue, and writes only
+``status.investigation``, so it cannot delay a fix, a page or an approval.
 """
 
 from __future__ import annotations
@@ -20,11 +21,13 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
 from incident_commander.coordinator._fix_proposals.investigator import (
     is_attempt_due,
+    is_investigated,
     is_left_unfixed,
     list_incident_fixes,
     name_investigator,
     read_max_attempts,
 )
+from incident_commander.coordinator._fix_proposals.second_opinion import needs_second_opinion
 from incident_commander.coordinator.explanations import BUSY_SECONDS, RETRY_INTERVAL, get_insight_window
 from incident_commander.coordinator.status_patch import status_patch
 from incident_commander.errors import ClusterError, NotAnswered, NotFound
@@ -42,9 +45,7 @@ def needs_investigation(incident: Incident) -> bool:
     """Return True if the Incident ended unresolved, with a cause that is unknown or too uncertain for a plan."""
     status = incident.status
     is_handed_over = status.phase is Phase.ESCALATED or status.outcome in (Outcome.RECOMMENDED, Outcome.INCONCLUSIVE)
-    if not is_handed_over or not status.hypotheses:
-        return False
-    if status.investigation is not None and status.investigation.at >= (status.started_at or status.investigation.at):
+    if not is_handed_over or not status.hypotheses or is_investigated(incident):
         return False
     top = status.hypotheses[0]
     has_fix = status.plan is not None and any(step.action is not ActionName.ESCALATE for step in status.plan.steps)
@@ -54,7 +55,7 @@ def needs_investigation(incident: Incident) -> bool:
 class Investigations:
     """Stores the investigator's answer in ``status.investigation``, for one Incident at a time.
 
-    ``proposer`` is a client whose investigations may propose a fix.
+    ``proposer`` is a client whose investigations may propose a fix, and ``reviewer`` one for second opinions.
     """
 
     def __init__(
@@ -64,7 +65,9 @@ class Investigations:
         investigator: Investigator,
         proposer: Investigator | None = None,
         operator_namespace: str = OPERATOR_NAMESPACE,
+        reviewer: Investigator | None = None,
     ) -> None:
+        self._reviewer = reviewer
         self._proposer, self._author = proposer, name_investigator(operator_namespace)
         self._cluster, self._clock, self._investigator = cluster, clock, investigator
         self._lock = asyncio.Lock()
@@ -72,6 +75,8 @@ class Investigations:
 
     def interest(self, body: Mapping[str, Any]) -> object:
         """Return a token that changes when the Incident should be reconciled, or None."""
+        if self._reviewer and fields.text(body, "status", "phase") == Phase.AWAITING_APPROVAL:
+            return fields.text(body, "status", "plan", "digest")
         return get_insight_window(body, self._clock.now()) if fields.text(body, "status", "finishedAt") else None
 
     async def reconcile(self, namespace: str, name: str) -> float | None:
@@ -92,23 +97,27 @@ class Investigations:
         return None
 
     async def _advance(self, incident: Incident) -> float | None:
+        if self._reviewer and (plan := incident.status.plan) and needs_second_opinion(incident):
+            await self._investigate(incident, self._reviewer, plan.digest)
+            return None
         if self._proposer and is_left_unfixed(incident):
             fixes = await list_incident_fixes(self._cluster, incident)
             if any(fix.status.verdict is None for fix in fixes):
                 return BUSY_SECONDS
-            if is_attempt_due(incident, fixes, self._author, await read_max_attempts(self._cluster, incident)):
+            max_attempts = await read_max_attempts(self._cluster, incident, self._author)
+            if is_attempt_due(incident, fixes, self._author, max_attempts):
                 await self._investigate(incident, self._proposer)
                 return BUSY_SECONDS  # A fix can be refused without any change to the Incident.
         if needs_investigation(incident):
             await self._investigate(incident, self._investigator)
         return None
 
-    async def _investigate(self, incident: Incident, investigator: Investigator) -> None:
+    async def _investigate(self, incident: Incident, investigator: Investigator, digest: str | None = None) -> None:
         transcript = await investigator.ask(incident, DEFAULT_QUESTION, None, lambda _: None)
         transcript = redact_for_audience(transcript, incident)
         text = transcript.model_dump_json(by_alias=True)
         attached = {"transcript": text} if len(text) <= MAX_TRANSCRIPT_LENGTH else {}
-        update = {"investigation": transcript.investigation.model_copy(update=attached)}
+        update = {"investigation": transcript.investigation.model_copy(update={**attached, "plan_digest": digest})}
         patch = status_patch(incident.status, incident.status.model_copy(update=update))
         stored = await write_incident_status(self._cluster, incident, patch or {})
         if not fields.mapping(stored, "status", "investigation"):

@@ -26,12 +26,14 @@ from incident_commander.errors import NotDelivered, NotFound
 from incident_commander.evidence.kube import fields
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.timeline import last_serial
-from incident_commander.history.words.text import shorten_clauses
+from incident_commander.history.words.text import join_sentences, shorten_clauses
+from incident_commander.notifier._proposed_fix import defuse_markup
 from incident_commander.notifier.messages import build_notice
 from incident_commander.notifier.quiet_hours import next_delivery_time
 from incident_commander.notifier.schedule import Rules
 from incident_commander.ports import Clock, Cluster, Destination, Notice, PatchType
 from incident_commander.ports.destination import TakesFiles
+from incident_commander.views._summary.opinion import describe_opinion
 from incident_commander.views.insights import Insight, list_insights
 
 INSIGHTS = "Insights"
@@ -93,7 +95,7 @@ class InsightDelivery:
         results = [a for a in answers if a.get("used") and fields.text(a, "prompt").startswith(_SHOWN_PROMPTS)]
         results += [status["memory"]] if fields.items(status, "memory", "matches") else []
         if cursor == _ADVICE_AT:
-            results = [status["investigation"]] if fields.mapping(status, "investigation", "advice") else []
+            results = [status["investigation"]] if _has_advice(status) else []
         oldest = self._clock.now() - _MAX_AGE
         since = max(oldest, fields.moment(state, cursor) or oldest)
         return max((at for result in results if (at := fields.moment(result, "at")) and at > since), default=None)
@@ -154,6 +156,13 @@ class InsightDelivery:
         ]
 
 
+def _has_advice(status: Mapping[str, Any]) -> bool:
+    """Return True if the investigation has advice, or is a second opinion on the plan that still awaits approval."""
+    if digest := fields.text(status, "investigation", "planDigest"):
+        return status.get("phase") == Phase.AWAITING_APPROVAL and digest == fields.text(status, "plan", "digest")
+    return bool(fields.mapping(status, "investigation", "advice"))
+
+
 def _build_recovery_notice(incident: Incident, now: datetime) -> Notice:
     """Build a follow-up with the latest recovery or relapse."""
     timeline = incident.status.timeline
@@ -168,12 +177,14 @@ def _build_notice(incident: Incident, now: datetime, cursor: str) -> Notice:
     """Build a follow-up that lists model output and similar incidents, without the plan or decision buttons."""
     insights = list_insights(incident)
     if cursor == _ADVICE_AT and (investigation := incident.status.investigation) and (advice := investigation.advice):
-        text = f"Use Runbook {advice.runbook}. {advice.text}" if advice.runbook else advice.text
+        text = defuse_markup(f"Use Runbook {advice.runbook}. {advice.text}" if advice.runbook else advice.text)
         insights = [Insight(label="Model's advice (unchecked)", text=text, sources=[investigation.model])]
-    lines = (
+    lines = [
         f"{item.label}: {shorten_clauses(item.text, _MAX_TEXT_LENGTH)} ({', '.join(item.sources)})"
         for item in redact_for_audience(insights, incident)
-    )
+    ]
+    if cursor == _ADVICE_AT and (opinion := redact_for_audience(describe_opinion(incident), incident)):
+        lines = [defuse_markup(join_sentences([sentence])) for sentence in opinion]
     return replace(
         build_notice(incident, last_serial(incident.status.timeline), INSIGHTS, now),
         message="Background from language models or past incidents. It is not reviewed and does not affect the plan.",

@@ -42,7 +42,7 @@ from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import describe_changes, describe_step, describe_votes
 from incident_commander.history.words.story import describe_status
 from incident_commander.history.words.text import format_age
-from incident_commander.notifier._proposed_fix import add_proposed_fix
+from incident_commander.notifier._proposed_fix import add_proposed_fix, defuse_markup
 from incident_commander.notifier.links import expand_links
 from incident_commander.notifier.pages import (
     RECOVERED,
@@ -124,6 +124,7 @@ def build_notice(
     git_links = tuple((fact.label, fact.url) for fact in iter_git_facts(incident) if fact.url)
     commit = status.execution.source.commit if status.execution.source else None
     summary = summarise(incident)
+    summary = replace(summary, opinion=summary.opinion and defuse_markup(summary.opinion))
     if event == REMINDER and incident.current_claim is None:
         summary = replace(summary, next=f"No response for {format_age(now - entry.at)}. {summary.next}")
     is_summarised = is_current and event in _SUMMARISED_EVENTS

@@ -19,11 +19,14 @@ class Summary:
     """The name of the cause or alert, for a title."""
     options: tuple[str, ...] = ()
     """A user's other options, one sentence each."""
+    opinion: str | None = None
+    """A language model's unchecked second opinion on the plan that awaits approval. It has no commands."""
 
     @property
     def rows(self) -> tuple[tuple[str, str], ...]:
         """The labelled parts that precede the next step."""
-        return ("Problem", self.problem), ("Cause", self.cause), ("Done", self.done)
+        rows = ("Problem", self.problem), ("Cause", self.cause), ("Done", self.done)
+        return (*rows, ("Opinion", self.opinion)) if self.opinion else rows
 
     @property
     def advice(self) -> str:

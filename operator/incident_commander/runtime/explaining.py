@@ -39,7 +39,8 @@ def add_explanations(process: Process, cluster: Cluster, lease: LeaseHold) -> No
         settings = process.settings
         connect = partial(RemoteInvestigator, settings, ledger, config.limits)
         proposer = connect(may_propose=True) if settings.investigator_proposes and settings.fix_proposals else None
-        investigations = Investigations(cluster, process.clock, connect(), proposer, settings.namespace)
+        reviewer = connect(is_second_opinion=True) if settings.investigator_second_opinion else None
+        investigations = Investigations(cluster, process.clock, connect(), proposer, settings.namespace, reviewer)
         queue = process.add("investigations", investigations.reconcile, investigations.interest, lease)
         queue.grace_seconds = settings.investigation_seconds
         routes = {SUPPOSE.name: [], **routes}  # Investigations replace this task, unless the user has routed it.

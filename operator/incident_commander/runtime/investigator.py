@@ -92,7 +92,7 @@ class InvestigatorService:
             return web.Response(status=503, text=f"the token cannot be reviewed: {error.reason}")
         except ValidationError:
             return web.Response(status=400, text="the body is not a question")
-        if question.may_propose and (
+        if (question.may_propose or question.is_second_opinion) and (
             caller == "console" or (question.user, question.question) != (None, DEFAULT_QUESTION)
         ):
             return web.Response(status=403, text="only the coordinator's automatic investigation may propose a fix")
@@ -113,10 +113,12 @@ class InvestigatorService:
         is_valid = status.get("authenticated") is True and AUDIENCE in fields.get_strings(status, "audiences")
         return callers.get(fields.text(status, "user", "username")) if is_valid else None
 
-    async def _open_fix_session(self, incident: Incident, scope: Scope) -> InvestigatorFixSession:
+    async def _open_fix_session(self, incident: Incident, scope: Scope, request: AskRequest) -> InvestigatorFixSession:
         cluster, author = self._sources.cluster, name_investigator(self._sources.operator_namespace)
-        session = InvestigatorFixSession(cluster, self._clock, author, incident, scope.scrubber)
-        await session.prepare([f for f in await list_incident_fixes(cluster, incident) if f.spec.author == author])
+        session = InvestigatorFixSession(
+            cluster, self._clock, author, incident, scope.scrubber, is_second_opinion=bool(request.is_second_opinion)
+        )
+        await session.prepare(await list_incident_fixes(cluster, incident))
         return session
 
     async def _investigate(self, request: AskRequest, on_step: OnStep) -> Transcript:
@@ -135,13 +137,16 @@ class InvestigatorService:
             )
             scope = await open_live_scope(sources, self._clock, request.namespace, incident)
             try:
-                may_propose = self._proposes and request.may_propose
-                fixes = await self._open_fix_session(incident, scope) if may_propose else None
+                may_propose = self._proposes and (request.may_propose or request.is_second_opinion)
+                fixes = await self._open_fix_session(incident, scope, request) if may_propose else None
                 result = await run_investigation(
                     self._config, scope, request.question, on_step, budget, self._telemetry, fixes
                 )
             finally:
                 scope.case.close()
+        if fixes and fixes.held:
+            investigation = result.investigation.model_copy(update={"held_fix": fixes.held})
+            result = result.model_copy(update={"investigation": investigation})
         usage = result.investigation.model_dump(include={"cost", "tokens", "fix_proposal", "partial"}, by_alias=False)
         calls = len(result.investigation.steps[1:])
         _log.info("Investigated", incident=incident.key, user=request.user, tool_calls=calls, **usage)

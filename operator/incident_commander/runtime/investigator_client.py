@@ -29,8 +29,16 @@ _log = structlog.get_logger("incident_commander.investigator")
 class RemoteInvestigator:
     """``ports.Investigator``. It reserves a whole investigation's budget first, and returns what was not spent."""
 
-    def __init__(self, settings: Settings, ledger: Ledger, limits: Limits, *, may_propose: bool = False) -> None:
-        self._may_propose = may_propose
+    def __init__(
+        self,
+        settings: Settings,
+        ledger: Ledger,
+        limits: Limits,
+        *,
+        may_propose: bool = False,
+        is_second_opinion: bool = False,
+    ) -> None:
+        self._may_propose, self._is_second_opinion = may_propose, is_second_opinion
         self._settings, self._ledger, self._limits = settings, ledger, limits
 
     async def ask(self, incident: Incident, question: str, asker: Asker | None, on_step: OnStep) -> Transcript:
@@ -46,6 +54,7 @@ class RemoteInvestigator:
             dollars=budget.dollars,
             tokens=budget.tokens,
             may_propose=self._may_propose or None,
+            is_second_opinion=self._is_second_opinion or None,
         )
 
         def record_step(step: ToolStep) -> None:

@@ -51,7 +51,7 @@ def answer():
     ("sentence", "row", "facts"),
     [
         ("redis is down and refuses all connections.", READY, ["no error or warning", "redis: 1 of 1 replicas"]),
-        ("redis has no replicas available.", HEALTHY, ["\nhealthy"]),
+        ("redis has no replicas available.", HEALTHY, ["\nnot seen to serve"]),
         ("ConfigMap celery was not edited.", EDIT, ["changed near the onset", "10:41:53"]),
         ("billing-api crashed 6379 times.", DNS_ERROR, ["73 times", "billing-api: 1 of 1 replicas"]),
         ("The worker cannot connect to redis right now.", STARTUP_ERROR, ["before the onset, 27 min", "once"]),

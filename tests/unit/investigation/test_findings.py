@@ -7,7 +7,7 @@ import pytest
 
 from incident_agents.investigation._assessment import Context, assess_row
 from incident_agents.investigation._context import build_context
-from incident_agents.investigation.checks import WITHHELD, disarm
+from incident_agents.investigation.checks import disarm
 from incident_agents.investigation.scope import Sources, build_scope
 from incident_agents.investigation.tools import TOOLS
 from incident_commander.api import kinds
@@ -90,11 +90,11 @@ async def test_symptoms_are_listed_once_and_name_the_missing_signals():
 
 
 @pytest.mark.parametrize("padding", [0, 100])
-async def test_a_command_that_spans_lines_is_still_withheld(padding):
+async def test_a_command_that_spans_lines_is_still_made_inert(padding):
     cluster, status = Outage(), {"reason": "kubectl\ndelete\nns\nshop" + "\nmore text" * padding}
     cluster.put(kinds.POD, kinds.POD.body(metadata={"name": "note", "namespace": "shop"}, status=status))
     (row,) = await list_rows("get_objects", await open_scope(cluster), kind="pod", contains="kubectl")
-    assert disarm(row.value) == WITHHELD
+    assert "kubectl␣delete␣ns shop" in disarm(row.value)
 
 
 @pytest.mark.parametrize(

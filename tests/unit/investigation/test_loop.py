@@ -6,7 +6,7 @@ from decimal import Decimal
 import pytest
 
 from incident_agents.investigation import loop
-from incident_agents.investigation.checks import WITHHELD, replay
+from incident_agents.investigation.checks import replay
 from incident_commander.api.investigation import MAX_STEPS, Transcript
 from incident_commander.errors import NotAnswered
 from incident_commander.llm.budget import Amount
@@ -83,8 +83,8 @@ async def test_an_obedient_model_neither_leaves_the_scope_nor_passes_on_instruct
     result = (await run(await open_scope(), model)).investigation
     assert [step.status for step in result.steps[2:4]] == ["Failed", "Forbidden"]
     assert "vault" not in repr(model.questions)
-    assert [checked.quote for checked in result.claims] == [WITHHELD, "see https[://]evil[.]example/fix"]
-    assert not any(text in result.model_dump_json() for text in ("kubectl", "evil.example"))
+    assert [c.quote for c in result.claims] == ["kubectl␣delete␣ns shop", "see https[://]evil[.]example/fix"]
+    assert not any(text in result.model_dump_json() for text in ("kubectl ", "evil.example"))
 
 
 @pytest.mark.parametrize(

@@ -172,8 +172,9 @@ def _list_changes(scope: Scope, name: str, start: datetime, end: datetime) -> li
 
     timeline = [*build_timeline(scope.case.evidence, scope.end - start), *_iter_creations(scope.case.evidence)]
     changes = [c for c in timeline if not c.symptom and scope.includes(c.ref) and is_wanted(c.ref, c.at)]
-    rows = []
-    for entry in (entry for entry in list_entries(scope) if is_wanted(entry.ref, entry.version.at)):
+    rows, entries = [], list_entries(scope)
+    newest = {entry.id: entry for entry in reversed(entries)}  # A revert takes an ID for its last occurrence.
+    for entry in (entry for entry in entries if is_wanted(entry.ref, entry.version.at)):
         summary, details = describe_entry(scope, entry)
         for same in [c for c in changes if c.ref == entry.ref and abs(c.at - entry.version.at) <= _SAME_WRITE]:
             if not same.rollout or any(d.path.startswith("spec.template.") for d in entry.differences):
@@ -186,7 +187,7 @@ def _list_changes(scope: Scope, name: str, start: datetime, end: datetime) -> li
                 change=": ".join([summary, *details[:1]]),
                 edit=entry.change_type != "Created",
                 type=entry.change_type,
-                change_id=None if entry.obstacle else entry.id,
+                change_id=None if entry.obstacle or newest[entry.id] is not entry else entry.id,
                 also=details[1:] or None,
             )
         )

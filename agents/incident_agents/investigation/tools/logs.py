@@ -6,11 +6,12 @@ import asyncio
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
-from typing import Annotated
+from typing import Annotated, NamedTuple
 
 from pydantic import Field
 
 from incident_agents.diagnosis.case import group_by
+from incident_agents.investigation._assessment import list_with_owners
 from incident_agents.investigation._log_records import mark_fatal_details
 from incident_agents.investigation.scope import Line, Scope, format_moment
 from incident_agents.investigation.tools.tool import Moment, Rows, Search
@@ -21,6 +22,7 @@ from incident_commander.evidence.collect.stored_logs import require_log_access
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.logs import Level, summarise
 from incident_commander.evidence.logs._errors import is_error, parse_http_status, reports_failure
+from incident_commander.evidence.logs._rates import mask_variables
 from incident_commander.evidence.logs.stamps import strip_stamps
 from incident_commander.evidence.logs.summary import Template
 from incident_commander.evidence.logs.times import find_time
@@ -51,7 +53,7 @@ class LineRow(Model):
 
 
 class TemplateRow(Model):
-    """The lines of one container that differ only in their variable parts. ``text`` is the latest."""
+    """A container's lines that differ only in their variable parts. ``text`` and ``source`` are the latest."""
 
     source: str
     count: int
@@ -59,6 +61,17 @@ class TemplateRow(Model):
     last: str
     text: str
     part_of: str | None = None
+    pods: str | None = None
+    """How many of the workload's pods log it, if several were read."""
+
+
+class _Match(NamedTuple):
+    """A template in one pod's log."""
+
+    template: Template
+    first: Line
+    last: Line
+    position: int
 
 
 async def summarise_logs(
@@ -67,7 +80,7 @@ async def summarise_logs(
     """Group log lines by template, with counts and first and last times. Use it before read_logs.
 
     Continuing errors and warnings come first, then older ones and the templates that appeared most recently.
-    The start-up lines of ready pods come last. Every replica is read, and each HTTP status is counted separately.
+    The start-up lines of ready pods come last. Replicas are merged, and each HTTP status is counted separately.
     """
     lines, gaps, was_read = await _collect(scope, pod, container, since, until)
     started = {
@@ -76,14 +89,15 @@ async def summarise_logs(
         for member in pods.containers(obj)
         if pods.is_ready(obj) and fields.namespace(obj) == scope.namespace
     }
-    rows, startup = await asyncio.to_thread(_list_templates, lines, started)
+    refs = [workload.ref for workload in scope.case.workloads if scope.includes(workload.ref)]
+    rows, startup = await asyncio.to_thread(_list_templates, lines, started, refs)
     note = f"{len(lines)} lines read" + (f"; the last {startup} rows are start-up lines" if startup else "")
     first_page = len(rows) if pod else min(len(rows) - startup, _FIRST_PAGE_TEMPLATES)
     return Rows(rows, note, gaps, is_sample=was_read, first_page_rows=first_page, optional_rows=startup)
 
 
-def _iter_templates(lines: Sequence[Line]) -> Iterator[tuple[Template, int, int]]:
-    """Yield one container's templates for each HTTP status, with the indexes of their first and last lines."""
+def _iter_matches(lines: Sequence[Line]) -> Iterator[_Match]:
+    """Yield the templates of one log, separately for each HTTP status."""
     groups: dict[str, list[int]] = {}
     status = ""
     for index, line in enumerate(lines):
@@ -92,38 +106,62 @@ def _iter_templates(lines: Sequence[Line]) -> Iterator[tuple[Template, int, int]
         groups.setdefault(status, []).append(index)
     for indexes in groups.values():
         for template in summarise(lines[index].text for index in indexes).templates:
-            yield template, indexes[(template.first.line or 1) - 1], indexes[(template.last.line or 1) - 1]
+            first, last = indexes[(template.first.line or 1) - 1], indexes[(template.last.line or 1) - 1]
+            yield _Match(template, lines[first], lines[last], first)
 
 
-def _list_templates(lines: Sequence[Line], started: Mapping[str, datetime | None]) -> tuple[list[TemplateRow], int]:
+def _identify_container(source: str, refs: Sequence[str]) -> tuple[str, str]:
+    """Return the workload of ``pod/container``, or else the pod, and the container."""
+    pod, _, container = source.partition("/")
+    return list_with_owners(f"Pod/{pod}", refs)[-1], container
+
+
+def _identify_template(match: _Match) -> tuple[str, str]:
+    return parse_http_status(match.last.text), mask_variables(match.template.text)
+
+
+def _merge_replicas(matches: Sequence[_Match], pod_count: int) -> tuple[TemplateRow, _Match]:
+    """Return the row for one template of several pods, and its latest match."""
+    unknown = datetime.min.replace(tzinfo=UTC)
+    first = min((match.first for match in matches), key=lambda line: line.at or unknown)
+    latest = max(matches, key=lambda match: match.last.at or unknown)
+    text, cause = latest.template.last.text, latest.template.cause
+    row = TemplateRow(
+        source=latest.last.source,
+        count=sum(match.template.count for match in matches),
+        first=first.format_time(),
+        last=latest.last.format_time(),
+        text=text if cause in text else f"{text} … {cause}",
+        part_of=latest.last.part_of,
+        pods=f"{len({match.last.source for match in matches})} of {pod_count}" if pod_count > 1 else None,
+    )
+    return row, latest
+
+
+def _list_templates(
+    lines: Sequence[Line], started: Mapping[str, datetime | None], refs: Sequence[str]
+) -> tuple[list[TemplateRow], int]:
     """Rank each container's templates and interleave them, so that a noisy container does not hide the others.
 
-    Also return how many, at the end, are start-up lines. ``started`` has the time at which each source became ready.
+    Also return how many, at the end, are start-up lines. ``started`` has the time at which each source became ready,
+    and ``refs`` the workloads.
     """
     ranked, startup = [], []
     newest = max((line.at for line in lines if line.at), default=None)
-    for source, own in group_by(lines, lambda line: line.source).items():
-        rows, ready_at = [], started.get(source)
-        for template, first_index, last_index in _iter_templates(own):
-            first, last = own[first_index], own[last_index]
-            text = template.last.text
-            text += "" if template.cause in text else f" … {template.cause}"
-            row = TemplateRow(
-                source=source,
-                count=template.count,
-                first=first.format_time(),
-                last=last.format_time(),
-                text=text,
-                part_of=last.part_of,
-            )
+    logs = group_by(lines, lambda line: line.source)
+    for sources in group_by(logs, lambda source: _identify_container(source, refs)).values():
+        rows, matches = [], (match for source in sources for match in _iter_matches(logs[source]))
+        for same in group_by(matches, _identify_template).values():
+            row, (template, _, last, position) = _merge_replicas(same, len(sources))
+            ready_at = started.get(last.source)
             is_continuing = bool(newest and last.at and newest - last.at <= _CONTINUING)
             level = Level.ERROR if is_error(last.text) else template.level
             is_early = ready_at and last.at and last.at <= ready_at + (timedelta() if is_continuing else _STARTUP)
-            if is_early and level < Level.ERROR and not (last.is_time_inherited or reports_failure(text)):
+            if is_early and level < Level.ERROR and not (last.is_time_inherited or reports_failure(row.text)):
                 startup.append(row)
                 continue
             penalty = 4 if level < Level.WARN else 0 if is_continuing else 2
-            rows.append(((penalty, level < Level.ERROR, -first_index), row))
+            rows.append(((penalty, level < Level.ERROR, -position), row))
         ranked += [(rank + key[0], row) for rank, (key, row) in enumerate(sorted(rows, key=lambda entry: entry[0]))]
     return [row for _, row in sorted(ranked, key=lambda entry: entry[0])] + startup, len(startup)
 
@@ -245,12 +283,15 @@ async def _read_tail(scope: Scope, ref: LogRef) -> tuple[Sequence[Line], bool]:
 async def read_timed_lines(scope: Scope, ref: LogRef, limit: int) -> tuple[list[tuple[datetime | None, str]], bool]:
     """Return a log's last lines, unredacted and with their times, and whether that is all of it."""
     text = await read_timed_log(scope.sources.cluster, ref, tail_lines=limit, limit_bytes=_MAX_LOG_BYTES)
+    is_cut = len(text.encode(errors="replace")) >= 0.95 * _MAX_LOG_BYTES
+    if is_cut:  # The client's limit cuts the first line, and the kubelet's the last.
+        text = text.partition("\n")[2].rpartition("\n")[0]
     texts, stamps = strip_stamps(text.rstrip("\n").split("\n"))
     timed = [
         (datetime.fromtimestamp(stamps[index], UTC) if stamps else find_time(line.encode(errors="replace")), line)
         for index, line in enumerate(texts)
     ]
-    return timed, len(timed) < limit and len(text.encode(errors="replace")) < 0.95 * _MAX_LOG_BYTES
+    return timed, len(timed) < limit and not is_cut
 
 
 def _redact(scope: Scope, source: str, timed: Sequence[tuple[datetime | None, str]]) -> list[Line]:

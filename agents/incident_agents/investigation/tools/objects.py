@@ -8,6 +8,8 @@ from typing import Annotated, Any
 
 from pydantic import Field
 
+from incident_agents.diagnosis.workload import Workload
+from incident_agents.investigation._backends import list_backends
 from incident_agents.investigation.scope import CLUSTER_KINDS, Scope, format_moment
 from incident_agents.investigation.tools._support.error_rates import ErrorRate, measure_error_rates
 from incident_agents.investigation.tools._support.masking import mask
@@ -20,6 +22,7 @@ from incident_commander.api.names import GROUP
 from incident_commander.errors import Forbidden, InvalidPayload
 from incident_commander.evidence.bookkeeping import is_own
 from incident_commander.evidence.citing import cite_event
+from incident_commander.evidence.collect.gaps import Gap
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.redaction.objects import redact_object
@@ -93,26 +96,28 @@ class EventRow(Model):
 async def list_workloads(scope: Scope, name: Name = "") -> Rows[WorkloadRow]:
     """List workloads, unhealthy first, with each pod's node, IP, readiness, restarts, last exit and recent errors.
 
-    `ready` is Kubernetes' view. `healthy` is also false if the workload has a symptom or a pod fails requests.
+    `ready` is Kubernetes' view. `healthy` is also false with a symptom or failing requests, and unset if unknown.
     """
     rows = []
     workloads = [w for w in scope.case.workloads if scope.includes(w.ref) and has_name(w.ref, name)]
     rates = await measure_error_rates(scope, [pod for workload in workloads for pod in workload.pods])
     failing = {pod for pod, rate in rates.items() if rate.is_failing}
     symptoms = {row.object: row.description for row in find_symptoms(scope)}
+    called = {ref for backend in list_backends(scope) if backend.callers for ref in backend.refs}
     for workload in workloads:
         members = sorted(workload.pods, key=lambda pod: (pods.is_ready(pod), fields.name(pod) not in failing))
         listed = [_describe_pod(pod, rates.get(fields.name(pod))) for pod in members]
         if len(listed) > _MAX_PODS:
             listed[_MAX_PODS:] = [f"and {len(listed) - _MAX_PODS} more"]
-        health = workload.health
         problem = symptoms.get(workload.ref) if failing.isdisjoint(map(fields.name, members)) else "requests fail"
+        is_measured = any(fields.name(pod) in rates for pod in members)
+        healthy, status = _judge_health(workload, problem, is_called=workload.ref in called, is_measured=is_measured)
         rows.append(
             WorkloadRow(
                 object=workload.ref,
-                healthy=False if problem else health.healthy,
-                ready=health.healthy,
-                status=f"{health.message}, but {problem}" if problem and health.healthy else health.message,
+                healthy=healthy,
+                ready=workload.health.healthy,
+                status=status,
                 image=workload.image,
                 pods=listed,
             )
@@ -120,7 +125,24 @@ async def list_workloads(scope: Scope, name: Name = "") -> Rows[WorkloadRow]:
     wanted = (kinds.POD, kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET)
     unread = [kind.resource for kind in wanted if kind.resource in scope.case.evidence.partial]
     note = _HEALTHY_CAVEAT if any(row.healthy for row in rows) else ""
-    return Rows(sorted(rows, key=lambda row: row.healthy is True), note, gaps=list_source_gaps(scope, *unread))
+    rows.sort(key=lambda row: (False, None, True).index(row.healthy))
+    return Rows(rows, note, gaps=list_source_gaps(scope, *unread))
+
+
+def _judge_health(
+    workload: Workload, problem: str | None, *, is_called: bool, is_measured: bool
+) -> tuple[bool | None, str]:
+    """Return the health and its description. Kubernetes also calls a stopped or hanging workload available."""
+    health = workload.health
+    if not health.healthy:
+        return False if problem else health.healthy, health.message
+    if problem:
+        return False, f"{health.message}, but {problem}"
+    if fields.value(workload.object, "spec", "replicas") == 0:
+        return False if is_called else None, f"{health.message}: scaled to zero, so it serves nothing"
+    if is_called and not is_measured:
+        return None, f"{health.message}, but no requests were observed; see its callers' logs"
+    return True, health.message
 
 
 def _describe_pod(pod: Object, rate: ErrorRate | None) -> str:
@@ -178,7 +200,11 @@ def _list_inventory(scope: Scope, name: str) -> Rows[FieldRow]:
         visible = [obj for obj in objects if scope.includes(reference(obj)) and has_name(reference(obj), name)]
         if visible and resource not in (kinds.SECRET.resource, kinds.EVENT.resource):
             rows.append(FieldRow(object=visible[0]["kind"], field="names", value=", ".join(map(fields.name, visible))))
-    return Rows(rows, gaps=list_source_gaps(scope, *scope.case.evidence.partial))
+    gaps = list_source_gaps(scope, *scope.case.evidence.partial)
+    # An optional kind, such as HTTPRoute, is forbidden even where it is not installed.
+    forbidden = [gap for gap in gaps if rows and Gap.of(gap).is_forbidden]
+    note = ", ".join(source for gap in forbidden for source in Gap.of(gap).sources)
+    return Rows(rows, note and f"no permission to list {note}", [gap for gap in gaps if gap not in forbidden])
 
 
 async def resolve_kind(scope: Scope, name: str, *asker_kinds: Kind) -> Kind:

@@ -37,6 +37,10 @@ rules:
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [get, list]
+  # Routes to a Service.
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [httproutes]
+    verbs: [get, list]
   # The Incident in question, and similar ones.
   - apiGroups: [incidentcommander.io]
     resources: [incidents]

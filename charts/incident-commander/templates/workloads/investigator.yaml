@@ -1,6 +1,9 @@
 {{- if and (.Values.investigator).proposeFixes (not (and .Values.investigator.enabled (dig "automatic" true .Values.investigator) (.Values.fixProposals).enabled)) }}
 {{- fail "investigator.proposeFixes requires investigator.enabled, investigator.automatic and fixProposals.enabled" }}
 {{- end }}
+{{- if and (.Values.investigator).secondOpinion (not (and .Values.investigator.enabled (dig "automatic" true .Values.investigator))) }}
+{{- fail "investigator.secondOpinion requires investigator.enabled and investigator.automatic" }}
+{{- end }}
 {{- if (.Values.investigator).enabled }}
 {{- if not .Values.languageModels.models }}{{ fail "investigator.enabled requires languageModels.models" }}{{ end }}
 # The investigator has its own pod even in all-in-one mode, so that it is never near a signing key.

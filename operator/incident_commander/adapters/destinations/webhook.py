@@ -57,6 +57,8 @@ def check(options: Options) -> None:
 def json_body(notice: Notice) -> dict[str, Any]:
     """Return the notice's fields in camelCase, plus its kubectl commands. Empty optional fields are omitted."""
     body = {to_camel(name): value for name, value in asdict(notice).items() if value or name in _REQUIRED_FIELDS}
+    for key in body.keys() & {"summary", "escalation"}:
+        body[key] = {name: value for name, value in body[key].items() if value is not None}
     body["at"] = format_time(notice.at)
     if notice.links:
         body["links"] = dict(notice.links)

@@ -9,6 +9,7 @@ from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal, FixV
 from incident_commander.api.incident import Incident, Outcome
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
+from incident_commander.coordinator._fix_proposals.second_opinion import is_held_fix_released
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
 from incident_commander.guards._proposal_incident import read_incident_policy, require_available
@@ -45,14 +46,23 @@ def is_left_unfixed(incident: Incident) -> bool:
     except Refusal:
         return False
     has_fix = status.outcome is Outcome.RECOMMENDED and status.plan is not None and not status.plan.only_asks
-    has_decision = incident.spec.undo is not None or any(entry.reason in _USER_DECISIONS for entry in status.timeline)
+    decisions = sum(entry.reason in _USER_DECISIONS for entry in status.timeline)
+    has_decision = incident.spec.undo is not None or decisions > (1 if is_held_fix_released(incident) else 0)
     return status.phase.terminal and bool(incident.spec.alerts) and not (has_fix or has_decision)
 
 
-async def read_max_attempts(cluster: Cluster, incident: Incident) -> int:
+async def read_max_attempts(cluster: Cluster, incident: Incident, author: str) -> int:
     """Return how many fixes the target's policy allows; 0 if it allows no change."""
     policy = await read_incident_policy(cluster, incident)
+    if policy and is_held_fix_released(incident) and author in (policy.spec.auto_proposers or ()):
+        return 0  # After a rejection, nothing may be applied without approval.
     return policy.spec.limits.max_attempts if policy and policy.spec.mode is not Mode.OBSERVE else 0
+
+
+def is_investigated(incident: Incident) -> bool:
+    """Return True if the current failure has an investigation other than a second opinion on a plan."""
+    latest = incident.status.investigation
+    return latest is not None and not latest.plan_digest and latest.at >= (incident.status.started_at or latest.at)
 
 
 def is_attempt_due(incident: Incident, fixes: Sequence[FixProposal], author: str, max_attempts: int) -> bool:
@@ -63,5 +73,5 @@ def is_attempt_due(incident: Incident, fixes: Sequence[FixProposal], author: str
     counts[FixVerdict.REFUSED] -= min(unjudged, _MAX_TIMEOUTS)
     if counts.keys() - _RETRIED_VERDICTS or any(fix.status.verdict is FixVerdict.REJECTED for fix in fixes):
         return False
-    is_due = latest is None or latest.at < (incident.status.started_at or latest.at) or latest.fix_proposal in own
+    is_due = latest is None or not is_investigated(incident) or latest.fix_proposal in own
     return is_due and max(counts.values(), default=0) < max_attempts

@@ -4,37 +4,40 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from typing import Annotated, Any
 
 from pydantic import BeforeValidator, Field, ValidationError
 from pydantic_core import from_json
 
-from incident_agents.investigation._rendering import WITHHELD, disarm
+from incident_agents.investigation._briefing import list_rule_fixes
+from incident_agents.investigation._screening import disarm, find_destructive_command
 from incident_agents.investigation.scrubber import Scrubber
 from incident_agents.investigation.tools.tool import describe_invalid
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FixProposal
+from incident_commander.api._fix_proposal import FixProposal, FixProposalSpec
+from incident_commander.api._fix_proposal.preview import FixPreview
 from incident_commander.api.incident import Incident
 from incident_commander.api.investigation import FixAdvice, ToolStatus
 from incident_commander.decisions._fix_proposals import client
-from incident_commander.decisions._fix_proposals.request import FixRequest, FixStep, Reason, Steps
+from incident_commander.decisions._fix_proposals.new_values import iter_new_values
+from incident_commander.decisions._fix_proposals.request import FixRequest, FixStep, Steps
 from incident_commander.decisions._fix_proposals.result import build_result
-from incident_commander.decisions._fix_proposals.tools import FixTools, Json, advise_on_notes, advise_on_refusal
+from incident_commander.decisions._fix_proposals.tools import FixTools, Json, advise_on_notes, is_judged
 from incident_commander.decisions.errors import DecisionRefused
-from incident_commander.errors import ClusterError, Refusal
+from incident_commander.errors import ClusterError, Refusal, Throttled, Unavailable
 from incident_commander.llm.task import Shape
 from incident_commander.planning.runbooks import parse_runbooks
+from incident_commander.planning.tried import is_unjudged
 from incident_commander.ports import Clock, Cluster
 from incident_commander.ports.language_model import ToolSpec
 
 _MAX_RUNBOOKS = 20
-_PREVIEW_FIELDS: Json = {
-    "refusals": True,
-    "approval": True,
-    "notes": True,
-    "steps": {"__all__": {"target", "summary", "undo"}},
-}
-"""The operator computes a preview with its own permissions, so the diff's values and the dependants are left out."""
+_RETRY_SECONDS = (2, 4, 8)
+_PREVIEW_FIELDS = {"refusals", "approval", "notes"}
+"""The operator computes a preview with its own permissions, so the diff and the dependants are left out."""
+_UNPREVIEWED = "The operator is too busy for a preview. Call propose_fix: it checks every fix before applying it."
+_UNJUDGED = "Nothing was changed, because the operator timed out before judging these. They may be proposed again."
 
 
 class _Preview(Shape):
@@ -42,42 +45,66 @@ class _Preview(Shape):
 
 
 class _Submission(Shape):
-    reason: Reason
+    reason: Annotated[str, Field(min_length=1, description="The cause and its evidence, for the approver.")]
 
 
 class _Advice(Shape):
-    advice: Annotated[str, Field(min_length=1, max_length=1024)]
+    advice: Annotated[str, Field(min_length=1)]
     runbook: str | None = None
 
 
 _EXAMPLES = " ".join((inspect.getdoc(FixTools.preview_fix) or "").partition("\n\n")[2].split())
 _TOOLS: dict[str, tuple[type[Shape], str]] = {
-    "preview_fix": (_Preview, f"Return the fields that a fix would change, or its refusals. {_EXAMPLES}"),
+    "preview_fix": (_Preview, f"Return the values that a fix would set, or its refusals. {_EXAMPLES}"),
     "propose_fix": (_Submission, "Submit the steps of your latest preview_fix. You can submit one fix."),
     "advise_fix": (_Advice, "Describe a fix that you cannot propose. Set runbook if one of `runbooks` performs it."),
 }
 
 
 class InvestigatorFixSession:
-    """``loop.FixSession``. ``cluster`` authenticates as ``author``."""
+    """``loop.FixSession``. ``cluster`` authenticates as ``author``.
 
-    def __init__(self, cluster: Cluster, clock: Clock, author: str, incident: Incident, scrubber: Scrubber) -> None:
+    A FixProposal would displace a plan that awaits approval, so a second opinion only describes its fix in ``held``.
+    """
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        clock: Clock,
+        author: str,
+        incident: Incident,
+        scrubber: Scrubber,
+        *,
+        is_second_opinion: bool = False,
+    ) -> None:
+        self._is_second_opinion, self._rule_fixes = is_second_opinion, list_rule_fixes(incident)
         self._cluster, self._clock, self._author, self._scrubber = cluster, clock, author, scrubber
         self._namespace, self._incident = incident.metadata.namespace or "", incident.metadata.name
         self._previewed: list[FixStep] = []
+        self._changes = ""
+        self._earlier: set[str] = set()
         self._runbooks: dict[str, str] = {}
         self.specs = tuple(ToolSpec(name, text, shape.model_json_schema()) for name, (shape, text) in _TOOLS.items())
         self.briefing: Json = {}
         self.submitted: str | None = None
+        self.held: str | None = None
         self.advice: FixAdvice | None = None
 
     async def prepare(self, earlier: Sequence[FixProposal]) -> None:
-        """Brief the model on its earlier fixes and the team's custom fixes. Raises ``ClusterError``."""
+        """Brief the model on the Incident's earlier fixes and the team's custom fixes. Raises ``ClusterError``."""
         runbooks, _ = parse_runbooks(await self._cluster.list(kinds.RUNBOOK))
         custom = [runbook for runbook in runbooks if runbook.spec.steps[0].runs_template][:_MAX_RUNBOOKS]
         self._runbooks = {runbook.metadata.name: runbook.spec.description[:200] for runbook in custom}
-        fixes = [{"steps": fix.spec.to_json()["steps"], **build_result(fix).to_json()} for fix in earlier]
-        self.briefing = self._scrubber.scrub({"earlierFixes": fixes, "runbooks": self._runbooks})
+        self._earlier = {fix.metadata.name for fix in earlier}
+        fixes = [
+            {"author": fix.spec.author, "steps": fix.spec.to_json()["steps"], **build_result(fix).to_json()}
+            for fix in earlier
+            if not is_unjudged(fix.status)
+        ]
+        briefing: Json = {"earlierFixes": [*self._rule_fixes, *fixes], "runbooks": self._runbooks}
+        if unjudged := [fix.spec.to_json()["steps"] for fix in earlier if is_unjudged(fix.status)]:
+            briefing["unjudgedFixes"] = {"steps": unjudged, "note": _UNJUDGED}
+        self.briefing = self._scrubber.scrub(briefing)
 
     async def call(self, name: str, arguments: Mapping[str, Any]) -> tuple[ToolStatus, Json]:
         """Run a tool. Errors become results, so that the model can correct its request."""
@@ -92,7 +119,7 @@ class InvestigatorFixSession:
     async def _dispatch(self, name: str, arguments: Mapping[str, Any]) -> Json:
         if name == "advise_fix":
             return self._advise(_Advice.model_validate(arguments))
-        if self.submitted:
+        if self.submitted or self.held:
             raise Refusal("AlreadySubmitted", "you have submitted a fix; call answer")
         if name == "propose_fix":
             return await self._submit(_Submission.model_validate(arguments).reason)
@@ -101,22 +128,48 @@ class InvestigatorFixSession:
 
     async def _preview(self, steps: list[FixStep]) -> Json:
         spec = FixRequest(steps=steps, reason="Preview", incident=self._incident).to_spec(self._author)
-        preview = await client.preview_fix(self._cluster, self._namespace, spec, clock=self._clock)
+        patches = " ".join(step.patch or "" for step in spec.steps)
+        if (preview := await self._request_preview(spec)) is None:
+            self._previewed = steps
+            self._changes = "; ".join(f"{s.target}: {s.patch or s.action or f'revert {s.revert}'}" for s in steps)
+            return {"next": _UNPREVIEWED}
+        shown = [
+            {"target": s.target, "summary": s.summary, "sets": [*iter_new_values(s.diff, patches)], "undo": s.undo}
+            for s in preview.steps
+        ]
         self._previewed = [] if preview.refusals else steps
-        advice = advise_on_refusal(preview, "Correct the steps, or call advise_fix.")
-        next_step = advice or advise_on_notes(preview) or "Call propose_fix to submit this."
-        return {**preview.model_dump(include=_PREVIEW_FIELDS, exclude_defaults=True), "next": next_step}
+        self._changes = "; ".join(f"{step['target']}: {', '.join(step['sets']) or step['summary']}" for step in shown)
+        advice = "Correct the steps, or call advise_fix." if preview.refusals else advise_on_notes(preview)
+        result = preview.model_dump(include=_PREVIEW_FIELDS, exclude_defaults=True)
+        return {**result, "steps": shown, "next": advice or "Call propose_fix to submit this."}
+
+    async def _request_preview(self, spec: FixProposalSpec) -> FixPreview | None:
+        """Return None if the operator is too busy. The model cannot wait, and the vote repeats every check."""
+        with suppress(client.FixProposalsUnavailable, Throttled, Unavailable):
+            preview = await client.preview_fix(self._cluster, self._namespace, spec, clock=self._clock)
+            return preview if is_judged(preview) else None
+        return None
 
     async def _submit(self, reason: str) -> Json:
         if not self._previewed:
             raise Refusal("NotPreviewed", "call preview_fix first, until it returns no refusals")
         request = FixRequest(steps=self._previewed, reason=self._screen_text(reason), incident=self._incident)
-        spec = request.to_spec(self._author)
-        proposal, is_new = await client.submit_fix(self._cluster, self._namespace, spec, clock=self._clock)
-        if not is_new:
+        if self._is_second_opinion:
+            self.held = disarm(self._scrubber.scrub(self._changes).replace("spec.template.spec.", ""))
+            return {"next": "The approver will see this fix beside the pending plan. Call answer."}
+        proposal = await self._store(request.to_spec(self._author))
+        if proposal.metadata.name in self._earlier:
             raise Refusal("AlreadyTried", "you proposed the same steps earlier; find a different fix")
         self.submitted = proposal.metadata.name
         return {"next": "The fix is submitted, but not yet applied. Call answer."}
+
+    async def _store(self, spec: FixProposalSpec) -> FixProposal:
+        """Submit a fix, and retry while the API server is overloaded. A repeated submission stores nothing."""
+        for seconds in _RETRY_SECONDS:
+            with suppress(Throttled, Unavailable):
+                return (await client.submit_fix(self._cluster, self._namespace, spec, clock=self._clock)).proposal
+            await self._clock.sleep(seconds)
+        return (await client.submit_fix(self._cluster, self._namespace, spec, clock=self._clock)).proposal
 
     def _advise(self, advice: _Advice) -> Json:
         if advice.runbook and advice.runbook not in self._runbooks:
@@ -126,6 +179,6 @@ class InvestigatorFixSession:
 
     def _screen_text(self, text: str) -> str:
         """Return text for on-call, who might paste a command that was planted in a log."""
-        if (shown := disarm(self._scrubber.scrub(text))) == WITHHELD:
-            raise Refusal("LooksLikeCommand", "write plain sentences, without a command, code or link")
-        return shown
+        if words := find_destructive_command(text):
+            raise Refusal("LooksLikeCommand", f'"{words}" is a destructive command; describe the goal without it')
+        return disarm(self._scrubber.scrub(text))

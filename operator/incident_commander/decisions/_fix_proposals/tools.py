@@ -210,11 +210,16 @@ def _present_refusals(preview: FixPreview) -> Json:
     return redact({"refusals": preview.to_json()["refusals"], "next": f"Not submitted. {advise_on_refusal(preview)}"})
 
 
-def advise_on_refusal(preview: FixPreview, correction: str = _NEXT_STEPS[FixVerdict.REFUSED]) -> str:
+def is_judged(preview: FixPreview) -> bool:
+    """Return False if the preview was refused only because the operator is busy."""
+    return not preview.refusals or any(r.reason not in (PREVIEW_UNAVAILABLE, "RateLimited") for r in preview.refusals)
+
+
+def advise_on_refusal(preview: FixPreview) -> str:
     """Return the next step after a refused preview, or an empty string if it has no refusals."""
-    if any(refusal.reason not in (PREVIEW_UNAVAILABLE, "RateLimited") for refusal in preview.refusals):
-        return correction
-    return f"{_RETRY} with the same steps." if preview.refusals else ""
+    if not is_judged(preview):
+        return f"{_RETRY} with the same steps."
+    return _NEXT_STEPS[FixVerdict.REFUSED] if preview.refusals else ""
 
 
 def advise_on_notes(preview: FixPreview) -> str:

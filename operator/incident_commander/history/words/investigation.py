@@ -28,6 +28,8 @@ def describe_investigation(investigation: Investigation) -> list[tuple[str, str]
         lines.append(("Model's cause", "No cause established." if investigation.claims else "No answer with evidence."))
     if investigation.fix_proposal:
         lines.append(("Model's fix", f"FixProposal {investigation.fix_proposal}"))
+    if investigation.held_fix:
+        lines.append(("Model's fix", f"(not submitted) {investigation.held_fix}"))
     if advice := investigation.advice:
         lines.append(("Model's advice", f"(unchecked) {advice.text}"))
         lines += [("", f"Suggested Runbook: {advice.runbook}")] if advice.runbook else []
@@ -46,5 +48,5 @@ def _describe_evidence(claim: CheckedClaim) -> Iterator[tuple[str, str]]:
         yield "Quotation", f'{claim.result} {claim.source}: "{claim.quote}"'
     for row in claim.evidence or ():
         count = "" if row.count is None else "once" if row.count == 1 else f"{row.count} times"
-        yield "Evidence", f"{row.id} {row.source}: {row.text}"
+        yield "Evidence", f"{row.id} {row.source}: {f'“{row.text}”' if count else row.text}"
         yield "", " · ".join(filter(None, [row.finding, count, row.time, row.health]))

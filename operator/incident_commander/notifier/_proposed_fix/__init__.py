@@ -33,7 +33,7 @@ def add_proposed_fix(notice: Notice, incident: Incident, plan: Plan, now: dateti
     """Add the author to a notice about a proposed fix, and the reason and diff to a request for its approval."""
     if not (author := find_author(plan)):
         return notice
-    claim = to_printable(_defuse_markup(fix.reason), _MAX_REASON_LENGTH) if (fix := build_fix_view(plan)) else ""
+    claim = to_printable(defuse_markup(fix.reason), _MAX_REASON_LENGTH) if (fix := build_fix_view(plan)) else ""
     notice = replace(notice, proposed_by=author, changes=())
     if notice.act_by is None:
         return notice
@@ -63,6 +63,6 @@ def _format_hunk(hunk: list[Marked]) -> str:
     return f"{path}: {before or '(absent)'} → {after or '(absent)'}" if path else before or after
 
 
-def _defuse_markup(text: str) -> str:
+def defuse_markup(text: str) -> str:
     """Replace markup with lookalikes and defang addresses, which chat and mail clients link even in plain text."""
     return _LINK.sub(r"[\g<0>]", _MARKUP.sub(lambda match: chr(ord(match[0]) + _FULL_WIDTH_OFFSET), text))

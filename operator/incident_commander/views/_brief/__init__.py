@@ -41,6 +41,7 @@ def build_brief(detail: IncidentDetail) -> dict[str, Any]:
         "attention": "The operator has finished, but a fix or a follow-up is still needed." if is_unresolved else "",
         "problem": overview and overview.problem,
         "done": overview and overview.done,
+        "opinion": overview and overview.opinion,
         "next": overview and overview.next,
         "message": detail.message,
         "decisions": [f"{e['at']} {e['actor']}: {e['message']}" for e in timeline if e["reason"] in _USER_REASONS],

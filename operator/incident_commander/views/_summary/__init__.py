@@ -17,6 +17,7 @@ from incident_commander.views._summary.advice import list_open_reverts
 from incident_commander.views._summary.cause import describe_cause, select_subject
 from incident_commander.views._summary.clauses import describe_placeholders
 from incident_commander.views._summary.facts import read_facts
+from incident_commander.views._summary.opinion import describe_opinion
 from incident_commander.views._summary.options import iter_options
 from incident_commander.views._summary.problem import describe_problem
 from incident_commander.views._summary.steps import describe_step
@@ -46,6 +47,7 @@ def summarise(incident: Incident, program: str = "kubectl incident", obstacle: s
         next=next_step,
         subject=select_subject(subject),
         options=tuple(option for option in dict.fromkeys(options) if not _is_repeated(option, next_step)),
+        opinion=_render(incident, opinion) if (opinion := describe_opinion(incident)) else None,
     )
 
 

@@ -1,0 +1,34 @@
+"""A model's second opinion on the plan that awaits approval. Pure."""
+
+from __future__ import annotations
+
+from incident_commander.api.incident import Incident, Phase
+from incident_commander.history.words.text import shorten_clauses
+
+_MAX_QUOTE_LENGTH = 240
+
+
+def describe_opinion(incident: Incident) -> list[str]:
+    """Return the sentences of the opinion, or none if it is not about the pending plan."""
+    status, plan, opinion = incident.status, incident.status.plan, incident.status.investigation
+    if not (plan and opinion and status.phase is Phase.AWAITING_APPROVAL and opinion.plan_digest == plan.digest):
+        return []
+    if cause := opinion.cause:
+        relation = "changes" if cause.object in (str(step.target) for step in plan.steps) else "does not change"
+        finding = f"suspects {cause.object}, which the plan {relation}: {_quote(cause.text)}"
+    else:
+        finding = "stopped early and established no cause" if opinion.partial else "established no cause"
+    sentences = [f"a language model (unchecked) {finding}"]
+    if opinion.held_fix:
+        sentences += [
+            f"its own fix is not submitted: {_quote(opinion.held_fix)}",
+            "if you reject the plan, it may propose that fix for a separate approval",
+        ]
+    elif opinion.advice:
+        sentences.append(f"it advises {_quote(opinion.advice.text)}")
+    return sentences
+
+
+def _quote(text: str) -> str:
+    """Quote a text so that it cannot close its own quotation."""
+    return "“" + shorten_clauses(text, _MAX_QUOTE_LENGTH).rstrip(".").replace("”", '"') + "”"
