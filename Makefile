@@ -157,7 +157,7 @@ dashboards: $(STAMP) ## regenerate the chart's Grafana dashboards
 lock: COMPILE = $(BIN)/uv pip compile --quiet --generate-hashes --no-emit-index-url --no-header $(if $(UPGRADE),--upgrade) \
 	--upgrade-package 'google-re2<=1.1.20251105'
 lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selects the newest allowed versions)
-	@$(COMPILE) --universal --python-version 3.11 --extra aws --extra slack --extra postgresql --extra pdf --extra otel --extra memory pyproject.toml -o requirements/base.txt
+	@$(COMPILE) --universal --python-version 3.11 --extra aws --extra models --extra slack --extra postgresql --extra pdf --extra otel --extra memory pyproject.toml -o requirements/base.txt
 	@$(COMPILE) --universal --python-version 3.11 --all-extras pyproject.toml --group dev -o requirements/dev.txt
 	@$(COMPILE) --universal --python-version 3.11 --group pyproject.toml:image -o requirements/image.txt
 	@echo uv | $(COMPILE) - -o requirements/bootstrap.txt
