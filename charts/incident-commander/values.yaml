@@ -378,7 +378,7 @@ audit:
   volumeClaim: ""
 
 languageModels:
-  # -- Language models that explain Incidents, as NAME: {type: bedrock, ...}; see docs/reference/model-providers.md. If empty, no data is sent to any model. Options ending in File accept a Secret reference.
+  # -- Language models that explain Incidents, as NAME: {type: openai, model: gpt-6-sol, apiKeyFile: {name: SECRET, key: KEY}}; see docs/reference/model-providers.md. If empty, no data is sent to any model. Options ending in File accept a Secret reference.
   models: {}
   # -- Models per task in order of preference, as explain: [NAME, NAME]. Defaults to all models, sorted by name; [] disables a task. Tasks: explain, investigate, hypotheses, guidance, recall, classify, summary, translate and compare (embedding models only).
   tasks: {}

@@ -5,6 +5,8 @@ Subclasses of ``IncidentCommanderError`` are expected and handled explicitly. An
 
 from __future__ import annotations
 
+import enum
+
 
 class IncidentCommanderError(Exception):
     """Base class for all expected errors."""
@@ -121,12 +123,37 @@ class NotListening(IncidentCommanderError):
     """The connection that receives chat interactions is unavailable."""
 
 
-class NotAnswered(IncidentCommanderError):
-    """A language model request failed. ``charged`` is True if it may still have been billed."""
+class ModelFailure(enum.Enum):
+    """The reason why a language model request failed."""
 
-    def __init__(self, message: str, *, charged: bool = False) -> None:
+    KEY = enum.auto()
+    MODEL = enum.auto()
+    PARAMETER = enum.auto()
+    CONTEXT_WINDOW = enum.auto()
+    QUOTA = enum.auto()
+    TRANSIENT = enum.auto()
+    """A rate limit or a server error, after which the same request may succeed."""
+    OTHER = enum.auto()
+
+
+class NotAnswered(IncidentCommanderError):
+    """A language model request failed. ``charged`` is True if it may still have been billed.
+
+    ``retry_after`` is the delay in seconds that the provider requested.
+    """
+
+    def __init__(
+        self,
+        message: str,
+        *,
+        charged: bool = False,
+        failure: ModelFailure = ModelFailure.OTHER,
+        retry_after: float | None = None,
+    ) -> None:
         super().__init__(message)
         self.charged = charged
+        self.failure = failure
+        self.retry_after = retry_after
 
 
 class StoreError(IncidentCommanderError):

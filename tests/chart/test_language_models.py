@@ -37,6 +37,14 @@ def test_the_file_is_one_that_is_understood(tmp_path: Path) -> None:
     assert parse_model_config(none["ConfigMap", "language-models"]["data"]["language-models.yaml"]).guardrail is None
 
 
+def test_a_hosted_model_needs_only_its_name_and_a_secret(tmp_path: Path) -> None:
+    found = render(tmp_path, models={"main": {"type": "anthropic", "model": "claude-sonnet-5-5", "apiKeyFile": SECRET}})
+    config = yaml.safe_load(found["ConfigMap", "language-models"]["data"]["language-models.yaml"])
+    assert config["models"]["main"]["apiKeyFile"].startswith(f"{_FOLDER}/")
+    (rule,) = found["NetworkPolicy", "language-models"]["spec"]["egress"]
+    assert [port["port"] for port in rule["ports"]] == [443]
+
+
 def test_the_guardrail_has_credentials_of_its_own(tmp_path: Path) -> None:
     own = {**AWS, "credentialsFile": SECRET}
     found = render(

@@ -6,6 +6,7 @@ import asyncio
 import json
 from collections.abc import Callable, Mapping
 from dataclasses import replace
+from datetime import timedelta
 from functools import cache
 from typing import Any, Protocol
 
@@ -35,6 +36,7 @@ from incident_commander.evidence.citing import redact_and_truncate
 from incident_commander.evidence.lines import clean_line
 from incident_commander.evidence.redaction.outbound import map_text
 from incident_commander.history.words.story import began_at
+from incident_commander.llm._spending.estimates import ConversationUsage
 from incident_commander.llm.allowance import Allowance
 from incident_commander.llm.models import AllModelsFailed, Models
 from incident_commander.llm.record import format_dollars
@@ -48,6 +50,9 @@ _MAX_WASTED_CALLS = 3
 _MAX_ANSWERS = 2
 _ANSWER = "answer"
 _ANSWER_NOW = "\nNo more tools are available. Call answer with what you have found."
+_FIX_NOW = "\nThe budget allows no more reads. Preview and propose a fix now, or answer."
+_REQUESTS_TO_FIX = 3
+"""The requests that preview a fix, propose it and answer."""
 _OMITTED_KEYWORDS = ("$defs", "$ref", "title", "default", "maxLength", "maxProperties", "format")
 _BLOCKED = "A content filter withheld this result."
 
@@ -142,7 +147,7 @@ class _Conversation:
         self._seen: dict[str, str] = {}
         self._wasted = self._answers = 0
         self._answer: Answer | None = None
-        self._has_claims = self._is_done = False
+        self._has_claims = self._is_done = self._are_reads_closed = False
         self._model = self.partial = ""
 
     async def run(self) -> None:
@@ -166,24 +171,37 @@ class _Conversation:
             self._model = reply.model
             results = [await self._respond(call) for call in reply.calls] or [self._respond_to_text(reply.text)]
             if not self._is_done:
-                self.partial = self.partial or self._find_limit(reply)
-                results[-1] += _ANSWER_NOW if self.partial else ""
+                usage = self._models.measure_usage(self._task, [*turns, Turn(reply, tuple(results))])
+                self.partial = self.partial or self._find_limit(reply, usage)
+                self._are_reads_closed |= self._needs_budget_for_fix(usage)
+                results[-1] += self._get_limit_notice()
                 turns.append(Turn(reply, tuple(results)))
+
+    def _get_limit_notice(self) -> str:
+        if self.partial:
+            return _ANSWER_NOW
+        return _FIX_NOW if self._are_reads_closed and self._may_propose() else ""
+
+    def _may_propose(self) -> bool:
+        return self._fixes is not None and self._fixes.submitted is None
+
+    def _needs_budget_for_fix(self, usage: ConversationUsage) -> bool:
+        """Return True if another read would leave too little to propose a fix."""
+        return self._may_propose() and not self._allowance.covers(usage.forecast(1 + _REQUESTS_TO_FIX))
 
     async def _request(self, opening: str, turns: list[Turn]) -> Reply:
         """Request the next reply. One blocked log line must not end the investigation, so its result is withheld."""
         tools = self._tools  # Providers sign reasoning together with the tools and all earlier messages.
+        deadline = self._started + timedelta(seconds=self._seconds)
         try:
-            return await self._models.converse(self._task, opening, tools, turns)
+            return await self._models.converse(self._task, opening, tools, turns, deadline)
         except AllModelsFailed as error:
             if not (error.final and turns):
                 raise
-        turns[-1] = replace(
-            turns[-1], results=(_BLOCKED + (_ANSWER_NOW if self.partial else ""),) * len(turns[-1].results)
-        )
-        return await self._models.converse(self._task, opening, tools, turns)
+        turns[-1] = replace(turns[-1], results=(_BLOCKED + self._get_limit_notice(),) * len(turns[-1].results))
+        return await self._models.converse(self._task, opening, tools, turns, deadline)
 
-    def _find_limit(self, reply: Reply) -> str:
+    def _find_limit(self, reply: Reply, usage: ConversationUsage) -> str:
         """Return why the model must answer now, or an empty string."""
         if len(self._steps) > self._max_steps:
             return f"the limit of {self._max_steps} tool calls was reached"
@@ -191,8 +209,9 @@ class _Conversation:
             return reply.incomplete or "the model repeated itself or did not use the tools"
         if (self._allowance.now() - self._started).total_seconds() > self._seconds * _ANSWER_AFTER_RATIO:
             return "the time limit was nearly reached"
-        estimate = self._allowance.last_estimate  # Requests grow, and two more would follow.
-        return "" if self._allowance.covers(estimate + estimate + estimate) else "the budget was nearly spent"
+        if self._may_propose() and self._steps[-1].tool not in TOOLS:
+            return ""  # A previewed fix is worth more than the answer. The allowance still bounds every request.
+        return "" if self._allowance.covers(usage.forecast(2)) else "the budget was nearly spent"
 
     async def _respond(self, call: ToolCall) -> str:
         if call.name == _ANSWER:
@@ -208,7 +227,7 @@ class _Conversation:
         if self._fixes and call.name not in TOOLS:
             status, result = await self._fixes.call(call.name, call.arguments)
             return self._record_step(call.name, call.arguments, status, result)
-        if len(self._seen) > MAX_STEPS:
+        if len(self._seen) > MAX_STEPS or self._are_reads_closed:
             return self._refuse("no more reads are allowed; propose a fix or answer")
         return await self._run_tool(call)
 

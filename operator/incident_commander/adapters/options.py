@@ -55,5 +55,9 @@ def parse_choice(options: Options, name: str, *among: str) -> str:
 
 def require_installed(module: str, extra: str) -> None:
     """Raise ``NotInstalled`` if an optional dependency is missing. The container image includes all of them."""
-    if importlib.util.find_spec(module) is None:
+    try:
+        is_installed = importlib.util.find_spec(module) is not None
+    except ModuleNotFoundError:  # Its parent package is missing.
+        is_installed = False
+    if not is_installed:
         raise NotInstalled(f"{module} is missing: pip install 'incident-commander[{extra}]'")

@@ -20,7 +20,10 @@ SECTIONS = {
     ),
     "Releases and GitOps": ("release", "proposal", "pauses"),
     "Review and audit": ("report", "feedback", "scorecard", "verify", "audit", "memory"),
-    "Set up and test": ("demo", "docs", "doctor", "rehearse", "rules", "runbook", "notify", "crds", "keys", "keygen"),
+    "Set up and test": (
+        *("demo", "docs", "doctor", "check-model", "rehearse", "rules", "runbook"),
+        *("notify", "crds", "keys", "keygen"),
+    ),
     "Server processes": (
         "run",
         "coordinator",

@@ -7,6 +7,7 @@ from typing import Annotated
 
 import typer
 
+from incident_commander.cli._check_model import command as check_model
 from incident_commander.cli._help import TaskGroup
 from incident_commander.cli._propose import command as propose
 from incident_commander.cli._revert import command as revert
@@ -54,6 +55,7 @@ _USER_COMMANDS = (
     doctor.app,
     diagnose.app,
     investigate.app,
+    check_model.app,
     forecast.app,
     bundle.app,
     incidents.app,

@@ -30,6 +30,7 @@ _GUARDRAIL = "(guardrail)"
 """The key of the guardrail's finding, which cannot be a model's name."""
 _END_OF_LIFE_WARNING = timedelta(days=90)
 _IAM_HINT = "see docs/reference/aws.md for the IAM permissions"
+_CHECK_ADVICE = "run `incident-commander check-model` in the investigator's pod, or with --models FILE"
 _AWS_ERROR_MESSAGES = {
     "NoCredentialsError": (
         "no local AWS credentials found",
@@ -53,6 +54,7 @@ async def check_models(
         return stored
     # Imported late, because most installations have no models.
     from incident_commander.adapters.options import NotInstalled
+    from incident_commander.runtime._model_checks.funding import find_funding_problems
     from incident_commander.runtime.drivers import read_yaml
     from incident_commander.runtime.language_models import build_model_config, build_models
 
@@ -61,13 +63,18 @@ async def check_models(
     try:
         configured = read_yaml(fields.text(stored, "data", _FILE))
         models = build_models(configured)
-        build_model_config(_without_files(configured))
+        config = build_model_config(_without_files(configured))
+        if find_env_value(deployments, "INCIDENT_COMMANDER_INVESTIGATOR_URL") is not None:
+            for name, (message, advice) in find_funding_problems(config).items():
+                general_findings[f"{name} (budget)"] = warn(_CHECK, message, f"in `languageModels`, {advice}")
         if guardrail := configured.get("guardrail"):
             general_findings[_GUARDRAIL] = await _check_guardrail(
                 {key: value for key, value in guardrail.items() if value}
             )
     except ConfigurationError as error:
-        if not isinstance(error.__cause__, NotInstalled):
+        if isinstance(error.__cause__, NotInstalled):
+            general_findings[""] = skipped(_CHECK, f"prices and limits cannot be checked here: {error}", _CHECK_ADVICE)
+        else:
             advice = "fix `languageModels` in the chart's values; docs/reference/model-providers.md has examples"
             general_findings[""] = warn(
                 _CHECK, f"invalid configuration, so Incidents are handled without models: {error}", advice
@@ -102,7 +109,8 @@ async def _check_model(name: str, type_: str, options: Options, web: ServiceClie
         return await _check_bedrock_model(name, options, facts)
     if type_ in ("openai-compatible", "openai-embeddings"):
         return await _check_openai_server(name, options, web)
-    return skipped(_CHECK, f"{name}: {type_} cannot be checked without sending a prompt", _IAM_HINT)
+    advice = _IAM_HINT if "region" in options else _CHECK_ADVICE
+    return skipped(_CHECK, f"{name}: {type_} cannot be checked without sending a prompt", advice)
 
 
 async def _check_bedrock_model(name: str, options: Options, facts: Facts) -> Finding:
@@ -171,7 +179,10 @@ async def _check_openai_server(name: str, options: Options, web: ServiceClient) 
     except Unavailable as error:
         return skipped(_CHECK, f"{name}: unreachable from here: {error}", "run doctor in the coordinator's pod")
     if response.status in (401, 403):
-        return ok(_CHECK, f"{name}: the server responds and requires an API key, which doctor does not send")
+        if "apiKeyFile" not in options:
+            problem = f"{name}: the server returned {response.status}, and no API key is configured"
+            return warn(_CHECK, problem, "name the key's Secret in the model's `apiKeyFile`")
+        return skipped(_CHECK, f"{name}: the server requires the API key, which doctor does not read", _CHECK_ADVICE)
     try:
         available = [str(entry["id"]) for entry in json.loads(response.body)["data"]] if response.status == 200 else []
     except (ValueError, KeyError, TypeError):

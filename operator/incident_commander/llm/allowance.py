@@ -10,15 +10,16 @@ from incident_commander.errors import NotAnswered
 from incident_commander.llm.budget import Amount, Limits
 from incident_commander.llm.ledger import Reservation
 
-_MAX_ALLOWANCE = Amount(Decimal(2), 500_000)
+MAX_ALLOWANCE = Amount(Decimal(2), 500_000)
+ALLOWANCE_RATIO = Decimal("0.4")
 
 
 def compute_allowance(limits: Limits, namespace: str) -> Amount:
     """Return the most that one investigation may spend: 40 % of the tightest cap, which leaves some for other tasks."""
     caps = [*limits.caps.values(), *(limits.within(namespace) or limits).caps.values()]
     return Amount(
-        min([_MAX_ALLOWANCE.dollars, *(cap.dollars * 2 / 5 for cap in caps)]),
-        min([_MAX_ALLOWANCE.tokens, *(cap.tokens * 2 // 5 for cap in caps)]),
+        min([MAX_ALLOWANCE.dollars, *(cap.dollars * ALLOWANCE_RATIO for cap in caps)]),
+        min([MAX_ALLOWANCE.tokens, *(int(cap.tokens * ALLOWANCE_RATIO) for cap in caps)]),
     )
 
 
@@ -29,7 +30,6 @@ class Allowance:
         self._limit = limit
         self.now = now
         self.used = Amount()
-        self.last_estimate = Amount()
 
     def covers(self, amount: Amount) -> bool:
         """Return True if the amount can still be spent."""
@@ -41,7 +41,7 @@ class Allowance:
         if not self.covers(amount):
             limit = f"{self._limit.dollars:f} US dollars or {self._limit.tokens} tokens"
             raise NotAnswered(f"the next request could exceed the investigation's budget of {limit}")
-        self.used, self.last_estimate = self.used + amount, amount
+        self.used += amount
         return Reservation(amount, namespace, self.now())
 
     async def settle(self, reservation: Reservation, used: Amount) -> None:

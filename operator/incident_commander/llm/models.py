@@ -4,15 +4,21 @@ from __future__ import annotations
 
 import enum
 import json
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, replace
-from datetime import timedelta
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from datetime import datetime, timedelta
 from typing import Any, Generic, TypeVar
 
 from pydantic import ValidationError
 
 from incident_commander.api.explanation import Unanswered
-from incident_commander.errors import NotAnswered
+from incident_commander.errors import ModelFailure, NotAnswered
+from incident_commander.llm._spending.estimates import (
+    ConversationUsage,
+    compute_max_cost,
+    estimate_input_tokens,
+    get_reasoning_tokens,
+)
 from incident_commander.llm.allowance import Allowance
 from incident_commander.llm.budget import Amount
 from incident_commander.llm.facts import sanitise_text
@@ -22,12 +28,16 @@ from incident_commander.llm.record import format_dollars
 from incident_commander.llm.screening import Screening
 from incident_commander.llm.task import Answer, Task
 from incident_commander.ports import Guardrail, LanguageModel, NullTelemetry, Reply, Telemetry
-from incident_commander.ports.language_model import ReasoningModel, ToolSpec, Turn
+from incident_commander.ports.language_model import ToolSpec, Turn
 
 MAX_MODELS_TRIED = 4
 """Maximum models tried per request, because a reconcile that runs too long fails the liveness probe."""
 _FALLBACK_DEADLINE = timedelta(seconds=150)
 """No further model is tried after this time. Each can take two minutes."""
+_RETRY_DELAYS_SECONDS = (1, 2, 4, 8, 16, 32)
+"""The backoff after transient failures, unless the provider requests a delay."""
+_MAX_OUTPUT_FACTOR = 4
+"""After a cut-off, the output limit is doubled up to this multiple."""
 _NO_MODEL = "none"
 _Parsed = TypeVar("_Parsed")
 
@@ -61,14 +71,17 @@ class Answered(Generic[Answer]):
 class AllModelsFailed(NotAnswered):
     """No model returned a usable response. ``calls`` lists the attempts; ``final`` means that retrying is futile."""
 
-    def __init__(self, calls: Sequence[Unanswered], *, final: bool) -> None:
-        super().__init__("; ".join(f"{call.model}: {call.why}" for call in calls))
+    def __init__(self, calls: Sequence[Unanswered], *, final: bool, failure: ModelFailure = ModelFailure.OTHER) -> None:
+        super().__init__("; ".join(dict.fromkeys(f"{call.model}: {call.why}" for call in calls)), failure=failure)
         self.calls = calls
         self.final = final
 
 
 class Models:
-    """The configured models. ``routes`` maps each task to model names in order of preference."""
+    """The configured models. ``routes`` maps each task to model names in order of preference.
+
+    With ``sleep``, rate limits and server errors are retried. Each retry is reserved and settled like any request.
+    """
 
     def __init__(
         self,
@@ -77,7 +90,11 @@ class Models:
         ledger: Ledger | Allowance,
         guardrail: Guardrail | None = None,
         telemetry: Telemetry | None = None,
+        sleep: Callable[[float], Awaitable[None]] | None = None,
     ) -> None:
+        self._sleep = sleep
+        self._output_factors: dict[str, int] = {}
+        """The multiple of the output limit that each model has needed in conversations."""
         self._models = models
         self._routes = routes
         self._ledger = ledger
@@ -90,45 +107,125 @@ class Models:
     ) -> Answered[Answer]:
         """Try the task's models in turn until one succeeds. Raises ``AllModelsFailed`` or ``ClusterError``."""
         screening = Screening(self._guardrail, task, evidence)
-        return Answered(*await self._try_models(task, screening, task.read, critical=critical, namespace=namespace))
+        deadline = self._ledger.now() + timedelta(seconds=task.seconds)
+        request = _Request(task, screening, deadline, critical, namespace or "")
+        return Answered(*await self._try_models(request, task.read))
 
-    async def converse(self, task: Task[Any], evidence: str, tools: Sequence[ToolSpec], turns: Sequence[Turn]) -> Reply:
-        """Return the next reply in a conversation with tools. Raises ``AllModelsFailed`` or ``ClusterError``."""
-        screening = Screening(self._guardrail, task, evidence)
-        screening.question = replace(screening.question, tools=tuple(tools), turns=tuple(turns))
-        return (await self._try_models(task, screening, str, critical=False, namespace=None))[1]
-
-    async def _try_models(
+    async def converse(
         self,
         task: Task[Any],
-        screening: Screening,
-        parse: Callable[[str], _Parsed],
-        *,
-        critical: bool,
-        namespace: str | None,
+        evidence: str,
+        tools: Sequence[ToolSpec],
+        turns: Sequence[Turn],
+        deadline: datetime | None = None,
+    ) -> Reply:
+        """Return the next reply in a conversation with tools. Raises ``AllModelsFailed`` or ``ClusterError``.
+
+        No retry starts after ``deadline``, which defaults to the task's timeout.
+        """
+        screening = Screening(self._guardrail, task, evidence)
+        screening.question = replace(screening.question, tools=tuple(tools), turns=tuple(turns))
+        deadline = deadline or self._ledger.now() + timedelta(seconds=task.seconds)
+        return (await self._try_models(_Request(task, screening, deadline), str))[1]
+
+    def measure_usage(self, task: Task[Any], turns: Sequence[Turn]) -> ConversationUsage:
+        """Return what the next request of a conversation is expected to use, by the usage reported for its turns."""
+        last = turns[-1].reply
+        route = self._health.ordered(self._route(task), self._ledger.now(), task.seconds)
+        model = self._models[next((name for name in route if self._models[name].model == last.model), route[0])]
+        return ConversationUsage(
+            price=model.price,
+            input_tokens=estimate_input_tokens(replace(task.question(""), turns=tuple(turns)), model),
+            output_tokens=sum(turn.reply.output_tokens for turn in turns) // len(turns),
+            output_limit=task.max_tokens + get_reasoning_tokens(model),
+            cached_tokens=last.input_tokens,
+            uses_cache=last.cached_tokens > 0 or len(turns) == 1,
+        )
+
+    async def _try_models(
+        self, request: _Request, parse: Callable[[str], _Parsed]
     ) -> tuple[_Parsed, Reply, str, list[Unanswered]]:
-        """Return the first response that parses, with its reply, its model's name and the failures before it."""
-        failures, began = list[Unanswered](), self._ledger.now()
-        incomplete = 0
-        for name in self._health.ordered(self._route(task), began, task.seconds)[:MAX_MODELS_TRIED]:
-            if self._ledger.now() - began > _FALLBACK_DEADLINE:
+        """Return the first response that parses, with its reply, its model's name and the failures before it.
+
+        Another model is preferred to waiting, so transient failures are retried only after all models have failed.
+        """
+        began, delays = self._ledger.now(), iter(_RETRY_DELAYS_SECONDS)
+        names = self._health.ordered(self._route(request.task), began, request.task.seconds)[:MAX_MODELS_TRIED]
+        while names:
+            transient: dict[str, _Attempt] = {}
+            for name in names:
+                if self._ledger.now() - began > _FALLBACK_DEADLINE:
+                    break
+                answer, attempt = await self._try_output_limits(request, name, parse, began)
+                if answer is not None and attempt.reply is not None:
+                    return answer, attempt.reply, name, self._list_failures(request)
+                if attempt.blocked:
+                    transient.clear()
+                    break
+                if attempt.failure is ModelFailure.TRANSIENT:
+                    transient[name] = attempt
+            names = await self._wait_for_retry(transient, next(delays, None), request.deadline)
+        attempts = [attempt for _, attempt in request.failures]
+        are_incomplete = bool(attempts) and all(attempt.reply and attempt.reply.incomplete for attempt in attempts)
+        raise AllModelsFailed(
+            self._list_failures(request),
+            final=request.screening.final or are_incomplete,
+            failure=attempts[-1].failure if attempts else ModelFailure.OTHER,
+        )
+
+    async def _wait_for_retry(
+        self, transient: Mapping[str, _Attempt], backoff: float | None, deadline: datetime
+    ) -> list[str]:
+        """Sleep until a model may be retried, and return the models that may. Return none if no retry is possible."""
+        if self._sleep is None or backoff is None:
+            return []
+        remaining = min(deadline - self._ledger.now(), _FALLBACK_DEADLINE).total_seconds()
+        delays = {name: max(backoff, attempt.retry_after or 0) for name, attempt in transient.items()}
+        shortest = min(delays.values(), default=remaining)
+        if shortest >= remaining:
+            return []
+        await self._sleep(shortest)
+        return [name for name, delay in delays.items() if delay == shortest]
+
+    async def _try_output_limits(
+        self, request: _Request, name: str, parse: Callable[[str], _Parsed], began: datetime
+    ) -> tuple[_Parsed | None, _Attempt]:
+        """Query one model, and repeat the request with a higher output limit while the response is cut off."""
+        task = request.task
+        factor = self._output_factors.get(name, 1) if task.uses_tools else 1
+        answer, attempt = await self._try_and_parse(request, name, parse, factor)
+        if attempt.result is Result.NOT_PAID and factor > 1:  # The usual limit may still be affordable.
+            return await self._try_and_parse(request, name, parse, 1)
+        while attempt.reply and attempt.reply.is_cut_off and (answer is None or task.uses_tools):
+            if factor >= _MAX_OUTPUT_FACTOR or self._ledger.now() > min(request.deadline, began + _FALLBACK_DEADLINE):
                 break
-            attempt = await self._try_model(self._models[name], screening, critical=critical, namespace=namespace or "")
-            answer = None
-            if attempt.reply is not None:
-                try:
-                    answer = parse(attempt.reply.text)
-                except ValidationError:
-                    incomplete += bool(attempt.reply.incomplete)
-                    problem = attempt.reply.incomplete or "the response does not match the requested schema"
-                    attempt = replace(attempt, result=Result.MISSHAPEN, problem=problem)
-            self._record_attempt(task.name, name, attempt)
-            if answer is not None and attempt.reply is not None:
-                return answer, attempt.reply, name, failures
-            failures.append(self._build_failure(task.prompt, name, attempt))
-            if attempt.blocked:
-                break
-        raise AllModelsFailed(failures, final=screening.final or 0 < incomplete == len(failures))
+            factor *= 2
+            new_answer, new_attempt = await self._try_and_parse(request, name, parse, factor)
+            if new_attempt.reply is None:
+                return (answer, attempt) if new_attempt.failure is not ModelFailure.TRANSIENT else (None, new_attempt)
+            answer, attempt = new_answer, new_attempt
+            if task.uses_tools:
+                self._output_factors[name] = factor
+        return answer, attempt
+
+    async def _try_and_parse(
+        self, request: _Request, name: str, parse: Callable[[str], _Parsed], output_factor: int
+    ) -> tuple[_Parsed | None, _Attempt]:
+        """Send one request, parse its response and record the outcome."""
+        attempt, answer = await self._try_model(self._models[name], request, output_factor), None
+        if attempt.reply is not None:
+            try:
+                answer = parse(attempt.reply.text)
+            except ValidationError:
+                problem = attempt.reply.incomplete or "the response does not match the requested schema"
+                attempt = replace(attempt, result=Result.MISSHAPEN, problem=problem)
+        self._record_attempt(request.task.name, name, attempt)
+        if answer is None:
+            request.failures.append((name, attempt))
+        return answer, attempt
+
+    def _list_failures(self, request: _Request) -> list[Unanswered]:
+        return [self._build_failure(request.task.prompt, name, attempt) for name, attempt in request.failures]
 
     def has_model_for(self, task: Task[Any]) -> bool:
         """Return True if a model is configured for the task."""
@@ -150,24 +247,27 @@ class Models:
             else sorted(capable, key=lambda name: self._models[name].price.of(*_TYPICAL_TOKENS))
         )
 
-    async def _try_model(
-        self, model: LanguageModel, screening: Screening, *, critical: bool, namespace: str
-    ) -> _Attempt:
+    async def _try_model(self, model: LanguageModel, request: _Request, output_factor: int) -> _Attempt:
         """Reserve budget, check the request against the guardrail and send it to one model."""
-        reasoning = model.reasoning_tokens if isinstance(model, ReasoningModel) else 0
-        max_tokens = screening.question.input_tokens, screening.question.max_tokens + reasoning
-        estimate = Amount(model.price.of(*max_tokens), sum(max_tokens))
+        screening, namespace, reasoning = request.screening, request.namespace, get_reasoning_tokens(model)
+        output_limit = (screening.question.max_tokens + reasoning) * output_factor
+        estimate = compute_max_cost(model.price, estimate_input_tokens(screening.question, model), output_limit)
         try:
-            reservation = await self._ledger.reserve(estimate, critical=critical, namespace=namespace)
+            reservation = await self._ledger.reserve(estimate, critical=request.critical, namespace=namespace)
         except NotAnswered as error:
             return _Attempt(Amount(), Result.NOT_PAID, problem=str(error))
         if reason := await screening.objection():
             await self._ledger.settle(reservation, Amount())
             return _Attempt(Amount(), Result.BLOCKED, problem=f"the evidence is not sent: {reason}", blocked=True)
         try:
-            reply = await model.ask(replace(screening.question, namespace=namespace))
+            reply = await model.ask(
+                replace(screening.question, namespace=namespace, max_tokens=output_limit - reasoning)
+            )
         except NotAnswered as error:
-            attempt = _Attempt(estimate if error.charged else Amount(), Result.FAILED, problem=str(error))
+            used = estimate if error.charged else Amount()
+            attempt = _Attempt(
+                used, Result.FAILED, problem=str(error), failure=error.failure, retry_after=error.retry_after
+            )
         else:
             attempt = _Attempt(Amount(reply.cost, reply.input_tokens + reply.output_tokens), Result.ANSWERED, reply)
         await self._ledger.settle(reservation, attempt.used)
@@ -225,3 +325,19 @@ class _Attempt:
     problem: str = ""
     blocked: bool = False
     """Whether the guardrail blocked the request before it was sent."""
+    failure: ModelFailure = ModelFailure.OTHER
+    retry_after: float | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class _Request:
+    """One request on its way through the models and their retries."""
+
+    task: Task[Any]
+    screening: Screening
+    deadline: datetime
+    """No retry starts after this time."""
+    critical: bool = False
+    namespace: str = ""
+    failures: list[tuple[str, _Attempt]] = field(default_factory=list)
+    """The failed attempts, each with its model's name."""

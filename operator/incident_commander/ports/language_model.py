@@ -18,10 +18,16 @@ class Price:
     on: date
     question: Decimal = Decimal(0)
     """The fixed price per request, in addition to tokens."""
+    cache_read: Decimal | None = None
+    """The price of input that is read from the prompt cache, if it differs from ``input``."""
+    cache_write: Decimal | None = None
+    """The price of input that is written to the prompt cache, if it differs from ``input``."""
 
-    def of(self, input_tokens: int, output_tokens: int) -> Decimal:
-        """Return the cost of a request with these token counts."""
-        return self.question + (self.input * input_tokens + self.output * output_tokens) / 1_000_000
+    def of(self, input_tokens: int, output_tokens: int, cache_reads: int = 0, cache_writes: int = 0) -> Decimal:
+        """Return the cost of a request. ``input_tokens`` includes the tokens read from and written to the cache."""
+        cached = [(self.cache_read, cache_reads), (self.cache_write, cache_writes)]
+        surcharge = sum((price - self.input) * tokens for price, tokens in cached if price is not None)
+        return self.question + (self.input * input_tokens + surcharge + self.output * output_tokens) / 1_000_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -100,6 +106,14 @@ class Reply:
     """The signed reasoning blocks of ``message``."""
     message: Mapping[str, Any] | None = None
     """The reply in the provider's format. It can be signed, so the same model needs it back unchanged."""
+    library_message: object = field(default=None, repr=False)
+    """The reply as a client library's object, for adapters that have no ``message``."""
+    cached_tokens: int = 0
+    """The part of ``input_tokens`` that was read from the prompt cache."""
+    is_cut_off: bool = False
+    """Whether the response reached the request's output limit."""
+    is_counted: bool = True
+    """False if the provider reported no usage, so the token counts are estimates."""
 
 
 class LanguageModel(Protocol):
@@ -141,6 +155,13 @@ class KnowledgeModel(Protocol):
     """A model with sources of its own. ``knowledge`` is ``documents``, ``memory`` or empty."""
 
     knowledge: str
+
+
+@runtime_checkable
+class SelfHostedModel(Protocol):
+    """A model that may run on the user's own server, whose context window is then a setting of that server."""
+
+    is_self_hosted: bool
 
 
 @runtime_checkable

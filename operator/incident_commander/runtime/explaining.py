@@ -47,7 +47,7 @@ def add_explanations(process: Process, cluster: Cluster, lease: LeaseHold) -> No
     explanations = Explanations(
         cluster,
         process.clock,
-        Models(config.models, routes, ledger, config.guardrail, process.telemetry),
+        Models(config.models, routes, ledger, config.guardrail, process.telemetry, process.clock.sleep),
         language=config.language,
         operator_namespace=process.settings.namespace,
     )

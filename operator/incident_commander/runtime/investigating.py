@@ -26,7 +26,7 @@ def load_investigation_models(settings: Settings) -> Configuration:
     """Load the models. Raises ``ConfigurationError`` if none may investigate."""
     config = load_model_config(settings)
     if not config.routes.get(INVESTIGATE.name, any(map(INVESTIGATE.is_supported_by, config.models.values()))):
-        raise ConfigurationError("no bedrock or openai-compatible model is configured for the task investigate")
+        raise ConfigurationError("no model that can call tools is configured for the task investigate")
     return replace(config, investigation_seconds=settings.investigation_seconds)
 
 
@@ -45,8 +45,9 @@ async def run_investigation(
     fixes: FixSession | None = None,
 ) -> Transcript:
     """Investigate within ``budget``, which defaults to one investigation's part of the configured limits."""
-    allowance = Allowance(budget or compute_allowance(config.limits, scope.namespace), SystemClock().now)
-    models = Models(config.models, config.routes, allowance, config.guardrail, telemetry)
+    clock = SystemClock()
+    allowance = Allowance(budget or compute_allowance(config.limits, scope.namespace), clock.now)
+    models = Models(config.models, config.routes, allowance, config.guardrail, telemetry, clock.sleep)
     transcript = await investigate(
         scope, question, models, allowance, on_step, seconds=config.investigation_seconds, fixes=fixes
     )

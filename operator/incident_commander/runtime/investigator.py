@@ -25,6 +25,7 @@ from incident_commander.gateway.progress import MEDIA_TYPE, stream_progress
 from incident_commander.llm.budget import Amount
 from incident_commander.ports import Clock, Telemetry
 from incident_commander.ports.investigator import Asker, OnStep
+from incident_commander.runtime._model_checks.funding import log_funding_problems
 from incident_commander.runtime.asker_cluster import AskerCluster
 from incident_commander.runtime.investigating import build_sources, load_investigation_models, run_investigation
 from incident_commander.runtime.investigator_client import ASK_PATH
@@ -42,8 +43,10 @@ def add_investigator(process: Process) -> None:
     """Serve questions beside the probes. Raises ``ConfigurationError``."""
     settings = process.settings
     sources = build_sources(settings, process.cluster("investigator"), process.metrics, process.traces)
+    config = load_investigation_models(settings)
+    log_funding_problems(config)
     service = InvestigatorService(
-        load_investigation_models(settings),
+        config,
         sources,
         process.clock,
         process.telemetry,

@@ -123,7 +123,7 @@ def _parse_routes(
         if unsuitable := [name for name in names if not _supports_task(task, name, models)]:
             problem = "is an embedding model" if task != COMPARE.name else "is not an embedding model"
             if _TASKS[task].uses_tools:
-                problem = "cannot call tools; use a bedrock or openai-compatible model"
+                problem = "cannot call tools; use a chat model, such as one of type bedrock or openai"
             if knowledge := _TASKS[task].knowledge:
                 problem = f"has no {knowledge}; guidance needs q-business, and recall a bedrock-agent with memory"
             raise ConfigurationError(f"tasks.{task}: {unsuitable[0]} {problem}")

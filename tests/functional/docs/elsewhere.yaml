@@ -77,6 +77,10 @@ docs/install.md:
     runs: tests/chart/test_doctor_values.py
     reason: pushing needs a registry; e2e/lifecycle builds and installs the image
 docs/investigation.md:
+  "incident-commander check-model --models models.yaml":
+    runs: tests/functional/llm/test_providers.py
+  "kubectl exec -n incident-commander deploy/investigator -- incident-commander check-model":
+    runs: tests/functional/llm/test_providers.py
   "export INCIDENT_COMMANDER_LANGUAGE_MODELS_FILE=models.yaml":
     runs: tests/unit/investigation/test_commands.py
   "incident-commander investigate --replay run.json --draft-rule rule.yaml":

@@ -4,8 +4,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 from decimal import Decimal
+from pathlib import Path
 from typing import Literal
 
+import pytest
+from typer.testing import CliRunner
+
+from incident_commander.cli.apps import full_app
 from incident_commander.llm.models import Models
 from incident_commander.llm.task import Shape, Task, build_schema
 from incident_commander.ports.language_model import Reply, ToolCall, ToolSpec, Turn
@@ -55,3 +60,15 @@ async def test_a_real_server_accepts_tool_calls_and_their_results() -> None:
     assert first.calls[0].name == "visit"
     City.model_validate(first.calls[0].arguments)
     assert second.input_tokens > first.input_tokens
+
+
+@pytest.mark.parametrize("type_", ["openai-compatible", "openai, api: chat, apiKeyFile: KEY"])
+def test_the_model_check_names_a_real_servers_small_context_window(type_: str, tmp_path: Path) -> None:
+    (key := tmp_path / "key").write_text("unused")
+    options = f"type: {type_.replace('KEY', str(key))}, model: small, inputPrice: 0, outputPrice: 0"
+    with serving() as address:
+        (path := tmp_path / "models.yaml").write_text(
+            f"models: {{own: {{{options}, priceDate: 2026-12-22, url: '{address}'}}}}"
+        )
+        result = CliRunner().invoke(full_app(), ["check-model", "--models", str(path)])
+    assert (result.exit_code, "the context window is too small" in result.output) == (1, True), result.output

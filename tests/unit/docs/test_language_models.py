@@ -22,6 +22,8 @@ def shown() -> dict[str, dict[str, dict[str, object]]]:
     for block in re.findall(r"```yaml\n(.*?)```", PAGE, re.DOTALL):
         one = yaml.safe_load(block)["languageModels"]
         told = {**told, **one, "models": {**told["models"], **one.get("models", {})}}
+    for model in told["models"].values():
+        model.pop("apiKeyFile", None)  # The chart replaces a Secret's name with a path.
     return told
 
 

@@ -111,7 +111,7 @@ async def test_a_hanging_model_is_cut_off(monkeypatch):
 
 
 async def test_the_last_of_the_budget_goes_to_the_answer():
-    model = ScriptedModel(READ, ANSWER)
+    model = ScriptedModel(READ, ANSWER, tokens=4000)
     result = (await run(await open_scope(), model, budget=Amount(Decimal(1), 12_000))).investigation
     assert "Call answer" in model.questions[-1].turns[-1].results[-1]
     assert (bool(result.cause), result.partial) == (True, "the budget was nearly spent")

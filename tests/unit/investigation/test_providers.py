@@ -1,16 +1,18 @@
 """The loop against fakes that enforce what hosted models document about tool calling."""
 
 import json
+from decimal import Decimal
 
 import pytest
 from aiohttp import test_utils, web
 
 from incident_commander.adapters import aws
+from incident_commander.adapters.clock import SystemClock
 from incident_commander.adapters.llm.bedrock import BedrockModel
 from incident_commander.adapters.llm.openai_compatible import Endpoint
 from tests.unit.adapters.llm.products import PRICE
 from tests.unit.adapters.llm.service import service_model, wrong
-from tests.unit.investigation.harness import ANSWER, READ, open_scope, run
+from tests.unit.investigation.harness import ANSWER, CLOCK, READ, open_scope, run
 from tests.unit.llm.scripted import SAY
 
 CLAUDE = {"model": "anthropic.claude-haiku-5-5", "region": "eu-west-1", **PRICE}
@@ -18,13 +20,14 @@ CALLS = [READ] * 4 + [ANSWER]
 """The repetition reaches a limit before the answer."""
 
 
-def serve_converse(monkeypatch, respond):
+def serve_converse(monkeypatch, respond, **usage):
     requests = []
 
     async def converse(options, service, region, operation, arguments, **_):
         assert not list(wrong(service_model(service).operation_model("Converse").input_shape, arguments))
         requests.append(arguments)
-        return {"output": {"message": {"content": respond(arguments)}}, "usage": {"inputTokens": 1, "outputTokens": 1}}
+        counts = {"inputTokens": 1, "outputTokens": 1, **usage}
+        return {"output": {"message": {"content": respond(arguments)}}, "usage": counts}
 
     monkeypatch.setattr(aws, "request", converse)
     return requests
@@ -43,6 +46,33 @@ async def test_a_converse_conversation_is_append_only_at_a_limit(monkeypatch):
     result = (await run(await open_scope(), BedrockModel(CLAUDE))).investigation
     assert (bool(result.cause), bool(result.partial)) == (True, True)
     assert_append_only(requests, [{"role": "assistant", "content": content} for content in contents])
+
+
+def call_next_tool(request):
+    name, arguments = (READ, ANSWER)[len(request["messages"]) // 2]
+    return [{"toolUse": {"toolUseId": "t1", "name": name, "input": arguments}}]
+
+
+async def test_claude_on_bedrock_caches_the_conversation_and_pays_for_it(monkeypatch):
+    requests = serve_converse(monkeypatch, call_next_tool, cacheReadInputTokens=1000, cacheWriteInputTokens=100)
+    model = BedrockModel({"model": "global.anthropic.claude-opus-5-5", "region": "eu-west-1"})
+    result = (await run(await open_scope(), model)).investigation
+    assert [json.dumps(request).count("cachePoint") for request in requests] == [1, 1]
+    assert "cachePoint" in requests[1]["messages"][-1]["content"][-1]
+    assert (Decimal(result.cost) * 1_000_000, result.tokens) == (2 * (4 + 20 + 200 + 500), 2 * 1102)
+
+
+async def test_nova_decodes_greedily_and_survives_throttling(monkeypatch):
+    def respond(request):
+        if len(requests) == 1:
+            raise aws.ServiceError("slow down", status=400, code="ThrottlingException")
+        return call_next_tool(request)
+
+    monkeypatch.setattr(SystemClock, "sleep", staticmethod(CLOCK.sleep))
+    requests = serve_converse(monkeypatch, respond)
+    model = BedrockModel({"model": "apac.amazon.nova-pro-v1:0", "region": "ap-south-1"})
+    assert (await run(await open_scope(), model)).investigation.cause
+    assert requests[0]["inferenceConfig"] == {"maxTokens": 3248, "temperature": 0}
 
 
 async def test_converse_gets_no_blank_text_back(monkeypatch):

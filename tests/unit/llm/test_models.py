@@ -5,7 +5,7 @@ from decimal import Decimal
 
 import pytest
 
-from incident_commander.errors import NotAnswered
+from incident_commander.errors import ModelFailure, NotAnswered
 from incident_commander.llm.budget import Amount, Limits, Period
 from incident_commander.llm.comparison import COMPARE
 from incident_commander.llm.models import AllModelsFailed, Models
@@ -127,3 +127,31 @@ async def test_what_is_easy_goes_to_the_cheapest_where_nobody_chose() -> None:
     assert (await asked.query(replace(SAY, name="explain"), "[]", critical=False)).reply.model == "dear"
     chosen = Models(models, {"say": ["a-dear"]}, ledger())
     assert (await chosen.query(SAY, "[]", critical=False)).reply.model == "dear"
+
+
+def _build_retrying(delays: list[float], **models: Scripted) -> Models:
+    async def sleep(seconds: float) -> None:
+        delays.append(seconds)
+
+    return Models(models, {"say": list(models)}, ledger(), sleep=sleep)
+
+
+def _rate_limit(retry_after: float | None = None) -> NotAnswered:
+    return NotAnswered("429", failure=ModelFailure.TRANSIENT, retry_after=retry_after)
+
+
+async def test_another_model_is_preferred_to_waiting() -> None:
+    models = _build_retrying(delays := [], limited=Scripted(_rate_limit()), spare=Scripted(GOOD))
+    assert ((await models.query(SAY, "[]", critical=False)).name, delays) == ("spare", [])
+
+
+async def test_only_a_model_whose_delay_has_passed_is_retried() -> None:
+    wrong, slow, quick = Scripted(NotAnswered("401")), Scripted(_rate_limit(8)), Scripted(_rate_limit(2), GOOD)
+    models = _build_retrying(delays := [], wrong=wrong, slow=slow, quick=quick)
+    assert ((await models.query(SAY, "[]", critical=False)).name, delays) == ("quick", [2])
+
+
+async def test_no_retry_waits_beyond_the_timeout() -> None:
+    with pytest.raises(AllModelsFailed, match=r"^limited: 429$"):
+        await _build_retrying(delays := [], limited=Scripted(*[_rate_limit()] * 9)).query(SAY, "[]", critical=False)
+    assert delays == [1, 2, 4, 8]

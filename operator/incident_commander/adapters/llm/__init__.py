@@ -10,11 +10,13 @@ from incident_commander.adapters.llm import (
     openai_compatible,
     q_business,
 )
+from incident_commander.adapters.llm._providers import drivers as providers
 from incident_commander.ports import Driver, Guardrail, LanguageModel
 
 _ALL: tuple[Driver[LanguageModel], ...] = (
     openai_compatible.DRIVER,
     bedrock.DRIVER,
+    *providers.DRIVERS,
     bedrock_agent.DRIVER,
     q_business.DRIVER,
     embeddings.ENDPOINT,

@@ -9,8 +9,9 @@ from collections.abc import Callable
 from typing import Any
 
 from incident_commander.adapters import aws
+from incident_commander.adapters.llm._failures import classify_error
 from incident_commander.adapters.options import require_option
-from incident_commander.errors import ConfigurationError, NotAnswered
+from incident_commander.errors import ConfigurationError, ModelFailure, NotAnswered
 from incident_commander.ports import Options, Question
 
 _REGION = re.compile(r"[a-z]+(-[a-z]+)+-[0-9]{1,2}")
@@ -46,7 +47,8 @@ async def invoke_aws(
     except TimeoutError as error:
         raise NotAnswered(f"{service} timed out after {seconds:g} s", charged=True) from error
     except aws.ServiceError as error:
-        raise NotAnswered(str(error), charged=error.code in _BILLED_TIMEOUT_CODES) from error
+        failure = ModelFailure.TRANSIENT if error.throttled else classify_error(error.status, str(error))
+        raise NotAnswered(str(error), charged=error.code in _BILLED_TIMEOUT_CODES, failure=failure) from error
 
 
 def build_single_prompt(question: Question) -> str:

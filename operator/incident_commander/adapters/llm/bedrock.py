@@ -49,7 +49,8 @@ class BedrockModel(PricedModel):
 
     def __init__(self, options: Options) -> None:
         model = options["model"]
-        super().__init__(options, model, get_price(options, find_price(model)), default_reasoning_tokens(model))
+        price = get_price(options, find_price(model, options.get("region", "")))
+        super().__init__(options, model, price, default_reasoning_tokens(model))
         self._output = _get_output_mode(options)
 
     async def _ask(self, question: Question) -> ProviderResponse:
@@ -76,25 +77,31 @@ class BedrockModel(PricedModel):
         }
         if question.tools:
             arguments["messages"] += [message for turn in question.turns for message in _format_turn(turn, self.model)]
+            if self.price.cache_write is not None:
+                arguments["messages"][-1]["content"].append({"cachePoint": {"type": "default"}})
             # No toolChoice: most models, and Claude while it reasons, refuse a forced call.
             arguments["toolConfig"] = {"tools": [_format_tool(tool) for tool in question.tools]}
         elif output == "tool":
             arguments |= _build_tool_config(question)
-            if default_reasoning_tokens(self.model):  # It may refuse a forced call.
+            if default_reasoning_tokens(self.model) and not _is_nova(self.model):  # It may refuse a forced call.
                 del arguments["toolConfig"]["toolChoice"]
                 arguments["system"].append({"text": f"Respond only by calling the tool {question.task}."})
         else:
             arguments |= _build_output_config(question)
+        if _is_nova(self.model) and "toolConfig" in arguments:
+            # https://docs.aws.amazon.com/nova/latest/userguide/prompting-tool-troubleshooting.html
+            arguments["inferenceConfig"]["temperature"] = 0
         if effort := self._options.get("effort"):
             arguments.setdefault("outputConfig", {})["effort"] = effort
         response = await invoke_aws(self._options, "bedrock-runtime", "converse", arguments, question.seconds)
         usage = response["usage"]
+        cache_reads, cache_writes = usage.get("cacheReadInputTokens", 0), usage.get("cacheWriteInputTokens", 0)
         content = response["output"]["message"]["content"]
         incomplete = _STOP_REASONS.get(response.get("stopReason", ""), "")
         uses = [block["toolUse"] for block in content if question.tools and "toolUse" in block]
         return ProviderResponse(
             _extract_text([block for block in content if "text" in block] if uses else content),
-            usage["inputTokens"],
+            usage["inputTokens"] + cache_reads + cache_writes,
             usage["outputTokens"],
             incomplete=incomplete,
             calls=tuple(
@@ -102,7 +109,13 @@ class BedrockModel(PricedModel):
             ),
             reasoning=tuple(block for block in content if uses and "reasoningContent" in block),
             message=_build_replay(content) if question.tools else None,
+            cache_reads=cache_reads,
+            cache_writes=cache_writes,
         )
+
+
+def _is_nova(model: str) -> bool:
+    return "amazon.nova" in model
 
 
 def _build_replay(content: list[dict[str, Any]]) -> dict[str, Any] | None:
@@ -140,7 +153,7 @@ def _get_output_mode(options: Options) -> str:
 
     Nova needs a tool: https://docs.aws.amazon.com/nova/latest/userguide/tool-choice.html.
     """
-    return parse_choice(options, "output", *(reversed(_OUTPUTS) if "amazon.nova" in options["model"] else _OUTPUTS))
+    return parse_choice(options, "output", *(reversed(_OUTPUTS) if _is_nova(options["model"]) else _OUTPUTS))
 
 
 def _build_output_config(question: Question) -> dict[str, Any]:

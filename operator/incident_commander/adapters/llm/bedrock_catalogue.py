@@ -13,7 +13,7 @@ from datetime import date
 from decimal import Decimal
 
 from incident_commander.adapters.llm import asking_aws
-from incident_commander.adapters.llm.priced import REASONING
+from incident_commander.adapters.llm.priced import DEFAULT_REASONING_TOKENS, REASONING
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Options, Price
 
@@ -24,13 +24,29 @@ _PRICES = {
     "amazon.nova-pro-v1:0": ("0.80", "3.20"),
     "amazon.nova-2-lite-v1:0": ("0.30", "2.50"),
     "amazon.titan-embed-text-v2:0": ("0.02", "0"),
-    "anthropic.claude-haiku-5-5": ("0.10", "0.50"),
-    "anthropic.claude-sonnet-5-5": ("2", "10"),
-    "anthropic.claude-opus-5-5": ("4", "20"),
+    "anthropic.claude-haiku-5-5": ("0.10", "0.50", "0.01", "0.125"),
+    "anthropic.claude-sonnet-5-5": ("2", "10", "0.1", "2.5"),
+    "anthropic.claude-opus-5-5": ("4", "20", "0.2", "5"),
 }
+"""Input and output prices in us-east-1. Models that are sent cache points also have cache read and write prices."""
 _GEOGRAPHY = re.compile(r"(us-gov|us|eu|apac|jp|au|ca|global)\.")
 _GEOGRAPHIC_PREMIUM = Decimal("1.1")
 """Price multiplier for newer models on geographic inference profiles."""
+_NOVA_PREMIUMS = {
+    "eu-north-1": "1.09",
+    "eu-south-1": "1.63",
+    "eu-south-2": "1.12",
+    "eu-west-1": "1.15",
+    "eu-west-2": "1.42",
+    "eu-west-3": "1.49",
+    "eu": "1.32",
+    "ap": "1.35",
+    "ca": "1.07",
+    "il": "1.25",
+    "us-gov": "1.2",
+    "us-west-1": "1.29",
+}
+"""Nova's price multiplier by the first matching prefix of the calling region. Asia Pacific has its highest price."""
 _REGIONS = {
     "us.": "us-east-1 us-east-2 us-west-1 us-west-2",
     "eu.": "eu-central-1 eu-central-2 eu-north-1 eu-south-1 eu-south-2 eu-west-1 eu-west-3",
@@ -42,7 +58,6 @@ _REGIONS = {
 
 Based on https://docs.aws.amazon.com/bedrock/latest/userguide/models-regions.html of February 2026.
 """
-_CLAUDE_REASONING_TOKENS = 2048
 
 SORTS, COMPARES, EXPLAINS, CLAUDE = "micro", "lite", "pro", "claude"
 _MODELS = {
@@ -67,19 +82,24 @@ def strip_profile_prefix(model: str) -> str:
     return _GEOGRAPHY.sub("", model, count=1) if _GEOGRAPHY.match(model) else model
 
 
-def find_price(model: str) -> Price | None:
-    """Return the model's price, or None if it is unknown."""
+def find_price(model: str, region: str = "") -> Price | None:
+    """Return the model's price, or None if it is unknown. ``region`` defaults to the profile's geography."""
     prices = _PRICES.get(strip_profile_prefix(model))
     if prices is None:
         return None
-    geographic = strip_profile_prefix(model) != model and not model.startswith("global.") and "nova-" not in model
-    multiplier = _GEOGRAPHIC_PREMIUM if geographic else Decimal(1)
-    return Price(Decimal(prices[0]) * multiplier, Decimal(prices[1]) * multiplier, PRICED)
+    geography = model.removesuffix(strip_profile_prefix(model))
+    has_premium = geography not in ("", "global.") and not re.search("nova-(micro|lite|pro)", model)
+    multiplier = _GEOGRAPHIC_PREMIUM if has_premium else Decimal(1)
+    if "amazon.nova" in model:
+        premiums = (premium for prefix, premium in _NOVA_PREMIUMS.items() if (region or geography).startswith(prefix))
+        multiplier *= Decimal(next(premiums, 1))
+    input_price, output_price, *cache_prices = (Decimal(price) * multiplier for price in prices)
+    return Price(input_price, output_price, PRICED, Decimal(0), *cache_prices)
 
 
 def default_reasoning_tokens(model: str) -> int:
-    """Return the extra output tokens for a model that reasons by default, otherwise 0."""
-    return _CLAUDE_REASONING_TOKENS if re.search(r"anthropic\.claude-[a-z]+-5", model) else 0
+    """Return the extra output tokens for a model that reasons by default, as Nova does before a call, or 0."""
+    return DEFAULT_REASONING_TOKENS if re.search(r"anthropic\.claude-[a-z]+-5|amazon\.nova", model) else 0
 
 
 def get_default_models(options: Options) -> Mapping[str, Options]:

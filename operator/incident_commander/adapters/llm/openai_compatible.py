@@ -1,4 +1,6 @@
-"""OpenAI-compatible chat completions: vLLM, Ollama, llama.cpp, gateways, OpenAI itself.
+"""OpenAI-compatible chat completions without a client library, for llama.cpp, gateways and other servers.
+
+Differences between providers belong to the library behind ``_providers``. The fallbacks here serve existing settings.
 
 https://docs.vllm.ai/en/latest/features/structured_outputs.html, https://docs.ollama.com/api/openai-compatibility
 """
@@ -12,28 +14,27 @@ from typing import Annotated, Any
 import aiohttp
 from pydantic import BaseModel, Field, TypeAdapter, ValidationError
 
+from incident_commander.adapters.llm._failures import classify_error, parse_retry_after, quote_error
 from incident_commander.adapters.llm.price import SETTINGS, get_price
 from incident_commander.adapters.llm.priced import (
     CUT_OFF,
+    EFFORTS,
+    MAX_RESPONSE_BYTES,
     REASONING,
     REFUSED,
     TIMEOUT_SETTINGS,
     PricedModel,
     ProviderResponse,
     parse_reasoning_tokens,
+    read_api_key,
 )
 from incident_commander.adapters.options import parse_address, parse_choice, read_secret, require_option
 from incident_commander.adapters.proxy import environment_proxy
-from incident_commander.errors import ConfigurationError, NotAnswered
+from incident_commander.errors import NotAnswered
 from incident_commander.ports import Driver, Options, Question
 from incident_commander.ports.language_model import ToolCall, Turn
 
-_MAX_RESPONSE_BYTES = 1024 * 1024
-"""Applies after decompression."""
-_MAX_ERROR_LENGTH = 300
-"""Characters of an error body to include in the message."""
 _LIMITS = ("max_tokens", "max_completion_tokens")
-_EFFORTS = ("none", "minimal", "low", "medium", "high", "xhigh", "max")
 _TOOL_CHOICES = ("required", "auto")
 _TOOL_FALLBACKS = (("toolChoice", "tool_choice", "auto"), ("effort", "reasoning_effort", "none"))
 """Option, parameter and accepted value for models that refuse a forced call, or tools while they reason."""
@@ -44,7 +45,7 @@ SERVER = {
 }
 _SETTINGS = {
     **SERVER,
-    "limit": "output limit parameter: max_tokens, or max_completion_tokens for OpenAI's reasoning models",
+    "limit": "output limit parameter: max_tokens, unless the server rejects it, or max_completion_tokens",
     "toolChoice": "required or auto, for investigations; by default required, unless the model rejects it",
     **SETTINGS,
     **REASONING,
@@ -56,8 +57,10 @@ _Count = Annotated[int, Field(ge=0, le=100_000_000)]
 class Refused(NotAnswered):
     """The server returned an error status."""
 
-    def __init__(self, host: str | None, status: int, message: str) -> None:
-        super().__init__(f"{host} returned {status}: {message}")
+    def __init__(self, host: str | None, status: int, message: str, retry_after: float | None = None) -> None:
+        super().__init__(
+            f"{host} returned {status}: {message}", failure=classify_error(status, message), retry_after=retry_after
+        )
         self.status = status
 
 
@@ -85,6 +88,12 @@ class _Choice(BaseModel):
 class _Usage(BaseModel):
     prompt_tokens: _Count
     completion_tokens: _Count
+    total_tokens: _Count | None = None
+
+    @property
+    def output_tokens(self) -> int:
+        """The billed output. Some servers count thinking only in the total."""
+        return max(self.completion_tokens, (self.total_tokens or 0) - self.prompt_tokens)
 
 
 class _Completion(BaseModel):
@@ -95,11 +104,12 @@ class _Completion(BaseModel):
 class Endpoint(PricedModel):
     """``ports.LanguageModel``."""
 
-    calls_tools = True
+    calls_tools = is_self_hosted = True
 
     def __init__(self, options: Options) -> None:
         super().__init__(options, options["model"], get_price(options))
         self._tool_parameters = {"tool_choice": parse_choice(options, "toolChoice", *_TOOL_CHOICES)}
+        self._limit_parameter = parse_choice(options, "limit", *_LIMITS)
 
     async def _ask(self, question: Question) -> ProviderResponse:
         """Request a chat completion that follows the question's JSON Schema, and return its text and token usage."""
@@ -111,7 +121,7 @@ class Endpoint(PricedModel):
                 {"role": "user", "content": question.evidence},
                 *(message for turn in question.turns for message in _format_turn(turn, self.model)),
             ],
-            parse_choice(self._options, "limit", *_LIMITS): question.max_tokens,
+            self._limit_parameter: question.max_tokens,
         }
         if question.tools:
             functions = ({"name": t.name, "description": t.description, "parameters": t.schema} for t in question.tools)
@@ -127,7 +137,7 @@ class Endpoint(PricedModel):
             raise NotAnswered(f"{self.model}: the response is not a chat completion", charged=True) from error
         choice, usage = completion.choices[0], completion.usage
         incomplete = REFUSED if choice.message.refusal else _FINISH_REASONS.get(choice.finish_reason or "", "")
-        read, wrote = (usage.prompt_tokens, usage.completion_tokens) if usage else (None, None)
+        read, wrote = (usage.prompt_tokens, usage.output_tokens) if usage else (None, None)
         calls = tuple(
             ToolCall(call.id or f"call-{len(question.turns)}-{n}", call.function.name, _parse_arguments(call.function))
             for n, call in enumerate(choice.message.tool_calls or ())
@@ -136,10 +146,15 @@ class Endpoint(PricedModel):
         return ProviderResponse(text, read, wrote, incomplete=incomplete, calls=calls, message=message)
 
     async def _post(self, body: dict[str, object], seconds: float) -> bytes:
-        """Send a request. If the server rejects a default for tool calling, use its fallback from then on."""
+        """Send a request. If the server rejects a default, use its fallback from then on."""
         try:
             return await post_model_request(self._options, "chat/completions", body, seconds)
         except Refused as error:
+            default, successor = _LIMITS
+            if error.status == 400 and successor in str(error) and default in body and "limit" not in self._options:
+                content = await self._post({successor if k == default else k: v for k, v in body.items()}, seconds)
+                self._limit_parameter = successor
+                return content
             fallbacks = {
                 name: value
                 for option, name, value in _TOOL_FALLBACKS
@@ -200,17 +215,19 @@ def _format_turn(turn: Turn, model: str) -> list[Mapping[str, Any]]:
 
 
 async def post_model_request(
-    options: Options, path: str, body: Mapping[str, object], seconds: float, largest: int = _MAX_RESPONSE_BYTES
+    options: Options, path: str, body: Mapping[str, object], seconds: float, largest: int = MAX_RESPONSE_BYTES
 ) -> bytes:
     """POST JSON and return the response body. Raises ``NotAnswered`` on failure or timeout."""
     base = parse_address(options["url"])
     url = base.with_path(f"{base.raw_path.rstrip('/')}/{path}", encoded=True, keep_query=True)
+    key = read_api_key(options)
+    headers = {"Authorization": f"Bearer {key}"} if key else {}
     try:
         # A redirect could send evidence to a host that was not configured.
         async with (
             aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=seconds)) as session,
             session.post(
-                url, json=body, headers=_headers(options), proxy=environment_proxy(url), allow_redirects=False
+                url, json=body, headers=headers, proxy=environment_proxy(url), allow_redirects=False
             ) as response,
         ):
             content = bytearray()
@@ -219,21 +236,15 @@ async def post_model_request(
                 if len(content) > largest:
                     raise NotAnswered(f"{url.host} returned more than {largest} bytes", charged=True)
             if response.status != 200:
-                raise Refused(url.host, response.status, content.decode(errors="replace")[:_MAX_ERROR_LENGTH])
+                retry_after = parse_retry_after(response.headers.get("Retry-After", ""))
+                raise Refused(
+                    url.host, response.status, quote_error(content.decode(errors="replace"), key), retry_after
+                )
             return bytes(content)
     except TimeoutError as error:
         raise NotAnswered(f"{url.host} timed out after {seconds:g} s", charged=True) from error
     except (aiohttp.ClientError, OSError, ValueError) as error:
         raise NotAnswered(f"{url.host}: {type(error).__name__}") from error
-
-
-def _headers(options: Options) -> dict[str, str]:
-    if "apiKeyFile" not in options:
-        return {}
-    try:
-        return {"Authorization": f"Bearer {read_secret(options, 'apiKeyFile')}"}
-    except ConfigurationError as error:  # may be transient while the Secret is rotated
-        raise NotAnswered(str(error)) from error
 
 
 def check_server(options: Options) -> None:
@@ -246,7 +257,7 @@ def check_server(options: Options) -> None:
 
 def _check(options: Options) -> None:
     """Validate the OpenAI-compatible model's options. Raises ``ConfigurationError``."""
-    parse_choice(options, "effort", *_EFFORTS)
+    parse_choice(options, "effort", *EFFORTS)
     parse_reasoning_tokens(options)
     check_server(options)
     parse_choice(options, "toolChoice", *_TOOL_CHOICES)

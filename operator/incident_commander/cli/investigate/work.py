@@ -21,6 +21,7 @@ from incident_commander.cli.work.session import CommandContext, create_console, 
 from incident_commander.errors import ConfigurationError
 from incident_commander.evidence.lines import clean_line
 from incident_commander.history.words.investigation import describe_step
+from incident_commander.runtime._model_checks.funding import find_funding_problems
 from incident_commander.runtime.investigating import load_investigation_models, run_investigation
 from incident_commander.runtime.language_models import Configuration
 from incident_commander.settings import Settings
@@ -81,11 +82,14 @@ def show_replay(path: Path, outputs: Outputs) -> ExitCode:
 
 def _load_models(path: Path | None) -> Configuration:
     try:
-        return load_investigation_models(Settings(language_models_file=path))
+        config = load_investigation_models(Settings(language_models_file=path))
     except ConfigurationError as error:
         step = f"correct {path}" if path else "pass --models FILE"
         advice = f"{step} (see `incident-commander docs investigation`), or use `diagnose`, which needs no model"
         raise CommandError("investigate", str(error), advice, ExitCode.USAGE) from None
+    for message, advice in find_funding_problems(config).values():
+        create_console(stderr=True).print(f"warning: {message}; {advice}")
+    return config
 
 
 def _print_step(step: ToolStep) -> None:

@@ -31,7 +31,7 @@ def test_nothing_leaves_the_geography_of_a_region(region: str, small: str, claud
     assert found["micro"]["model"] == small
     assert found.get("claude", {}).get("model") == claude
     for options in found.values():
-        assert find_price(options["model"]) == DRIVERS["bedrock"].make(options).price
+        assert find_price(options["model"], region) == DRIVERS["bedrock"].make(options).price
 
 
 def test_what_is_easy_goes_to_the_cheapest() -> None:
@@ -45,10 +45,25 @@ def test_what_is_easy_goes_to_the_cheapest() -> None:
 
 def test_a_profile_costs_what_its_model_does_or_a_little_more() -> None:
     assert strip_profile_prefix("eu.amazon.nova-pro-v1:0") == "amazon.nova-pro-v1:0"
-    assert find_price("eu.amazon.nova-pro-v1:0") == find_price("amazon.nova-pro-v1:0")
+    assert find_price("us.amazon.nova-pro-v1:0") == find_price("amazon.nova-pro-v1:0")
     assert find_price("eu.anthropic.claude-haiku-5-5").input == Decimal("0.11")  # type: ignore[union-attr]
     assert find_price("global.anthropic.claude-haiku-5-5").input == Decimal("0.10")  # type: ignore[union-attr]
     assert find_price("somebody.else-v1:0") is None
+
+
+@pytest.mark.parametrize(
+    ("model", "region", "listed"),
+    [
+        ("eu.amazon.nova-pro-v1:0", "", "1.05"),
+        ("eu.amazon.nova-pro-v1:0", "eu-central-1", "1.05"),
+        ("eu.amazon.nova-lite-v1:0", "eu-south-1", "0.096"),
+        ("amazon.nova-micro-v1:0", "eu-west-2", "0.049"),
+        ("apac.amazon.nova-pro-v1:0", "ap-southeast-1", "1.08"),
+        ("us.amazon.nova-2-lite-v1:0", "us-east-1", "0.33"),
+    ],
+)
+def test_nova_is_charged_at_its_regional_price(model: str, region: str, listed: str) -> None:
+    assert Decimal(listed) <= find_price(model, region).input <= Decimal(listed) * Decimal("1.03")
 
 
 @pytest.mark.parametrize("region", ["ca-central-1", "sa-east-1", "il-central-1", "me-south-1", "eusc-de-east-1"])

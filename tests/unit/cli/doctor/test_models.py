@@ -25,6 +25,7 @@ from tests.unit.adapters.llm.service import Service, refused
 NAMESPACE = "incident-commander"
 NOW = datetime(2026, 12, 22, tzinfo=UTC)
 TOLD = {"name": "INCIDENT_COMMANDER_LANGUAGE_MODELS_FILE", "value": "/run/language-models.yaml"}
+INVESTIGATOR = {"name": "INCIDENT_COMMANDER_INVESTIGATOR_URL", "value": "http://investigator:8081"}
 PRICE = {"inputPrice": "0", "outputPrice": "0", "priceDate": "2026-12-22"}
 
 
@@ -78,7 +79,7 @@ async def said(
     world, facts = World(1), Facts(NOW, NAMESPACE, "ann")
     data = {"language-models.yaml": json.dumps({"models": models, **settings})}
     world.apply(kinds.CONFIG_MAP, NAMESPACE, {"metadata": {"name": "language-models"}, "data": data})
-    deployment = {"spec": {"template": {"spec": {"containers": [{"env": [TOLD]}]}}}}
+    deployment = {"spec": {"template": {"spec": {"containers": [{"env": [TOLD, INVESTIGATOR]}]}}}}
     found = await check_models(world.cluster(), web or Web(), [deployment], facts)  # type: ignore[arg-type]
     assert isinstance(found, Mapping)
     return dict(found)
@@ -156,7 +157,7 @@ async def test_a_server_of_ones_own_is_asked_for_its_list() -> None:
     assert {name: one.verdict for name, one in found.items()} == {
         "right": Verdict.OK,
         "other": Verdict.WARN,
-        "locked": Verdict.OK,
+        "locked": Verdict.WARN,
         "page": Verdict.WARN,
         "away": Verdict.SKIPPED,
     }
@@ -193,3 +194,19 @@ async def test_guardrail_permissions_are_checked(allowed: bool, tmp_path: Path) 
         options = {"type": "bedrock", "region": "eu-central-1", "guardrail": "abc123"}
         findings = await said(models, guardrail=options | server.options(tmp_path, server.key))
     assert findings["(guardrail)"].verdict is (Verdict.OK if allowed else Verdict.WARN)
+
+
+async def test_a_key_that_doctor_cannot_test_is_not_called_healthy() -> None:
+    key = {"apiKeyFile": "/run/in-the-pod"}
+    own = {"type": "openai-compatible", "url": "http://own.models/v1", "model": "small", **PRICE, **key}
+    hosted = {"type": "anthropic", "url": "http://127.0.0.1:1", "model": "claude-sonnet-5-5", **key}
+    findings = await said({"own": own, "hosted": hosted}, Web(own=(401, {})))
+    assert [(f.verdict, "check-model" in f.advice) for f in findings.values()] == [(Verdict.SKIPPED, True)] * 2
+
+
+async def test_limits_that_cannot_fund_an_investigation_are_reported() -> None:
+    prices = {**PRICE, "inputPrice": "5", "outputPrice": "25"}
+    models = {"own": {"type": "openai-compatible", "url": "http://own.models/v1", "model": "large", **prices}}
+    finding = (await said(models))["own (budget)"]
+    assert (finding.verdict, "limits.hour.dollars to 1.6" in finding.advice) == (Verdict.WARN, True), finding
+    assert "own (budget)" not in await said(models, limits={"hour": {"dollars": "1.6"}})

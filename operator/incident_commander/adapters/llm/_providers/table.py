@@ -1,0 +1,40 @@
+"""The providers' addresses, key variables and price lists."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True, slots=True)
+class Provider:
+    """One model ``type``."""
+
+    name: str
+    sdk: str
+    """The module of its client library."""
+    key_variable: str
+    default_url: str = ""
+    url_path: str = ""
+    """The path that completes a ``url`` without one."""
+    price_list: str = ""
+    """Its ID in genai-prices. A self-hosted server has none."""
+    apis: tuple[str, ...] = ()
+    """The values of the option ``api``, the default first."""
+
+    @property
+    def is_self_hosted(self) -> bool:
+        """Whether users run the server themselves, so that it may need no key."""
+        return not self.price_list
+
+
+_OPENAI_APIS = ("responses", "chat")
+PROVIDERS = (
+    Provider("openai", "openai", "OPENAI_API_KEY", "https://api.openai.com", "/v1", "openai", _OPENAI_APIS),
+    Provider("azure", "openai", "AZURE_OPENAI_API_KEY", url_path="/openai/v1", price_list="azure", apis=_OPENAI_APIS),
+    Provider("anthropic", "anthropic", "ANTHROPIC_API_KEY", "https://api.anthropic.com", price_list="anthropic"),
+    Provider(
+        "gemini", "google.genai", "GEMINI_API_KEY", "https://generativelanguage.googleapis.com", price_list="google"
+    ),
+    Provider("ollama", "openai", "OLLAMA_API_KEY", url_path="/v1"),
+    Provider("vllm", "openai", "VLLM_API_KEY", url_path="/v1"),
+)

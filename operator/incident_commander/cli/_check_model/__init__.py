@@ -1,0 +1,1 @@
+"""``incident-commander check-model``."""

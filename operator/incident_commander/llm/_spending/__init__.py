@@ -1,0 +1,1 @@
+"""Estimates of what model requests will cost."""

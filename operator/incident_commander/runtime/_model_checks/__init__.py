@@ -1,0 +1,1 @@
+"""Checks of whether a configured language model can carry out an investigation."""
