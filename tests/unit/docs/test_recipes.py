@@ -14,6 +14,8 @@ PRODUCT = ("agents/", "charts/", "crds/", "deploy/", "operator/", "runbooks/")
 GENERATED = (
     "agents/incident_agents/diagnosis/analysers/README.md",
     "charts/incident-commander/README.md",
+    "charts/incident-commander/crds/",
+    "charts/incident-commander/files/runbooks/",
     "crds/",
     "deploy/",
     "operator/incident_commander/gateway/rest/recordings/",
