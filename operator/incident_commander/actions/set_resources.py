@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from decimal import ROUND_CEILING, Decimal
+from functools import partial
 
 from incident_commander.actions import rollouts
-from incident_commander.actions._values import parse_amount, parse_percent
+from incident_commander.actions._values import parse_amount, parse_memory, parse_percent
 from incident_commander.actions.action import Action, Parameters, Situation, StepRequest
 from incident_commander.actions.containers import ContainerLocation, find_container
 from incident_commander.actions.steps import build_patch_step, cap_increase, check
@@ -39,7 +40,9 @@ class SetResources(Action):
         optional=("container",),
         relative={"memory": "memoryIncreasePercent", "cpu": "cpuIncreasePercent"},
         parsers={
-            **dict.fromkeys(("memory", "cpu", "memoryRequest", "cpuRequest"), parse_amount),
+            "memory": parse_memory,
+            "memoryRequest": partial(parse_memory, minimum="1Mi"),
+            **dict.fromkeys(("cpu", "cpuRequest"), parse_amount),
             **dict.fromkeys(("memoryIncreasePercent", "cpuIncreasePercent"), parse_percent),
         },
     )

@@ -137,7 +137,7 @@ def test_a_manifest_from_a_repository_prunes_its_own_keys_and_reverts_no_edit():
     }
     step = patch(write(mode="fast", size="2"), live, "manifest")
     assert preview_patch(step, live)["data"] == {"mode": "fast", "size": "2", "password": PASSWORD}
-    assert "names no version" in step.summary
+    assert "no resourceVersion" in step.summary
     assert refuse(write(mode="old", level="debug"), live, "manifest") == "StaleManifest"
 
 
@@ -169,11 +169,11 @@ def test_the_gitops_form_yields_the_same_write():
 
 
 def test_a_patch_is_classified_by_its_effect():
-    resize = patch(pod("containers: [{name: log, resources: {limits: {memory: 1Ki}}}]"))
+    resize = patch(pod("containers: [{name: log, resources: {limits: {memory: 8Mi}}}]"))
     release = patch(web("image: 'web:0', resources: {limits: {memory: 1Gi}}"))
     scale, start = (patch("spec: {replicas: 5}", workload(spec={"replicas": count})) for count in (2, 0))
     assert list(map(is_low_risk, (resize, scale, release, start))) == [True, True, False, False]
-    assert new_memory_limit(resize) == ("log", 1024)
+    assert new_memory_limit(resize) == ("log", 8 * 2**20)
     doubt = SimpleNamespace(facts={"migrationUnknown": "no logs"})
     assert explain_unknown_migration(SimpleNamespace(steps=[release]), doubt)
     assert not explain_unknown_migration(SimpleNamespace(steps=[resize]), doubt)
@@ -250,3 +250,10 @@ def test_only_the_last_entry_of_a_repeated_variable_can_be_changed():
 def test_a_restart_written_as_a_patch_points_to_the_action():
     with pytest.raises(Refusal, match="--restart"):
         patch("spec: {template: {metadata: {annotations: {kubectl.kubernetes.io/restartedAt: now}}}}")
+
+
+@pytest.mark.parametrize("memory", [512, "512m"])
+def test_a_memory_limit_that_no_container_can_run_with_is_refused(memory):
+    container = {"name": "web", "resources": {"limits": {"memory": memory}}}
+    with pytest.raises(Refusal, match="at least 6Mi"):
+        patch(json.dumps({"spec": {"template": {"spec": {"containers": [container]}}}}))

@@ -39,7 +39,7 @@ from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.ports import Object
 
 MAX_NAMED_FIELDS = 6
-_UNVERSIONED = " (the manifest names no version, so check that these fields revert no newer edit)"
+_UNVERSIONED = " (the manifest has no resourceVersion, so check that it overwrites no newer edit of these fields)"
 
 
 class _PlannedResult(str):

@@ -8,7 +8,8 @@ from decimal import Decimal
 
 from incident_commander.actions._patch.merge import iter_leaves, refuse_patch
 from incident_commander.actions._restore.zero_replicas import require_may_start
-from incident_commander.actions.action import StepRequest
+from incident_commander.actions._values import MIN_MEMORY_LIMIT
+from incident_commander.actions.action import Bounds, StepRequest
 from incident_commander.actions.scale_workload import ScaleWorkload
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.errors import Refusal
@@ -38,14 +39,7 @@ def require_bounds(request: StepRequest, before: Object, after: Object) -> None:
             elif label == "spec.maxReplicas":
                 _require_healthy_floor(request, where, value, old[label])
         elif match := _AMOUNT.fullmatch(label):
-            bounds, amount = request.bounds, _parse_amount(value, where)
-            if str(value).startswith("+"):
-                raise refuse_patch(f"{where} would be set to {str(value)[1:]}, not increased; write the new total")
-            limit, setting = (bounds.max_cpu, "maxCPU") if match[2] == "cpu" else (bounds.max_memory, "maxMemory")
-            if match[1] == "limits" and not amount:
-                raise _refuse_excess(where, "unlimited", limit, setting)
-            if amount > max(_parse_amount(limit, f"the policy's {setting}"), _parse_amount(old.get(label), where)):
-                raise _refuse_excess(where, value, limit, setting)
+            _require_amount(request.bounds, match, value, old.get(label), where)
 
 
 def list_reductions(before: Object, after: Object) -> list[str]:
@@ -58,6 +52,19 @@ def list_reductions(before: Object, after: Object) -> list[str]:
         if (".limits." in label and label not in old)
         or _parse_amount(new.get(label), label) < _parse_amount(old.get(label), label)
     ]
+
+
+def _require_amount(bounds: Bounds, match: re.Match[str], value: object, previous: object, where: str) -> None:
+    amount = _parse_amount(value, where)
+    if str(value).startswith("+"):
+        raise refuse_patch(f"{where} would be set to {str(value)[1:]}, not increased; write the new total")
+    limit, setting = (bounds.max_cpu, "maxCPU") if match[2] == "cpu" else (bounds.max_memory, "maxMemory")
+    if match[1] == "limits" and not amount:
+        raise _refuse_excess(where, "unlimited", limit, setting)
+    if match.groups() == ("limits", "memory") and amount < parse_quantity(MIN_MEMORY_LIMIT):
+        raise refuse_patch(f"{where} must be at least {MIN_MEMORY_LIMIT}; check the unit of {value}")
+    if amount > max(_parse_amount(limit, f"the policy's {setting}"), _parse_amount(previous, where)):
+        raise _refuse_excess(where, value, limit, setting)
 
 
 def _require_healthy_floor(request: StepRequest, where: str, maximum: int, previous: int) -> None:

@@ -129,8 +129,8 @@ def iter_violations(rule: Rule, old: Any, new: Any, path: str = "", pods: tuple[
                 enclosing = (old, new) if "volumes" in rule else pods
                 yield from iter_violations(rule[key], old.get(key), new.get(key), path + pointer(key), enclosing)
             else:
-                member = _find_changed_member(old.get(key), new.get(key))
-                yield f"{path}{pointer(key)}{member} (allowed in {path or '/'}: {', '.join(sorted(rule))})"
+                member, allowed = _find_changed_member(old.get(key), new.get(key)), ", ".join(sorted(rule))
+                yield f"{path}{pointer(key)}{member} (in {path or 'this kind'}, only {allowed} may change)"
     elif isinstance(rule, Keys):
         changed = sorted(key for key in {*old, *new} if old.get(key) != new.get(key))
         yield from (f"the key {key} in {path}" for key in changed if not re.fullmatch(rule.pattern, key))

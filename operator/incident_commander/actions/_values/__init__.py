@@ -8,6 +8,8 @@ from decimal import Decimal
 from incident_commander.api.quantity import parse_quantity
 
 _MAX_DIGITS = 9
+MIN_MEMORY_LIMIT = "6Mi"
+"""The smallest limit that Docker accepts, because the container runtime itself needs that much to start a process."""
 
 
 def parse_count(text: str) -> int:
@@ -40,6 +42,13 @@ def parse_amount(text: str) -> Decimal:
         raise ValueError(advice) from None
     if amount <= 0 or text.startswith("+"):
         raise ValueError(advice)
+    return amount
+
+
+def parse_memory(text: str, minimum: str = MIN_MEMORY_LIMIT) -> Decimal:
+    """Parse an amount of memory, and refuse one so small that its unit must be missing or wrong."""
+    if (amount := parse_amount(text)) < parse_quantity(minimum):
+        raise ValueError(f"write at least {minimum}, for example 512Mi; without a unit it means bytes, and m is not Mi")
     return amount
 
 
