@@ -265,6 +265,12 @@ def _is_scaling(old: Object | None, new: Object | None) -> bool:
     return {**old, "spec": fields.mapping(old, "spec") | {"replicas": fields.value(new, "spec", "replicas")}} == new
 
 
+def _was_scaled(kind: Kind, obj: Object, before: _ObjectState | None) -> bool:
+    """Return True if the only change is a replica count that was written through the scale subresource."""
+    subresources = [entry.get("subresource") for entry in fields.items(obj, "metadata", "managedFields")]
+    return "scale" in subresources and _is_scaling(_unpack(before), get_content(kind, obj))
+
+
 def _unpack(state: _ObjectState | None) -> Object | None:
     return json.loads(zlib.decompress(state.packed)) if state is not None and state.packed is not None else None
 
@@ -281,7 +287,8 @@ def _capture_state(kind: Kind, obj: Object, before: _ObjectState | None, now: da
     if before is not None and before.seal == seal and before.uid == uid:
         return before
     created_at = fields.created(obj) or now
-    if edit is None or (before is not None and edit.at <= before.at and now - edit.at > _SAME_SECOND):
+    is_old = edit is not None and before is not None and edit.at <= before.at
+    if edit is None or (is_old and (now - edit.at > _SAME_SECOND or _was_scaled(kind, obj, before))):
         # Removing fields or writing through the scale subresource leaves no timestamp in managedFields.
         edit = Edit(now if before is not None and before.uid == uid else created_at, "")
     packed = zlib.compress(encoded, 1) if kind != SECRET and len(encoded) <= MAX_CONTENT_BYTES else None

@@ -128,3 +128,11 @@ def test_a_second_change_that_is_not_on_record_comes_after_the_first():
     later = NOON + timedelta(minutes=1)
     journal.record_object(CONFIG_MAP, {**old, "data": {}}, later)
     assert [(version.by, version.at) for version in journal.take(later)][-1] == ("", later)
+
+
+def test_a_scaling_in_the_second_of_a_release_is_not_attributed_to_it():
+    journal, scaled = Journal(), obj(by="helm", spec={"replicas": 2})
+    seen(journal, DEPLOYMENT, obj(by="helm", spec={"replicas": 1}))
+    scaled["metadata"]["managedFields"].append({"manager": "kubectl", "operation": "Update", "subresource": "scale"})
+    assert seen(journal, DEPLOYMENT, scaled)[-1].by == ""
+    assert seen(journal, DEPLOYMENT, scaled | {"spec": {"replicas": 2, "paused": True}})[-1].by == "helm"
