@@ -3,17 +3,23 @@
 from __future__ import annotations
 
 import copy
+from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
 import pytest
 
+from incident_agents.verification.agent import VerificationAgent
 from incident_commander.api import kinds
+from incident_commander.api._fix_proposal import FIX_PROPOSAL
 from incident_commander.api.incident import Outcome
 from incident_commander.api.policy import Mode
+from incident_commander.api.statement import Decision
 from incident_commander.notifier.messages import build_notice
 from incident_commander.ports import Object
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
 from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
+from tests.simulation.test_fix_previews import PUBLIC_KEY, decode
 from tests.simulation.test_proposed_fix_verdicts import Store, set_variable
 
 
@@ -44,7 +50,14 @@ async def test_outcome_names_the_outdated_release(author: str, release: str | No
     assert ("Helm release shop" in notice.wanted) is bool(release)
 
 
-async def test_the_verdict_names_a_variable_that_helm_3_would_keep() -> None:
+async def preview_leftovers(store: Store, name: str) -> str:
+    spec = {"author": "bot", "reason": "a guess", "steps": [set_variable("ok")], "previewKey": PUBLIC_KEY}
+    store.world.apply(FIX_PROPOSAL, "shop", {"metadata": {"name": name}, "spec": spec})
+    await store.wait(3)
+    return decode(store.world.api.get(FIX_PROPOSAL, "shop", name)["status"]["preview"]).steps[0].leftovers or ""
+
+
+async def test_preview_and_verdict_name_a_variable_that_helm_3_would_keep(monkeypatch: pytest.MonkeyPatch) -> None:
     def annotate(deployment: Object) -> Object:
         deployment = copy.deepcopy(deployment)
         deployment["metadata"].setdefault("annotations", {})["meta.helm.sh/release-name"] = "shop"
@@ -53,6 +66,11 @@ async def test_the_verdict_names_a_variable_that_helm_3_would_keep() -> None:
     store = Store("errors")
     store.world.api.change(kinds.DEPLOYMENT, "shop", "api", annotate, manager="helm")
     await store.wait(600)
+    assert "keeps containers[api].env[MODE]" in await preview_leftovers(store, "accepted")
+    with monkeypatch.context() as refusing:
+        ballot = SimpleNamespace(decision=Decision.REJECT, reason="DryRunFailed", message="denied")
+        refusing.setattr(VerificationAgent, "vote", AsyncMock(return_value=ballot))
+        assert await preview_leftovers(store, "refused") == ""
     await store.propose(set_variable("ok"))
 
     assert "keeps containers[api].env[MODE]" in store.status.message

@@ -138,16 +138,23 @@ class Site:
         assert outcome is StepOutcome.UNDONE, message
         return ""
 
+    async def clean_up(self, commands: Sequence[str], before: dict[str, Object]) -> None:
+        """Run the commands. Instead of an editor, restore the earlier values as a user would."""
+        edits = [command for command in commands if command.startswith("kubectl edit")]
+        self.deployer.run("sh", "-e", stdin="\n".join(command for command in commands if command not in edits))
+        live = await self.read()
+        for name in (command.split()[2].partition("/")[2] for command in edits):
+            restored = before[name] | {"metadata": live[name]["metadata"]}
+            self.deployer.run("kubectl", "replace", "-f", "-", stdin=json.dumps(restored))
+
     async def revert(self, *arguments: str) -> str:
-        """Run the command, and return its verdict."""
+        """Run the command, and return its warnings."""
         common = ["-n", self.deployer.namespace, "--kubeconfig", str(self.deployer.plane.kubeconfig), "--yes"]
         command = ["revert", *arguments, *common, "--timeout", "0s"]
         done = await asyncio.to_thread(CliRunner().invoke, full_app(), command, obj=Session(), catch_exceptions=False)
-        preview, found, verdict = done.output.partition("The revert stays in place.")
-        assert found, done.output
+        assert "The revert stays in place." in done.output, done.output
         assert "not returned" not in done.output
-        assert all(line in preview for line in verdict.splitlines())
-        return verdict
+        return "\n".join(line for line in done.output.splitlines() if line.startswith("Warning: "))
 
 
 @pytest.fixture(scope="module")
@@ -220,7 +227,7 @@ async def test_the_next_deployment_equals_an_untouched_twin(
     if deployer.is_server_side:
         assert all("f:replicas" in command for command in commands), advice
     assert not untracked or tool == "client-side-apply"
-    deployer.run("sh", "-e", stdin="\n".join(commands))
+    await site.clean_up(commands, objects)
     if untracked:
         deployer.deploy([cases[name].current(name, 1) for name in untracked])
 

@@ -9,7 +9,7 @@ from types import SimpleNamespace
 import pytest
 
 from incident_commander.actions._deployers.leftovers import append_leftovers, describe_leftovers
-from incident_commander.actions._patch.merge import merge
+from incident_commander.actions._patch.merge import merge, merge_strategically
 from incident_commander.api import kinds
 from incident_commander.api.incident import StepOutcome
 from incident_commander.evidence.trim import LAST_APPLIED
@@ -68,15 +68,58 @@ def test_a_replaced_credential_is_not_shown():
     note = describe(kinds.DEPLOYMENT, before, spec=template(env=[source]))
     assert "tulip" not in note
     assert "env[DB_PASSWORD].valueFrom" in note
-    assert '[{"name":"DB_PASSWORD","valueFrom":null}]' in read_command(note)[-1]
+    assert read_command(note)[:2] == ["kubectl", "edit"]
 
 
-def test_a_probe_whose_command_is_withheld_is_removed_whole():
-    before = deploy(
-        kinds.DEPLOYMENT, spec=template(readinessProbe={"exec": {"command": ["check", "--password", "tulip"]}})
-    )
-    note = describe(kinds.DEPLOYMENT, before, spec=template(readinessProbe={"tcpSocket": {"port": 80}}))
-    assert '{"name":"web","readinessProbe":null}' in read_command(note)[-1]
+@pytest.mark.parametrize(
+    ("spec", "command"),
+    [
+        ({}, "kubectl rollout undo deployments.apps/web -n shop --to-revision=7"),
+        ({"minReadySeconds": 5}, "kubectl edit deployments.apps/web -n shop"),
+        ({"revisionHistoryLimit": 0}, "kubectl edit deployments.apps/web -n shop"),
+    ],
+)
+def test_a_withheld_value_is_restored_from_its_revision(spec, command):
+    before = deploy(kinds.DEPLOYMENT, spec=template(env=[{"name": "URL", "value": "http://$(HOST):80"}]))
+    before["metadata"]["annotations"]["deployment.kubernetes.io/revision"] = "7"
+    env = [{"name": "PORT", "value": "81"}, {"name": "URL", "value": "http://$(HOST):$(PORT)"}]
+    assert read_command(describe(kinds.DEPLOYMENT, before, spec=template(env=env) | spec)) == command.split()
+
+
+A, B, C = ({"name": name, "value": "1"} for name in "ABC")
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "may_fail"),
+    [
+        ({"env": [A]}, {"env": [B, A | {"value": "$(B)"}]}, False),
+        ({"env": [A, B]}, {"env": [A, C]}, False),
+        ({"args": ["serve"]}, {"command": ["sh"], "args": ["-c", "run"], "image": "web:2"}, False),
+        ({"env": [A]}, {"env": [{"name": "A", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}]}, True),
+        ({"readinessProbe": {"grpc": {"port": 80}}}, {"readinessProbe": {"tcpSocket": {"port": 80}}}, True),
+        ({"ports": [{"containerPort": 80}]}, {"ports": [{"containerPort": 81}]}, True),
+    ],
+)
+def test_the_command_restores_the_state_before_the_fix(old, new, may_fail):
+    note = describe(kinds.DEPLOYMENT, deploy(kinds.DEPLOYMENT, spec=template(**old)), spec=template(**new))
+    patch = json.loads(read_command(note)[-1])
+    assert merge_strategically({"spec": template(**new)}, patch, "/Deployment") == {"spec": template(**old)}
+    assert ("may fail as invalid" in note) is may_fail
+    assert "undoes the fix of this object and restarts its pods" in note
+
+
+@pytest.mark.parametrize(
+    ("kind", "operation", "old", "new"),
+    [
+        (kinds.SERVICE, "Update", {"ports": [{"port": 81}]}, {"ports": [{"port": 80}]}),
+        (kinds.DEPLOYMENT, "Apply", {"replicas": 1}, {"replicas": 3}),
+    ],
+)
+def test_a_warning_states_that_its_command_undoes_the_fix(kind, operation, old, new):
+    note = describe(kind, deploy(kind, operation=operation, spec=old), spec=new)
+    assert "Nothing is needed if your chart or manifest gets the fix" in note
+    assert "undo" in note
+    assert "restart" not in note
 
 
 def test_a_patch_that_needs_a_withheld_value_is_left_to_an_editor():

@@ -4,13 +4,16 @@ import json
 from datetime import timedelta
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
 import pytest
 import typer
 
+from incident_commander.actions.handover import executor_paths
 from incident_commander.api import kinds
-from incident_commander.cli._revert import recovery
+from incident_commander.cli._revert import recovery, work
 from incident_commander.cli._revert.recovery import Result, report_revert
+from incident_commander.errors import ClusterError, Invalid
 from incident_commander.evidence._service.history import ServiceHistory, WorkloadHistory
 from incident_commander.verification._service.baseline import measure_usual
 from incident_commander.verification._service.harm import Change
@@ -36,6 +39,14 @@ class Site(Night):
         body = self.body("1", container={"envFrom": [{"configMapRef": {"name": "settings"}}], **container})
         body["spec"]["template"]["spec"]["volumes"] = [{"name": "data", "emptyDir": {}}]
         self.world.edit(kinds.DEPLOYMENT, "shop", "web", spec=body["spec"] | {"replicas": 1})
+        self.world.clock.advance(60)
+
+    def deploy_settings(self, data, manager="helm"):
+        def change(old):
+            metadata = old["metadata"] | {"annotations": {"meta.helm.sh/release-name": "shop"}}
+            return old | {"metadata": metadata, "data": data}
+
+        self.world.api.change(kinds.CONFIG_MAP, "shop", "settings", change, manager=manager)
         self.world.clock.advance(60)
 
     @property
@@ -224,3 +235,36 @@ def test_the_preview_warns_about_a_file_that_cannot_be_restored(site):
     output = site.revert(site.find_ids("cm")[0], "--dry-run", code=0)
     assert "not restored: data.app.yaml" in output
     assert "may start with default settings" in output
+
+
+@pytest.mark.parametrize("author", ["helm", "kubectl-patch", "k9s", None])
+def test_only_a_change_by_helm_is_in_its_release(site, author):
+    site.deploy_settings({"size": "1"})
+    if author:
+        site.deploy_settings({"size": "0"}, author)
+    else:
+        site.world.api.delete(kinds.CONFIG_MAP, "shop", "settings")
+    output = site.revert(site.find_ids("cm")[0], "--dry-run", code=0)
+    assert ("still contains the change" in output) is (author == "helm")
+
+
+def test_leftovers_are_printed_once_and_only_for_an_accepted_write(site, monkeypatch):
+    site.deploy_settings({"size": "1", "level": "1"})
+    site.deploy_settings({"size": "0"})
+    change = site.find_ids("cm")[0]
+    with monkeypatch.context() as refusing:
+        refusing.setattr(work, "send", AsyncMock(side_effect=Invalid("denied")))
+        assert "kubectl patch" not in site.revert(change, code=5)
+    assert site.revert(change).count("keeps data.level") == 1
+
+
+def test_repeating_an_interrupted_revert_returns_field_ownership(site, monkeypatch):
+    site.deploy_settings({"size": "1"})
+    site.deploy_settings({"size": "0"})
+    change = site.find_ids("cm")[0]
+    with monkeypatch.context() as interrupted:
+        interrupted.setattr(work, "hand_over_fields", AsyncMock(side_effect=ClusterError("connection reset")))
+        assert "run this command again" in site.revert(change)
+    assert executor_paths(site.world.api.get(kinds.CONFIG_MAP, "shop", "settings"))
+    assert "nothing to change" in site.revert(change, "--undo-file", "again.json", code=1)
+    assert not executor_paths(site.world.api.get(kinds.CONFIG_MAP, "shop", "settings"))

@@ -1,13 +1,14 @@
-"""Compute the patch that removes the fields which a client-side deployment would keep after a write. Pure.
+"""Find the fields that a client-side deployment would keep after a write, and the patch that undoes the write. Pure.
 
 Helm 3 and ``kubectl apply`` delete only what their previous manifest had. They therefore keep a field that a write
-added, and a changed field that the manifest leaves to its default.
+added, and a changed field that the manifest leaves to its default. Removing only those fields could give a
+configuration that never ran, such as a URL without the variable that it refers to.
 """
 
 from __future__ import annotations
 
 import enum
-from dataclasses import dataclass, field
+from collections.abc import Iterator
 from typing import Any
 
 from incident_commander.actions._patch.defaults import apply_defaults
@@ -15,14 +16,10 @@ from incident_commander.actions._patch.merge import find_merge_key
 from incident_commander.actions.fields import same
 from incident_commander.actions.handover import OPERATIONAL_KEYS
 from incident_commander.actions.withheld import is_reference
-from incident_commander.evidence.redaction.settings import mask_field
 from incident_commander.ports import Object
 
 _MAPS = ("/annotations", "/labels", "/data", "/nodeSelector", "/resources", "/limits", "/requests")
 """Maps that are valid without any member."""
-_HANDLERS = ("Probe", "/postStart", "/preStop")
-_ALTERNATIVES = (*_HANDLERS, "/env", "/valueFrom", "/volumes", "/strategy", "/updateStrategy")
-"""Structures in which an added member replaces a removed one, such as a probe's handler."""
 
 
 class Manifest(enum.Enum):
@@ -32,75 +29,64 @@ class Manifest(enum.Enum):
     """Assumed to declare every value that differs from the API server's default."""
 
 
-@dataclass(slots=True)
-class Cleanup:
-    """Builds a patch, and collects the labels of the leftover fields in ``labels``."""
-
-    is_strategic: bool
-    labels: list[str] = field(default_factory=list)
-    _removed_volumes: set[object] = field(default_factory=set)
-
-    def build_patch(self, old: Object, new: Object, declared: Any, path: str, label: str = "") -> Object:
-        """Return the patch for one structure. ``declared`` is its part of the manifest; the root path is ``/KIND``."""
-        patch: Object = {}
-        keys = (key for key in new if not key.startswith(OPERATIONAL_KEYS))
-        for key in sorted(keys, key=lambda key: (key != "volumes", key)):  # Mounts depend on the volumes' result.
-            below, name, was, now = f"{path}/{key}", f"{label}.{key}" if label else key, old.get(key), new[key]
-            wanted = declared.get(key) if isinstance(declared, dict) else declared
-            if same(below, was, now):
-                continue
-            if self.is_strategic and isinstance(now, list) and (merge_key := find_merge_key(below)):
-                if items := self._build_items(was or [], now, wanted, below, name, merge_key):
-                    patch[key] = items
-            elif isinstance(now, dict) and not is_reference(now) and (was is not None or below.endswith(_MAPS)):
-                if members := self.build_patch(was or {}, now, wanted, below, name):
-                    # A probe is invalid without a handler, so it is removed whole if the old one may not be shown.
-                    has_lost_handler = below.endswith(_HANDLERS) and not _list_handlers(now | members)
-                    patch[key] = None if has_lost_handler else members
-            elif self._is_kept(old, new, key, wanted, path):
-                self.labels.append(name)
-                patch[key] = None if _has_default(old, key, path) else was
-        if path.endswith(_ALTERNATIVES) and any(key not in old for key in patch):
-            patch |= {key: value for key, value in old.items() if key not in new and _may_show(old, key, path)}
-        if path.endswith("/volumeMounts") and new.get("name") in self._removed_volumes:
-            patch["name"] = old.get("name")
-        return patch
-
-    def _is_kept(self, old: Object, new: Object, key: str, declared: Any, path: str) -> bool:
-        """Return True if the manifest does not set a changed value, and the value is not simply the default."""
-        is_omitted = _has_default(old, key, path) if declared is Manifest.UNKNOWN else declared is None
-        return is_omitted and not _has_default(new, key, path)
-
-    def _build_items(
-        self, old: list[Object], new: list[Object], declared: Any, path: str, label: str, key: str
-    ) -> list[Object]:
-        """Return the strategic merge patch for a list whose items are identified by ``key``."""
-        before, after = ({item.get(key): item for item in side} for side in (old, new))
-        wanted = {item.get(key): item for item in declared} if isinstance(declared, list) else {}
-        # A declared mount cannot outlive its volume, so it is removed too.
-        orphans = [name for name in after if key == "mountPath" and after[name].get("name") in self._removed_volumes]
-        added = [name for name in after if name not in before and (name not in wanted or name in orphans)]
-        self._removed_volumes.update(added if path.endswith("/volumes") else ())
-        self.labels += [f"{label}[{name}]" for name in added]
-        if len(before) < len(old) or len(after) < len(new):  # A port for TCP and UDP has the same key twice.
-            return [*old, {"$patch": "replace"}] if added else []
-        patch = [{key: name, "$patch": "delete"} for name in added]
-        if added and path.endswith(("/ports", "/volumes")):  # Other fields refer to the items that were replaced.
-            patch += [item for name, item in before.items() if name not in after]
-        for name in (name for name in after if name in before):
-            item = declared if declared is Manifest.UNKNOWN else wanted.get(name)
-            if members := self.build_patch(before[name], after[name], item, path, f"{label}[{name}]"):
-                patch.append({key: name, **members})
-        return patch
+def iter_leftovers(old: Object, new: Object, declared: Any, path: str, label: str = "") -> Iterator[tuple[str, str]]:
+    """Yield each kept field's path and label. ``declared`` is its part of the manifest; the root path is ``/KIND``."""
+    for key in sorted(key for key in new if not key.startswith(OPERATIONAL_KEYS)):
+        below, name, was, now = f"{path}/{key}", f"{label}.{key}" if label else key, old.get(key), new[key]
+        wanted = declared.get(key) if isinstance(declared, dict) else declared
+        if same(below, was, now):
+            continue
+        if isinstance(now, list) and (merge_key := find_merge_key(below)):
+            before, after, items = (_index_items(side, merge_key) for side in (was, now, wanted))
+            for id_, item in after.items():
+                if id_ in before:
+                    part = wanted if wanted is Manifest.UNKNOWN else items.get(id_)
+                    yield from iter_leftovers(before[id_], item, part, below, f"{name}[{id_}]")
+                elif id_ not in items:
+                    yield below, f"{name}[{id_}]"
+        elif _is_structure(was, now, below):
+            yield from iter_leftovers(was or {}, now, wanted, below, name)
+        elif _has_default(old, key, path) if wanted is Manifest.UNKNOWN else wanted is None:
+            yield from [] if _has_default(new, key, path) else [(below, name)]
 
 
-def _list_handlers(probe: Object) -> list[str]:
-    return [key for key in ("exec", "grpc", "httpGet", "sleep", "tcpSocket") if probe.get(key) is not None]
+def build_undo_patch(old: Object, new: Object, path: str, *, is_strategic: bool) -> Object:
+    """Return the strategic or JSON merge patch that turns ``new`` into ``old``. The root path is ``/KIND``."""
+    patch: Object = {}
+    for key in sorted(key for key in {*old, *new} if not key.startswith(OPERATIONAL_KEYS)):
+        below, was, now = f"{path}/{key}", old.get(key), new.get(key)
+        if same(below, was, now):
+            continue
+        if is_strategic and isinstance(now, list) and (merge_key := find_merge_key(below)):
+            patch |= _undo_items(was or [], now, below, merge_key)
+        elif not _is_structure(was, now, below):
+            patch[key] = was
+        elif members := build_undo_patch(was or {}, now, below, is_strategic=is_strategic):
+            patch[key] = members
+    return patch
 
 
-def _may_show(parent: Object, key: str, path: str) -> bool:
-    """Return False for a value that plans withhold. The path gets a last element, as an item of a list has."""
-    return bool(mask_field([*path.split("/")[2:], ""], parent)[key] == parent[key])
+def _undo_items(old: list[Object], new: list[Object], path: str, key: str) -> Object:
+    """Return the members of a strategic merge patch for a list whose items are identified by ``key``."""
+    name, before, after = path.rpartition("/")[2], _index_items(old, key), _index_items(new, key)
+    if len(before) < len(old) or len(after) < len(new):  # A port for TCP and UDP has the same key twice.
+        return {name: [*old, {"$patch": "replace"}]}
+    edits = {id_: build_undo_patch(item, after.get(id_, {}), path, is_strategic=True) for id_, item in before.items()}
+    items = [{key: id_, **members} for id_, members in edits.items() if members]
+    items += [{key: id_, "$patch": "delete"} for id_ in after if id_ not in before]
+    patch: Object = {name: items} if items else {}
+    if [id_ for id_ in after if id_ in before] != list(before):  # A variable can refer only to earlier ones.
+        patch[f"$setElementOrder/{name}"] = [{key: id_} for id_ in before]
+    return patch
+
+
+def _index_items(items: Any, key: str) -> dict[object, Object]:
+    return {item.get(key): item for item in items} if isinstance(items, list) else {}
+
+
+def _is_structure(old: Any, new: Any, path: str) -> bool:
+    """Return True if a changed value's members are compared one by one."""
+    return isinstance(new, dict) and not is_reference(new) and (old is not None or path.endswith(_MAPS))
 
 
 def _has_default(parent: Object, key: str, path: str) -> bool:

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import json
+import re
 import shlex
 from collections.abc import Iterable, Sequence
 
-from incident_commander.actions._deployers.cleanup import Cleanup, Manifest
+from incident_commander.actions._deployers.cleanup import Manifest, build_undo_patch, iter_leftovers
 from incident_commander.actions._deployers.identify import (
     CLIENT_SIDE_KUBECTL,
     HELM_MANAGERS,
@@ -31,6 +32,7 @@ from incident_commander.evidence._workloads.ownership import get_helm_release
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.content import get_content
 from incident_commander.evidence.kube.managed_fields import is_writer, owned_paths, released_paths
+from incident_commander.evidence.kube.revisions import REVISION_ANNOTATION
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.evidence.redaction.settings import mask_field
 from incident_commander.evidence.trim import read_last_applied
@@ -41,6 +43,11 @@ MAX_LEFTOVERS_LENGTH = 8192
 _MAX_MESSAGE_LENGTH, _MAX_NOTE_LENGTH = 1024, 800
 _STORAGE = ("spec", "resources", "requests", "storage")
 _APPLY_MANAGERS = HELM_MANAGERS | {CLIENT_SIDE_KUBECTL, "kubectl", "kustomize-controller", "argocd-controller"}
+_MAY_CONFLICT = re.compile(
+    r"/spec/(.*/)?(ports|volumeMounts|resources/.+|(s|updateS)trategy/.+|(volumes|postStart|preStop|valueFrom)/\w+"
+    r"|env/value(From)?|\w+Probe/(exec|grpc|httpGet|tcpSocket))$"
+)
+"""Fields that can contradict those of the next manifest, such as a second handler of a probe."""
 
 
 def describe_step_leftovers(step: Step, situation: Situation) -> str:
@@ -75,11 +82,11 @@ def describe_leftovers(kind: Kind, before: Object, after: Object, reverted: Iter
     notes = []
     if is_client_side:
         subject = f"{'With Helm 3, the' if is_ambiguous else 'The'} next deployment of {name}"
-        labels, command = _build_client_side_cleanup(kind, before, after, deployer)
-        notes.append(_format_note(subject, labels, command, ", and may fail as invalid"))
+        notes.append(_describe_client_side(subject, kind, before, after, deployer))
     if is_applier(deployer):
         subject = f"{'With Helm 4, the' if is_ambiguous else 'The'} next deployment of {name}"
-        notes.append(_format_note(subject, *_build_server_side_cleanup(kind, before, after, deployer)))
+        labels, command = _build_server_side_cleanup(kind, before, after, deployer)
+        notes.append(_format_note(subject, labels, command, "this command makes it undo that part of the fix"))
     return ". ".join(filter(None, notes))
 
 
@@ -89,7 +96,8 @@ def describe_recreation(versions: Sequence[Version]) -> str:
         return ""
     return (
         f"The next deployment of {versions[0].kind.kind}/{versions[0].name} may keep fields that its manifest drops, "
-        "because the record of the last apply was deleted with it. Apply the previous manifest once, unchanged, first"
+        "because its last-applied-configuration annotation and managedFields were deleted with it. "
+        "Apply the previous manifest once, unchanged, first"
     )
 
 
@@ -128,19 +136,28 @@ def _may_merge_client_side(obj: Object, deployer: Object) -> bool:
     return bool(read_last_applied(obj)) and not is_applier(deployer)
 
 
-def _build_client_side_cleanup(kind: Kind, before: Object, after: Object, deployer: Object) -> tuple[list[str], str]:
-    """Return the fields that Helm 3 or kubectl apply would keep, and the command that removes them."""
+def _describe_client_side(subject: str, kind: Kind, before: Object, after: Object, deployer: Object) -> str:
+    """Name the fields that Helm 3 or kubectl apply would keep, and the command that restores the earlier state."""
     is_builtin = kind != kinds.HTTP_ROUTE and ("." not in kind.group or kind.group.endswith(".k8s.io"))
     declared: Object | Manifest = read_last_applied(before)
     if not declared or fields.text(deployer, "manager") in HELM_MANAGERS:
         declared = Manifest.UNKNOWN if is_builtin else {}  # Helm 3 ignores the live state of a custom resource.
-    cleanup = Cleanup(is_strategic=is_builtin)
-    patch = cleanup.build_patch(get_content(kind, before), get_content(kind, after), declared, f"/{kind.kind}")
-    command = _format_patch(kind, before, "strategic" if is_builtin else "merge", patch)
-    is_sensitive = mask_field([], patch) != patch or redact(command) != command
-    if is_sensitive or len(command) > MAX_LEFTOVERS_LENGTH // 2:
-        command = shlex.join(["kubectl", "edit", *_format_target(kind, before)])
-    return cleanup.labels, command
+    old, new, root = get_content(kind, before), get_content(kind, after), f"/{kind.kind}"
+    kept = list(iter_leftovers(old, new, declared, root))
+    patch = build_undo_patch(old, new, root, is_strategic=is_builtin)
+    command, means = _format_patch(kind, before, "strategic" if is_builtin else "merge", patch), "this command"
+    if mask_field([], patch) != patch or redact(command) != command or len(command) > MAX_LEFTOVERS_LENGTH // 2:
+        revision = fields.text(before, "metadata", "annotations", REVISION_ANNOTATION)
+        is_in_revision = (list(patch), list(patch.get("spec", ()))) == (["spec"], ["template"])
+        if revision and is_in_revision and fields.integer(after, "spec", "revisionHistoryLimit") != 0:
+            words = ["rollout", "undo", *_format_target(kind, before), f"--to-revision={revision}"]
+        else:
+            words, means = ["edit", *_format_target(kind, before)], "restoring all earlier values with this command"
+        command = shlex.join(["kubectl", *words])
+    restart = " and restarts its pods" if fields.mapping(patch, "spec", "template") else ""
+    risk = ", and may fail as invalid" if any(_MAY_CONFLICT.search(path) for path, _ in kept) else ""
+    effect = f"{means} undoes the fix of this object{restart}"
+    return _format_note(subject, [label for _, label in kept], command, effect, risk)
 
 
 def _build_server_side_cleanup(kind: Kind, before: Object, after: Object, deployer: Object) -> tuple[list[str], str]:
@@ -160,9 +177,12 @@ def _build_server_side_cleanup(kind: Kind, before: Object, after: Object, deploy
     return [f"spec.{key}" for key in keys], _format_patch(kind, before, "json", patch)
 
 
-def _format_note(subject: str, labels: Sequence[str], command: str, risk: str = "") -> str:
+def _format_note(subject: str, labels: Sequence[str], command: str, effect: str, risk: str = "") -> str:
     names = redact(", ".join(label.removeprefix("spec.template.spec.") for label in labels))
-    advice = "Declare that in your chart or manifest, or run this just before you deploy"
+    advice = (
+        "Nothing is needed if your chart or manifest gets the fix. "
+        f"Otherwise, {effect}, so run it only just before you deploy"
+    )
     return f"{subject} keeps {names[: MAX_LEFTOVERS_LENGTH // 4]}{risk}. {advice}: `{command}`" if labels else ""
 
 

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
+from incident_commander.actions._deployers.identify import HELM_MANAGERS
 from incident_commander.actions._deployers.leftovers import describe_leftovers, describe_recreation
 from incident_commander.actions._restore.combine import combine_changes
 from incident_commander.actions._restore.compute import Restore, RestoreRefused
@@ -100,15 +101,17 @@ def list_follow_ups(restores: Sequence[Restore], objects: Objects, changed_at: d
                 yield FollowUp(kind, workload, False)
 
 
-def list_warnings(restore: Restore) -> Iterator[str]:
-    """Yield what the user should consider before confirming the write."""
+def list_warnings(restore: Restore, changes: Sequence[ObjectChange]) -> Iterator[str]:
+    """Yield what the user should consider before confirming the write. ``changes`` are the reverted ones."""
     yield from restore.hazards
     subject = get_subject(restore)
-    owner = get_ownership(subject)
+    owner, authors = get_ownership(subject), {c.version.by for c in changes if c.ref == reference(subject)}
     if owner.reverts:
         yield f"{owner} manages it and may reverse this write; revert the change at its source too"
-    elif owner.kind is OwnershipKind.HELM:
+    elif owner.kind is OwnershipKind.HELM and authors & HELM_MANAGERS:
         yield f"{owner} still contains the change; correct the release too"
+    elif owner.kind is OwnershipKind.HELM and "" in authors:  # A deletion or a removed field has no recorded author.
+        yield f"if a helm upgrade made this change, correct {owner} too"
     if restore.method is Method.PATCH and _list_images(subject) != _list_images(restore.result or {}):
         yield "the image changes; if the newer one migrated data, check that the older one can read it"
     if restore.kind in (kinds.NAMESPACE, kinds.MUTATING_WEBHOOK, kinds.LIMIT_RANGE):

@@ -13,6 +13,7 @@ from incident_commander.actions._restore.compute import Restore
 from incident_commander.actions._restore.table import Method
 from incident_commander.cli._revert.plan import FollowUp, get_subject, list_warnings
 from incident_commander.cli.render.text import styled
+from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.redaction.markers import redact_content
 from incident_commander.ports import Object
@@ -28,7 +29,9 @@ class _Dumper(yaml.SafeDumper):
         return super().represent_scalar(tag, value, "|" if "\n" in value else style)
 
 
-def render_preview(restores: Sequence[Restore], follow_ups: Sequence[FollowUp]) -> Iterator[Text]:
+def render_preview(
+    restores: Sequence[Restore], follow_ups: Sequence[FollowUp], changes: Sequence[ObjectChange] = ()
+) -> Iterator[Text]:
     """Yield each write's whole diff and warnings. Credentials are redacted, but nothing is shortened."""
     for restore in restores:
         verb = "Scale to zero" if restore.method is Method.SCALE_TO_ZERO else restore.method.value
@@ -37,7 +40,7 @@ def render_preview(restores: Sequence[Restore], follow_ups: Sequence[FollowUp]) 
         old, new = (_dump(obj and redact_content(restore.kind, obj)) for obj in (restore.live, restore.result))
         lines = list(difflib.unified_diff(old, new, lineterm=""))[2:]
         yield from (styled(f"  {line}", _STYLES.get(line[0], ""), sys.maxsize) for line in lines)
-        yield from (styled(f"  Warning: {warning}.", "yellow") for warning in list_warnings(restore))
+        yield from (styled(f"  Warning: {warning}.", "yellow") for warning in list_warnings(restore, changes))
     yield styled("")
     for follow_up in follow_ups:
         name = reference(follow_up.workload)

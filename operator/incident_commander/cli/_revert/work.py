@@ -87,10 +87,10 @@ async def revert(ctx: CommandContext, options: Options) -> ExitCode:
     follow_ups = [f for f in needed if options.restart or f.obstacle or not f.is_restart]
     for change in changes:
         ctx.out.print(styled(f"{format_time(change.version.at)}  {change.ref}  {change.summary}"), soft_wrap=True)
-    for line in render_preview(restores, follow_ups):
+    for line in render_preview(restores, follow_ups, () if options.undo else changes):
         ctx.out.print(line, soft_wrap=True)
-    _print_leftovers(ctx, leftovers)
     await _test_writes(ctx, restores, follow_ups, history)
+    _print_leftovers(ctx, leftovers)
     if options.dry_run:
         ctx.out.print(styled("The dry run passed. Nothing was written."))
         return ExitCode.DONE
@@ -111,7 +111,8 @@ async def revert(ctx: CommandContext, options: Options) -> ExitCode:
             ctx.out.print(styled(f"Waiting up to {options.timeout} for a recovery. Ctrl-C keeps the revert."))
             result, message = await recovery.wait_for_recovery(ctx, metrics, baselines, incidents, max_wait)
     ctx.out.print(styled(f"{result}: {message}. The revert stays in place.", "bold"), soft_wrap=True)
-    _print_leftovers(ctx, leftovers)
+    if not options.yes:
+        _print_leftovers(ctx, leftovers)
     if metrics is None and not unmeasured:
         ctx.out.print(styled("Errors and latency were not measured, because --prometheus-url is not set."))
     return _EXIT_CODES.get(result, ExitCode.REGRESSED)

@@ -101,7 +101,7 @@ def _build_preview(
     return FixPreview(
         refusals=[PreviewRefusal(reason=ballot.reason, message=ballot.message)] if is_refused else [],
         incident=incident.metadata.name if incident.metadata.uid else None,
-        steps=[_build_step(step, rulebook.situations[str(step.target)]) for step in plan.steps],
+        steps=[_build_step(step, rulebook.situations[str(step.target)], is_refused=is_refused) for step in plan.steps],
         blast_radius=_confine_radius(plan.blast_radius, incident.metadata.namespace) if plan.blast_radius else None,
         passed_guards=[name for name, _ in BEFORE_APPROVAL if all(denial.guard != name for denial in denials)],
         checks=[
@@ -114,7 +114,7 @@ def _build_preview(
     )
 
 
-def _build_step(step: Step, situation: Situation) -> PreviewedStep:
+def _build_step(step: Step, situation: Situation, *, is_refused: bool) -> PreviewedStep:
     live = situation.target
     return PreviewedStep(
         target=str(step.target),
@@ -123,7 +123,7 @@ def _build_step(step: Step, situation: Situation) -> PreviewedStep:
         undo="the object's fields are restored, but not data that the application changed"
         if step.undo.possible
         else f"not possible: {step.undo.reason}",
-        leftovers=describe_step_leftovers(step, situation) or None,
+        leftovers=None if is_refused else describe_step_leftovers(step, situation) or None,
     )
 
 
