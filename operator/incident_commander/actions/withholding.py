@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 import jsonpointer
 
 from incident_commander.actions import withheld
+from incident_commander.actions._patch.merge import iter_leaves
 from incident_commander.actions._restore.span import get_span
 from incident_commander.actions.fields import decode, encode, pointer
 from incident_commander.api.plan import ActionName, FieldValue, Operation, Step, Undo
@@ -100,17 +101,21 @@ def _name_path(step: Step, path: str) -> list[str]:
 
 def _refuse_opaque_literals(step: Step) -> None:
     """Raise ``Refusal`` (``LooksLikeSecret``) if the step would store a token that looks like a credential."""
-
-    def check(text: str, _: str) -> None:
-        if find_opaque_tokens(text) or has_secret_setting(text):
+    for field in _list_fields(step):
+        path, value = _name_path(step, field.path), withheld.mask_references(decode(field.value))
+        for text in _list_opaque_texts(path, value):
+            label = next(label for label, leaf in iter_leaves(value, field.path, ".".join(path)) if leaf == text)
             raise Refusal(
                 "LooksLikeSecret",
-                f"a changed value of {step.target} looks like a credential and cannot be stored in a plan;"
+                f"{label} of {step.target} looks like a credential and cannot be stored in a plan;"
                 f" {'change' if step.is_patch else 'revert'} it manually",
             )
 
-    for field in _list_fields(step):
-        mask_field(_name_path(step, field.path), withheld.mask_references(decode(field.value)), check)
+
+def _list_opaque_texts(path: list[str], value: object) -> list[str]:
+    texts: list[str] = []
+    mask_field(path, value, lambda text, _: texts.append(text))
+    return [text for text in texts if find_opaque_tokens(text) or has_secret_setting(text)]
 
 
 def _find_undo_obstacle(literal: Step, protected: Step, target: Object) -> str:

@@ -84,6 +84,7 @@ def test_exported_manifest_from_windows(tmp_path: Path, encoding: str) -> None:
     text = "kind: ConfigMap\nmetadata: {name: web, namespace: other, resourceVersion: '7', managedFields: []}\n"
     (tmp_path / "cm").write_text(f"{text}data:\n  a: |\n    é\n    b\n", encoding, newline="\r\n")
     cluster, command = FixCluster(), f"-f {tmp_path}/cm --reason x -y --no-wait"
+    cluster.put(kinds.CONFIG_MAP, kinds.CONFIG_MAP.body(metadata={"name": "web", "namespace": "other"}))
     assert (run(cluster, command).code, run(cluster, f"{command} -n shop").code) == (0, 2)
     manifest = json.loads(cluster.fixes[0]["spec"]["steps"][0]["patch"])
     assert (manifest["data"], [*manifest["metadata"]]) == ({"a": "é\nb\n"}, ["name", "namespace", "resourceVersion"])
@@ -171,3 +172,9 @@ async def test_rest_routes_act_as_the_caller() -> None:
         assert read_problem(await http.post(path, json=REQUEST | {"author": "bob"})) == (422, "InvalidRequest")
         assert read_problem(await http.post(path.replace("shop", "other"), json=REQUEST)) == (403, "Forbidden")
     assert [(fix["spec"]["author"], fix["spec"]["withdrawn"]) for fix in cluster.fixes] == [("ann", True)]
+
+
+def test_the_preview_warns_about_leftovers() -> None:
+    cluster = FixCluster()
+    cluster.preview.steps[0] = cluster.preview.steps[0].model_copy(update={"leftovers": "It keeps data.mode"})
+    assert "Warning: It keeps data.mode" in run(cluster, f"{PATCH} --dry-run").out

@@ -1,15 +1,18 @@
 """``propose`` with a whole application's manifests, and with patches that a shell or an editor has altered."""
 
+import hashlib
 import json
 
 import pytest
 import yaml
 
+from incident_commander.actions.withholding import protect_step
 from incident_commander.api import kinds
 from incident_commander.decisions._fix_proposals import client
 from incident_commander.decisions._fix_proposals.request import FixStep
 from incident_commander.decisions._fix_proposals.tools import FixTools
 from incident_commander.errors import Forbidden
+from tests.unit.actions.test_patch_object import patch as plan_patch
 from tests.unit.cli.stage import words
 from tests.unit.cli.test_propose import run
 from tests.unit.decisions.fixes import FixCluster
@@ -30,6 +33,10 @@ spec: {template: {spec: {hostNetwork: false, containers: [{name: api, image: "ap
 {apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {name: api}, rules: [{verbs: [get, list]}]}
 """
 CHANGED = APP.replace("api:1", "api:2").replace("slow", "fast")
+SERVICES = "".join(
+    f"---\n{{apiVersion: v1, kind: Service, metadata: {{name: s{n}}}, spec: {{ports: [{{port: 80}}]}}}}\n"
+    for n in range(5)
+)
 SUBMIT = "-f - --reason release -y --no-wait"
 
 
@@ -61,16 +68,17 @@ def test_changed_objects_are_ordered_and_a_retry_follows_the_applied_fix():
     [
         (APP, 9, "NothingToChange"),
         (APP.replace("data: {key: b3Blbi1zZXNhbWU=}", "stringData: {key: open-sesame}"), 9, "NothingToChange"),
-        (CHANGED.replace("b3Blbi1z", "b3Blbi1Z"), 2, "Secret/api differs"),
+        (CHANGED.replace("b3Blbi1z", "b3Blbi1Z"), 2, "Secret/api differs from the live Secret in /data/key"),
         (CHANGED.replace("[get, list]", "[get]"), 9, "Role/api differs in /rules/verbs"),
         (CHANGED.replace("Account, metadata: {name: api", "Account, metadata: {name: new"), 9, "new does not exist"),
         (APP.replace("Account,", "Account, automountServiceAccountToken: false,"), 9, "differs in /automount"),
-        (APP + "".join(f"---\n{{kind: Service, metadata: {{name: s{n}}}}}\n" for n in range(5)), 2, "5 objects"),
+        (APP + SERVICES.replace("80", "81"), 2, "5 objects"),
+        (APP.replace("Map, metadata: {name: api", "Map, metadata: {name: api-6g28"), 9, "cannot create objects; if a"),
     ],
-    ids=["same", "stringData", "Secret", "Role", "new", "false", "five"],
+    ids=["same", "stringData", "Secret", "Role", "new", "false", "five", "generated"],
 )
 def test_a_change_that_cannot_be_proposed_is_never_dropped(text, code, message):
-    ran = run(cluster := deploy(FixCluster(), APP), SUBMIT, text)
+    ran = run(cluster := deploy(FixCluster(), APP + SERVICES), SUBMIT, text)
     assert (ran.code, cluster.writes) == (code, 0)
     assert message in words(ran.out + ran.err)
     assert "b3Blbi1" not in ran.out + ran.err
@@ -138,3 +146,54 @@ async def test_the_mcp_tools_skip_and_order_manifests():
 @pytest.mark.parametrize("patch", ["{data: {}}", "{data: {url: 'http://a:1'}}", "{data:{a: b}}"])
 def test_a_patch_in_yamls_flow_style_is_accepted(patch):
     assert run(FixCluster(), f'cm/web -p "{patch}" --dry-run').code == 0
+
+
+def render(version=1, mode="slow", image="api:1", replicas=2):
+    """Render a chart that labels everything with its version, and has a checksum of its ConfigMap."""
+    workload, _, *others = objects = list(yaml.safe_load_all(APP.replace("slow", mode).replace("api:1", image)))
+    for obj in filter(None, objects):
+        obj["metadata"]["labels"] = {"helm.sh/chart": f"api-{version}", "app.kubernetes.io/version": f"v{version}"}
+    checksums = {"checksum/config": hashlib.sha256(json.dumps(others[0]).encode()).hexdigest()}
+    workload["spec"]["template"]["metadata"] = {"labels": {"helm.sh/chart": f"api-{version}"}, "annotations": checksums}
+    workload["spec"]["replicas"] = replicas
+    return yaml.dump_all([workload, *others]), checksums["checksum/config"]
+
+
+def test_a_new_chart_version_alone_changes_nothing():
+    ran = run(cluster := deploy(FixCluster(), render()[0]), SUBMIT, render(version=2)[0])
+    assert (ran.code, cluster.writes) == (9, 0)
+    assert "NothingToChange" in ran.out
+    assert "record a version are not applied: app.kubernetes.io/version, helm.sh/chart" in words(ran.out)
+
+
+@pytest.mark.parametrize(
+    ("values", "arguments", "action"),
+    [
+        ({}, "", "RestartRollout"),
+        ({"version": 2}, "--restart deploy/api", "RestartRollout"),
+        ({"image": "api:2"}, "", None),
+        ({"replicas": 3}, "", None),
+    ],
+)
+def test_a_changed_checksum_replaces_the_pods_without_being_stored(values, arguments, action):
+    (deployed, old), (text, new) = render(), render(mode="fast", **values)
+    cluster = deploy(FixCluster(), deployed)
+    assert "Deployment/api checksum/config" in words(run(cluster, f"{SUBMIT} {arguments}", text).out)
+    assert not any(checksum in json.dumps(cluster.fixes) for checksum in (old, new))
+    _, step = cluster.fixes[0]["spec"]["steps"]
+    assert step.get("action") == action
+    if not action:
+        live = cluster.objects[kinds.DEPLOYMENT.resource, "shop", "api"]
+        planned = protect_step(plan_patch(step["patch"], live, "manifest"), live)
+        assert planned.changes_pod_template
+    checksum = "restarted-1" if "replicas" in values else old
+    applied = deploy(cluster, render(mode="fast", **values)[0].replace(new, checksum))
+    assert "already submitted" in run(applied, f"{SUBMIT} {arguments}", text).out
+
+
+@pytest.mark.parametrize("key", ["checksum/config", "checksum/secret", "configHash"])
+def test_a_patch_of_a_checksum_is_a_restart(key):
+    patch = json.dumps({"spec": {"template": {"metadata": {"annotations": {key: render()[1]}}}}})
+    ran = run(cluster := deploy(FixCluster(), APP), f"deploy/api -p '{patch}' --reason reload -y --no-wait")
+    assert key in ran.out
+    assert [step.get("action") for step in cluster.fixes[0]["spec"]["steps"]] == ["RestartRollout"]

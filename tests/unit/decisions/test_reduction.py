@@ -1,12 +1,14 @@
 """Unchanged values neither block a proposed fix nor appear in it."""
 
 import copy
+import itertools
 import json
 from types import SimpleNamespace
 
 import pytest
 
 from incident_commander.actions._patch.unchanged import fill_unchanged, omit_unchanged
+from incident_commander.actions.withholding import protect_step
 from incident_commander.api._fix_proposal import PatchType
 from incident_commander.decisions._fix_proposals.manifests import select_steps
 from incident_commander.decisions._fix_proposals.reduction import find_reduced_step
@@ -37,6 +39,10 @@ def build_config_map():
 
 def get_container(obj):
     return obj["spec"]["template"]["spec"]["containers"][0]
+
+
+def web(**container):
+    return {"spec": {"template": {"spec": {"containers": [{"name": "web", **container}]}}}}
 
 
 def edit(live, old, new):
@@ -116,3 +122,44 @@ def test_placeholders_are_refused_if_their_values_moved(data):
     reduced = omit_unchanged({"data": {"file": "a\nB\nc", "mode": "x"}}, {"data": {"file": "a\nb\nc", "mode": "x"}})
     with pytest.raises(Refusal, match="has changed since"):
         fill_unchanged(reduced, {"data": data})
+
+
+@pytest.mark.parametrize(
+    ("build", "document", "kept"),
+    [
+        (build_config_map, lambda value: {"data": {"app.ini": value}}, [2, 1]),
+        (build_deployment, lambda value: web(env=[{"name": "DB_PASSWORD", "value": value}]), [0, 0]),
+    ],
+)
+def test_a_written_placeholder_cannot_test_a_credentials_text_or_length(build, document, kept):
+    live, refusals = build(), set()
+    if live["kind"] == "Deployment":
+        get_container(live)["env"] = [{"name": "DB_PASSWORD", "value": PASSWORD}]
+    for guess, size in itertools.product((PASSWORD, f"password = {PASSWORD}", "wrong"), range(60)):
+        with pytest.raises(Refusal) as refused:
+            fill_unchanged(document({"$unchanged": [*kept, size], "new": guess}), live)
+        refusals.add(str(refused.value))
+    assert len(refusals) == 1
+
+
+def test_a_placeholder_does_not_depend_on_the_lines_that_it_keeps():
+    short, long = (
+        omit_unchanged(
+            {"data": {"a.ini": f"password = {text}\nb = 2"}}, {"data": {"a.ini": f"password = {text}\nb = 1"}}
+        )
+        for text in ("tulip", "tulip-orchard")
+    )
+    assert short == long
+
+
+@pytest.mark.parametrize(
+    ("document", "field"),
+    [
+        ({"spec": {"template": {"metadata": {"annotations": {"build": "9f86d081884c7d65"}}}}}, "annotations.build"),
+        (web(env=[{"name": "NEW", "value": "x7Kq92mZp4"}]), r"env\[NEW\].value"),
+        (web(env=[{"name": "NEW", "value": "a: b\npassword: tulip"}]), "env"),
+    ],
+)
+def test_a_refused_credential_is_located(document, field):
+    with pytest.raises(Refusal, match=field):
+        protect_step(patch(json.dumps(document)), build_live())

@@ -6,7 +6,7 @@ import re
 from typing import Any
 
 from incident_commander.actions import withheld
-from incident_commander.actions._patch.merge import refuse_patch
+from incident_commander.actions._patch.merge import iter_leaves, refuse_patch
 from incident_commander.api._fix_proposal import MAX_PATCH_LENGTH
 from incident_commander.api.kinds import CONFIG_MAP
 from incident_commander.errors import Refusal
@@ -49,8 +49,9 @@ def _require_no_credential(document: Any, spec: Object) -> None:
     redactor.hide_secret_variables(redacted)
     if secrets := list_redacted_fields(by_key) or list_redacted_fields(redacted):
         raise refuse_credential(secrets[0])
-    if any(map(has_secret_setting, withheld.iter_strings(document))):
-        raise refuse_credential("a line of text")
+    for label, value in iter_leaves(document, ""):
+        if isinstance(value, str) and has_secret_setting(value):
+            raise refuse_credential(label)
 
 
 def refuse_credential(path: str) -> Refusal:

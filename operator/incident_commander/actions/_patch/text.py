@@ -30,7 +30,7 @@ def parse_edit(patch: Any) -> tuple[str, str, str]:
     key, old, new = patch["key"], patch["old"].removesuffix("\n"), patch["new"].removesuffix("\n")
     if not old.strip():
         raise refuse_patch("old is blank; to insert lines, put a neighbouring line in both old and new")
-    if any(holds_secret(key, text) or any(_list_redactions("", text)) for text in (old, new)):
+    if any(holds_secret(key, text) or any(list_redactions("", text)) for text in (old, new)):
         raise _refuse_edit(key)
     return key, old, new
 
@@ -45,7 +45,7 @@ def apply_edit(live: Object, patch: Any) -> Object:
         raise refuse_patch(f"type text needs a ConfigMap, not {reference(live)}")
     if key not in (data := fields.strings(live, "data")):
         raise refuse_patch(f"{reference(live)} has no key {key[:253]!r}; it has {', '.join(data) or 'none'}")
-    lines, redactions = data[key].split("\n"), _list_redactions(key, data[key])
+    lines, redactions = data[key].split("\n"), list_redactions(key, data[key])
     visible = "\n".join(_UNMATCHABLE if hidden else line for line, hidden in zip(lines, redactions, strict=True))
     matches = list(re.finditer(rf"(?m)^(?=([ \t]*){re.escape(old)}([ \t\r]*)$)", visible))
     if len(matches) != 1:
@@ -75,19 +75,19 @@ def require_redacted_lines(live: Object, result: Object) -> None:
     """Refuse to drop or change a line of a ConfigMap file that an assistant sees redacted."""
     for key, text in fields.strings(live, "data").items():
         if "\n" in text and (edited := fields.text(result, "data", key)) != text:
-            old, new = (Counter(compress(side.split("\n"), _list_redactions(key, side))) for side in (text, edited))
+            old, new = (Counter(compress(side.split("\n"), list_redactions(key, side))) for side in (text, edited))
             if old - new:
                 raise refuse_credential(f"data.{key}")
 
 
 def _has_same_redactions(key: str, before: str, after: str, head: int, tail: int) -> bool:
     """Return True if only the first ``head`` and last ``tail`` lines have redactions, the same in both texts."""
-    old, new = _list_redactions(key, before), _list_redactions(key, after)
+    old, new = list_redactions(key, before), list_redactions(key, after)
     edited = old[head : len(old) - tail] + new[head : len(new) - tail]
     return not any(edited) and old[:head] == new[:head] and old[len(old) - tail :] == new[len(new) - tail :]
 
 
-def _list_redactions(key: str, text: str) -> list[tuple[str, str] | None]:
+def list_redactions(key: str, text: str) -> list[tuple[str, str] | None]:
     """Return each line as the change journal and an assistant see it, or None if neither redacts anything."""
     lines, shown = text.split("\n"), mask_credentials(key, text)
     if holds_secret(key, text) or (shown != text and "\n" not in shown):

@@ -2,7 +2,8 @@
 
 A placeholder has no digest and no path: it cannot test a guess, and stands only for the live value in its own position.
 ``{"$unchanged": true}`` is that whole value. For a list or a file, ``{"$unchanged": [HEAD, TAIL, SIZE], "new": ...}``
-is its first HEAD and last TAIL items or lines around the new ones, if the value's JSON still has SIZE characters.
+is its first HEAD and last TAIL items or lines around the new ones, if the JSON of the replaced ones still has SIZE
+characters. These may contain no credential, or the outcome would confirm a guess of its text or length.
 """
 
 from __future__ import annotations
@@ -10,10 +11,15 @@ from __future__ import annotations
 import json
 from typing import Any
 
+from incident_commander.actions._patch.document import refuse_credential
 from incident_commander.actions._patch.merge import refuse_patch
+from incident_commander.actions._patch.text import list_redactions
 from incident_commander.actions.withheld import count_shared_items
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.redaction.markers import has_marker
+from incident_commander.evidence.redaction.objects import redact_value
+from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.ports import Object
 
 _KEY = "$unchanged"
@@ -28,41 +34,42 @@ def omit_unchanged(document: Object, live: Object) -> Object:
     return result
 
 
-def fill_unchanged(value: Any, live: Any) -> Any:
-    """Replace the placeholders with the live values. Raises ``Refusal``."""
+def fill_unchanged(value: Any, live: Any, name: str = "") -> Any:
+    """Replace the placeholders with the live values. ``name`` is the value's key or variable. Raises ``Refusal``."""
     if isinstance(value, list):
         items = _index_by_name(live)
         return [fill_unchanged(item, items.get(fields.text(item, "name"))) for item in value]
     if not isinstance(value, dict):
         return value
     if _KEY not in value:
-        return {key: fill_unchanged(child, fields.mapping(live).get(key)) for key, child in value.items()}
+        live = fields.mapping(live)
+        return {key: fill_unchanged(child, live.get(key), _get_name(live, key)) for key, child in value.items()}
     if live is None:
         raise _refuse_stale()
-    return live if value[_KEY] is True else _splice(value, live)
+    return live if value[_KEY] is True else _splice(value, live, name)
 
 
 def _omit_entries(wanted: Object, live: Object) -> Object:
     return {key: child if key in _IDENTITY else _omit(child, live.get(key)) for key, child in wanted.items()}
 
 
-def _omit(wanted: Any, live: Any) -> Any:
+def _omit(wanted: Any, live: Any, name: str = "") -> Any:
     if not wanted or not any(isinstance(wanted, type_) and isinstance(live, type_) for type_ in (str, list, dict)):
         return wanted
     if wanted == live:
         return {_KEY: True}
     if isinstance(wanted, dict):
-        return {key: _omit(child, live.get(key)) for key, child in wanted.items()}
+        return {key: _omit(child, live.get(key), _get_name(live, key)) for key, child in wanted.items()}
     if (items := _index_by_name(live)) and _index_by_name(wanted):
         return [_omit(item, items.get(item["name"])) | {"name": item["name"]} for item in wanted]
-    new, old = _split(wanted), _split(live)
-    head, tail = count_shared_items(new, old)
-    if not any([*new[:head], *new[len(new) - tail :]]):
+    new = _split(wanted)
+    head, tail = count_shared_items(new, _split(live))
+    if not any([*new[:head], *new[len(new) - tail :]]) or (size := _measure_replaced(live, name, head, tail)) is None:
         return wanted
-    return {_KEY: [head, tail, len(json.dumps(live))], "new": _join(new[head : len(new) - tail], wanted)}
+    return {_KEY: [head, tail, size], "new": _join(new[head : len(new) - tail], wanted)}
 
 
-def _splice(placeholder: Object, live: Any) -> Any:
+def _splice(placeholder: Object, live: Any, name: str) -> Any:
     match placeholder[_KEY], placeholder.get("new"), live:
         case ([int(head), int(tail), int(size)], str() | None as new, str()):
             lines = live.split("\n")
@@ -71,9 +78,23 @@ def _splice(placeholder: Object, live: Any) -> Any:
             result = [*live[:head], *new, *live[len(live) - tail :]]
         case _:
             raise refuse_patch(f"a {_KEY} placeholder is malformed")
-    if result != live and size != len(json.dumps(live)):
+    if (replaced := _measure_replaced(live, name, head, tail)) is None:
+        raise refuse_credential(name)
+    if result != live and size != replaced:
         raise _refuse_stale()
     return result
+
+
+def _measure_replaced(live: Any, name: str, head: int, tail: int) -> int | None:
+    """Return the size of the lines or items between a value's ends, or None if they contain a credential."""
+    parts = _split(live)
+    hidden = list_redactions(name, live) if isinstance(live, str) else map(has_marker, redact_value(live, Redactor()))
+    replaced = slice(head, len(parts) - tail)
+    return None if any(list(hidden)[replaced]) else len(json.dumps(parts[replaced]))
+
+
+def _get_name(parent: Object, key: str) -> str:
+    return fields.text(parent, "name") if key == "value" else key
 
 
 def _split(value: Any) -> list[Any]:

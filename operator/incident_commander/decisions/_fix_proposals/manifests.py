@@ -9,15 +9,23 @@ from datetime import datetime
 
 from pydantic import ValidationError
 
+from incident_commander.actions._patch.apply import apply_patch, list_changed_fields
 from incident_commander.actions._patch.compare import find_kind, is_patchable, list_differences, list_omissions
 from incident_commander.actions._patch.document import STORED_PATCH, load_patch
+from incident_commander.actions._patch.merge import merge
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import MAX_PROPOSED_STEPS, PatchType, ProposedStep
 from incident_commander.api._fix_proposal.preview import FixPreview, PreviewRefusal
+from incident_commander.api.plan import ActionName
 from incident_commander.api.reasons import Reason
 from incident_commander.decisions._fix_proposals import client
-from incident_commander.decisions._fix_proposals.reduction import find_reduced_step, reduce_document, reduce_patch
+from incident_commander.decisions._fix_proposals.reduction import (
+    find_reduced_step,
+    read_reducible_patch,
+    reduce_document,
+)
 from incident_commander.decisions._fix_proposals.request import FixStep
+from incident_commander.decisions._fix_proposals.stamps import is_checksum, is_version, keep_live_stamps
 from incident_commander.decisions.errors import InvalidRequest
 from incident_commander.errors import Forbidden, NotFound, Refusal
 from incident_commander.evidence.kube import fields
@@ -27,6 +35,10 @@ from incident_commander.ports.cluster import Discovery
 
 _MAX_NAMED = 12
 _OWN_TOOLS = "apply it with your own tools, or leave it out of the input"
+_GENERATED_NAME = (
+    "if a generator gave it a new hash suffix, patch the ConfigMap that the pods use now and restart them;"
+    f" otherwise {_OWN_TOOLS}"
+)
 
 
 @dataclass(slots=True)
@@ -50,18 +62,13 @@ async def select_steps(
 
     The comparison uses the author's permissions and sends no manifest. Raises ``DecisionRefused`` or ``ClusterError``.
     """
-    comparison = _Comparison(cluster, namespace)
-    steps: list[tuple[FixStep, bool]] = []
-    for entry in entries:
-        manifest = _parse_manifest(entry) if isinstance(entry, FixStep) else entry
-        if manifest is not None:
-            is_needed = await comparison.is_step_needed(manifest)
-            if step := _build_step(manifest, comparison.changed.get(_format_name(manifest)), is_needed=is_needed):
-                steps.append((step, is_needed))
-        elif isinstance(entry, FixStep):
-            steps.append((await reduce_patch(cluster, namespace, entry), True))
-    if any(step.patch_type is PatchType.MANIFEST for step, _ in steps):  # Pods must start with the new data.
-        steps.sort(key=lambda pair: pair[0].to_step().target.kind != kinds.CONFIG_MAP.kind)
+    comparison = _Comparison(cluster, namespace, [entry for entry in entries if isinstance(entry, FixStep)])
+    parsed = [(_parse_manifest(entry) or entry) if isinstance(entry, FixStep) else entry for entry in entries]
+    if any(isinstance(entry, dict) for entry in parsed):  # Pods must start with the new data.
+        parsed.sort(key=lambda entry: not _is_config_map(entry))
+    for entry in parsed:
+        await (comparison.add_step(entry) if isinstance(entry, FixStep) else comparison.add_manifest(entry))
+    steps = comparison.steps
     selection = Selection(
         [step for step, is_needed in steps if is_needed], comparison.list_notes(), comparison.refusals
     )
@@ -87,6 +94,10 @@ def _find_repeated_steps(steps: list[tuple[FixStep, bool]], submitted: list[list
         if [step.to_step() for step in kept] == earlier:
             return kept
     return []
+
+
+def _is_config_map(entry: Object | FixStep) -> bool:
+    return (entry.to_step().target.kind if isinstance(entry, FixStep) else entry.get("kind")) == kinds.CONFIG_MAP.kind
 
 
 def _parse_manifest(step: FixStep) -> Object | None:
@@ -119,18 +130,26 @@ def _build_step(obj: Object, live: Object | None, *, is_needed: bool) -> FixStep
         raise InvalidRequest(f"{_format_name(obj)}: {problem}", "propose it as a patch", "") from None
 
 
-class _Comparison:
-    """Compares manifests one at a time, and records each one that needs no step."""
+def _build_restart(workload: Object) -> FixStep:
+    return FixStep(target=_format_name(workload), action=ActionName.RESTART_ROLLOUT)
 
-    def __init__(self, cluster: Cluster, namespace: str) -> None:
+
+class _Comparison:
+    """Compares manifests and patches with the cluster one at a time, and collects their steps and findings."""
+
+    def __init__(self, cluster: Cluster, namespace: str, requested: Sequence[FixStep]) -> None:
         self._cluster, self._namespace = cluster, namespace
+        self._requested = [step.to_step() for step in requested]
         self._unchanged = 0
         self._hooks: list[str] = []
         self._unreadable: list[str] = []
         self._omissions: list[str] = []
+        self._versions: list[str] = []
+        self._replaced_checksums: list[str] = []
+        self._ignored_checksums: list[str] = []
         self.refusals: list[PreviewRefusal] = []
-        self.changed: dict[str, Object | None] = {}
-        """The live object of each manifest that needs a step, by KIND/NAME."""
+        self.steps: list[tuple[FixStep, bool]] = []
+        """Each step, and whether it is needed. The others serve to recognise a fix that has been applied."""
 
     def list_notes(self) -> list[str]:
         """Describe everything in the manifests that the fix does not apply."""
@@ -138,12 +157,24 @@ class _Comparison:
             "not compared and not applied, because you have no permission to get them": self._unreadable,
             "Helm hooks and tests are not run or applied": self._hooks,
             "missing from the manifests, but not removed; propose a patch to remove them": self._omissions,
+            "labels and annotations that only record a version are not applied": sorted(self._versions),
+            "a checksum may reveal a Secret and is not stored; the pods are replaced instead": self._replaced_checksums,
+            "a checksum is not applied, and restarts pods only if a ConfigMap changes too": self._ignored_checksums,
         }
         count = [f"unchanged objects skipped: {self._unchanged}"] if self._unchanged else []
         return [*count, *(f"{title}: {_join(names)}" for title, names in lists.items() if names)]
 
-    async def is_step_needed(self, manifest: Object) -> bool:
-        """Return True if the manifest changes an object that a fix can patch."""
+    async def add_step(self, step: FixStep) -> None:
+        """Add a step that is not a manifest. A patch of nothing but a checksum becomes a restart."""
+        if reducible := await read_reducible_patch(self._cluster, self._namespace, step):
+            (patch, live), patch_type = reducible, step.to_step().patch_type
+            patch, is_restart = self._omit_checksums(patch, live, patch_type, replaces_pods=True)
+            reduced = step.model_copy(update={"patch": reduce_document(patch, live, patch_type)})
+            step = _build_restart(live) if is_restart else reduced
+        self.steps.append((step, True))
+
+    async def add_manifest(self, manifest: Object) -> None:
+        """Add a manifest's step, refusal or note. ConfigMaps must be added before workloads."""
         name, namespace = _format_name(manifest), fields.namespace(manifest) or self._namespace
         is_hook = "helm.sh/hook" in fields.mapping(manifest, "metadata", "annotations")
         try:
@@ -152,27 +183,68 @@ class _Comparison:
             if is_patchable(manifest) and namespace == self._namespace:
                 raise
             self._unreadable.append(name)
-            return False
+            return
         if live is None and is_hook:
             self._hooks.append(name)
-            return False
+            return
+        if live:
+            manifest, keys = keep_live_stamps(manifest, live, is_version)
+            self._versions += keys
+        if live and is_patchable(manifest) and namespace == self._namespace:
+            has_new_config = any(is_needed and _is_config_map(step) for step, is_needed in self.steps)
+            manifest, is_restart = self._omit_checksums(
+                manifest, live, PatchType.MANIFEST, replaces_pods=has_new_config
+            )
+            if is_restart and _build_restart(live).to_step() not in self._requested:
+                self.steps.append((_build_restart(live), has_new_config))
+        is_needed = self._is_step_needed(manifest, live, namespace)
+        if step := _build_step(manifest, live, is_needed=is_needed):
+            self.steps.append((step, is_needed))
+
+    def _omit_checksums(
+        self, document: Object, live: Object, patch_type: PatchType, *, replaces_pods: bool
+    ) -> tuple[Object, bool]:
+        """Return the document without changed checksums, and whether it then amounts to a restart."""
+        result, keys = keep_live_stamps(document, live, is_checksum)
+        is_rolling = bool(keys and fields.mapping(live, "spec", "template"))
+        notes = self._replaced_checksums if is_rolling and replaces_pods else self._ignored_checksums
+        notes += [f"{_format_name(live)} {key}" for key in keys]
+        try:
+            changed = list_changed_fields(live, apply_patch(live, result, patch_type)) if is_rolling else []
+        except Refusal:  # The preview explains it.
+            return result, False
+        if replaces_pods and changed and not any(label.startswith("spec.template.") for label in changed):
+            # An object has only one step, so this patch has to start the rollout itself.
+            annotations = {keys[0]: f"restarted-{live['metadata'].get('generation', 1)}"}
+            restarted = merge(live, {"spec": {"template": {"metadata": {"annotations": annotations}}}})
+            result, _ = keep_live_stamps(document, restarted, is_checksum)
+        return result, is_rolling and not changed
+
+    def _is_step_needed(self, manifest: Object, live: Object | None, namespace: str) -> bool:
+        """Return True if the manifest changes an object that a fix can patch."""
+        name = _format_name(manifest)
         differences = list_differences(manifest, live) if live else []
         self._omissions += [f"{name} {path}" for path in (list_omissions(manifest, live) if live else ())]
         if live and not differences:
             self._unchanged += 1
             return False
         if find_kind(manifest) == kinds.SECRET:
-            problem = "differs from the live Secret" if live else f"does not exist in namespace {namespace}"
+            problem = f"differs from the live Secret in {_join(differences)}"
+            problem = problem if live else f"does not exist in namespace {namespace}"
             raise InvalidRequest(f"{name} {problem}, and a fix never changes a Secret", _OWN_TOOLS, "")
-        if not is_patchable(manifest):
-            problem = f"differs in {_join(differences)}" if live else "does not exist"
-            message = f"{name} {problem}, and a fix cannot {'patch this kind' if live else 'create it'}; {_OWN_TOOLS}"
+        if live and not is_patchable(manifest):
+            message = f"{name} differs in {_join(differences)}, and a fix cannot patch this kind; {_OWN_TOOLS}"
             self.refusals.append(PreviewRefusal(reason="KindNotSupported", message=message))
+            return False
+        if not live:
+            advice = _GENERATED_NAME if _is_config_map(manifest) else _OWN_TOOLS
+            message = f"{name} does not exist in namespace {namespace}, and a fix cannot create objects; {advice}"
+            reason = "TargetNotFound" if is_patchable(manifest) else "KindNotSupported"
+            self.refusals.append(PreviewRefusal(reason=reason, message=message))
             return False
         if namespace != self._namespace:
             message = f"a fix has one namespace, here {self._namespace}, but it would change {name} in {namespace}"
             raise InvalidRequest(message, "propose a separate fix in each namespace, and name it with -n", "")
-        self.changed[name] = live
         return True
 
     async def _fetch(self, manifest: Object, namespace: str) -> Object | None:

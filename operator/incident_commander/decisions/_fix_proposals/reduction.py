@@ -12,6 +12,7 @@ from incident_commander.actions._patch.text import omit_safe_edits
 from incident_commander.actions._patch.unchanged import fill_unchanged, omit_unchanged
 from incident_commander.api._fix_proposal import PatchType, ProposedStep
 from incident_commander.decisions._fix_proposals.request import FixStep
+from incident_commander.decisions._fix_proposals.stamps import is_checksum, keep_live_stamps
 from incident_commander.decisions.errors import InvalidRequest
 from incident_commander.errors import Forbidden, NotFound, Refusal
 from incident_commander.evidence.kube import fields
@@ -36,21 +37,26 @@ def reduce_document(document: Object, live: Object, patch_type: PatchType) -> Ob
     return omit_unchanged(document, live)
 
 
-async def reduce_patch(cluster: Cluster, namespace: str, step: FixStep) -> FixStep:
-    """Reduce a merge patch that screening would refuse. It may only be repeating the other items of a list."""
+async def read_reducible_patch(cluster: Cluster, namespace: str, step: FixStep) -> tuple[Object, Object] | None:
+    """Return a merge patch and its live object, if the patch has a checksum or screening would refuse it.
+
+    Such a patch may only be repeating the other items of a list.
+    """
     stored = step.to_step()
     kind = PATCHABLE_KINDS.get(stored.target.kind)
-    if kind is None or stored.patch_type not in (PatchType.STRATEGIC, PatchType.MERGE) or not _is_blocked(stored):
-        return step
-    with suppress(Forbidden, NotFound, Refusal):  # Screening then refuses the patch.
-        if document := fields.mapping(load_patch(stored.patch or "", STORED_PATCH)):
-            live = kind.body(**await cluster.get(kind, namespace, stored.target.name))
-            return step.model_copy(update={"patch": reduce_document(document, live, stored.patch_type)})
-    return step
+    if kind is None or stored.patch_type not in (PatchType.STRATEGIC, PatchType.MERGE):
+        return None
+    with suppress(Forbidden, NotFound, Refusal):  # Screening or the preview then refuses the patch.
+        document = fields.mapping(load_patch(stored.patch or "{}", STORED_PATCH))
+        if document and (_is_blocked(stored) or keep_live_stamps(document, {}, is_checksum)[1]):
+            return document, kind.body(**await cluster.get(kind, namespace, stored.target.name))
+    return None
 
 
 def find_reduced_step(step: FixStep, earlier: Sequence[ProposedStep]) -> FixStep | None:
     """Return an applied manifest's step as it was submitted earlier, when fewer of its values were unchanged."""
+    if step.action:
+        return step if step.to_step() in earlier else None
     for other in earlier:
         with suppress(Refusal):
             is_same_target = (other.target, other.patch_type) == (step.to_step().target, PatchType.MANIFEST)

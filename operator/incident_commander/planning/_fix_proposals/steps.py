@@ -108,8 +108,8 @@ def _translate_step(step: ProposedStep, name: str, versions: Sequence[Version]) 
     if step.action is None or step.action not in PROPOSABLE_ACTIONS:
         known = ", ".join(sorted(PROPOSABLE_ACTIONS))
         raise Refusal("ActionNotProposable", f"{step.action} cannot be proposed; use a patch, a revert or {known}")
-    if any(has_marker(value) or redact(value) != value for value in step.parameters.values()):
-        message = f"step {name}: a parameter contains a credential or a redaction marker; use a Secret instead"
+    if key := next((key for key, value in step.parameters.items() if has_marker(value) or redact(value) != value), ""):
+        message = f"step {name}: parameter {key} contains a credential or a redaction marker; use a Secret instead"
         raise Refusal("LooksLikeSecret", message)
     for refusal in iter_parameter_refusals(step.action, CATALOGUE[step.action].takes, step.parameters):
         raise refusal
