@@ -61,7 +61,7 @@ def build_undo_patch(old: Object, new: Object, path: str, *, is_strategic: bool)
             patch |= _undo_items(was or [], now, below, merge_key)
         elif not _is_structure(was, now, below):
             patch[key] = was
-        elif members := build_undo_patch(was or {}, now, below, is_strategic=is_strategic):
+        elif members := build_undo_patch(was or {}, now or {}, below, is_strategic=is_strategic):
             patch[key] = members
     return patch
 
