@@ -157,7 +157,7 @@ dashboards: $(STAMP) ## regenerate the chart's Grafana dashboards
 lock: COMPILE = $(BIN)/uv pip compile --quiet --generate-hashes --no-emit-index-url --no-header $(if $(UPGRADE),--upgrade) \
 	--upgrade-package 'google-re2<=1.1.20251105'
 lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selects the newest allowed versions)
-	@$(COMPILE) --universal --python-version 3.11 --extra aws --extra models --extra slack --extra postgresql --extra pdf --extra otel --extra memory pyproject.toml -o requirements/base.txt
+	@$(COMPILE) --universal --python-version 3.11 --extra aws --extra models --extra slack --extra postgresql --extra pdf --extra otel --extra memory --extra mcp pyproject.toml -o requirements/base.txt
 	@$(COMPILE) --universal --python-version 3.11 --all-extras pyproject.toml --group dev -o requirements/dev.txt
 	@$(COMPILE) --universal --python-version 3.11 --group pyproject.toml:image -o requirements/image.txt
 	@echo uv | $(COMPILE) - -o requirements/bootstrap.txt
@@ -283,6 +283,10 @@ e2e-chart: $(STAMP) ## run the core scenarios against the image and Helm chart
 e2e-console: node browser ## test the console in Chromium against the chart on the local cluster
 	@$(WITH_NODE) $(BIN)/python -m e2e.console
 
+e2e-mcp: node ## complete two fixes over HTTP with the official MCP clients, against the chart on the local cluster
+	@$(WITH_NODE) npm --prefix e2e/mcp_clients ci --ignore-scripts
+	@$(WITH_NODE) $(BIN)/python -m e2e.mcp_clients
+
 e2e-lifecycle: $(STAMP) ## test upgrade, rollback, restore, uninstall and the documented commands (ARGS=STEP)
 	@$(BIN)/python -m e2e.lifecycle $(ARGS)
 
@@ -364,6 +368,6 @@ release-notes: $(STAMP) ## write release notes from the commits since the last t
 .PHONY: console console-packages console-pages console-lint test-browser test-login node browser
 .PHONY: bench-releases bench-recovery e2e-churn e2e-custom-fixes test-jaeger bench-investigation test-log-store test-opensearch test-victoriametrics
 .PHONY: test-properties bench-scale bench-mutation bench-mutation-tests docs test-api generate dashboards picture
-.PHONY: image manifests e2e-proposals e2e-reverts e2e-reference e2e-reference-fast e2e-chart e2e-console e2e-lifecycle
+.PHONY: image manifests e2e-proposals e2e-reverts e2e-reference e2e-reference-fast e2e-chart e2e-console e2e-mcp e2e-lifecycle
 .PHONY: lint-workflows release wheel chart-package sbom image-archive release-notes
 .PHONY: e2e-flux e2e-gitops test-argocd test-gitops-rendering test-tracing test-terraform test-minimum test-families test-campaign test-controllers

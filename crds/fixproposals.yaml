@@ -66,7 +66,12 @@ spec:
               required: [author, reason, steps]
               properties:
                 author:
-                  description: Name of the proposer. Must match the authenticated user.
+                  description: Name of the proposer. Must match the authenticated user, unless submittedBy is set.
+                  type: string
+                  maxLength: 256
+                submittedBy:
+                  description: >-
+                    The MCP server, if it submitted the fix for an author that it authenticated. Such a fix always needs approval.
                   type: string
                   maxLength: 256
                 reason:

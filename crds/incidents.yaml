@@ -588,6 +588,10 @@ spec:
                       description: The author's reason, redacted. It is untrusted text.
                       type: string
                       maxLength: 1024
+                    submittedBy:
+                      description: The MCP server, if it submitted the fix for the author.
+                      type: string
+                      maxLength: 256
                 fixRun:
                   description: 'The Incident''s latest FixProposal: the state that it interrupted, and its result.'
                   type: object
@@ -757,6 +761,10 @@ spec:
                               description: The author's reason, redacted. It is untrusted text.
                               type: string
                               maxLength: 1024
+                            submittedBy:
+                              description: The MCP server, if it submitted the fix for the author.
+                              type: string
+                              maxLength: 256
                         object:
                           description: The object that the runbook was applied to.
                           type: object
@@ -1914,6 +1922,10 @@ spec:
                           description: The author's reason, redacted. It is untrusted text.
                           type: string
                           maxLength: 1024
+                        submittedBy:
+                          description: The MCP server, if it submitted the fix for the author.
+                          type: string
+                          maxLength: 256
                     object:
                       description: The object that the runbook was applied to.
                       type: object
@@ -2747,6 +2759,10 @@ spec:
                               description: The author's reason, redacted. It is untrusted text.
                               type: string
                               maxLength: 1024
+                            submittedBy:
+                              description: The MCP server, if it submitted the fix for the author.
+                              type: string
+                              maxLength: 256
                         object:
                           description: The object that the runbook was applied to.
                           type: object
@@ -3919,6 +3935,10 @@ spec:
                                 description: The author's reason, redacted. It is untrusted text.
                                 type: string
                                 maxLength: 1024
+                              submittedBy:
+                                description: The MCP server, if it submitted the fix for the author.
+                                type: string
+                                maxLength: 256
                           writeDigest:
                             description: >-
                               Digest of a proposed fix's writes. Used instead of the Runbook name to detect remediation loops.

@@ -248,6 +248,47 @@ fixProposals:
   # -- Accept fixes from users, pipelines and AI assistants that are bound to the ClusterRole `incident-proposer`. The operator votes on each fix, applies it after approval, and verifies or undoes it.
   enabled: false
 
+mcp:
+  # -- Serve the assistant's tools over HTTPS; see docs/mcp.md. With fixProposals.enabled, callers can also propose fixes.
+  enabled: false
+  # -- The URL that clients use, as https://HOST/mcp. Defaults to https://mcp.NAMESPACE.svc/mcp.
+  url: ""
+  # -- Offer only the ten tools that find, propose and follow a fix.
+  coreTools: false
+  tls:
+    # -- Existing kubernetes.io/tls Secret. This or certManager is required. Renewed certificates are reloaded within a minute.
+    secretName: ""
+    certManager:
+      # -- Create the TLS Secret with cert-manager, for the host of mcp.url.
+      enabled: false
+      issuerRef:
+        # -- Name of the issuer.
+        name: ""
+        # -- Issuer or ClusterIssuer.
+        kind: ClusterIssuer
+  oidc:
+    # -- Users of console.oidc.issuer who may call the server, written as in console.impersonation.users, whose claims and prefixes apply. If empty, only ServiceAccounts may.
+    users: []
+    # -- Groups to consider in access reviews. A user's other groups are dropped.
+    groups: []
+    # -- Audience that access tokens must have. Defaults to mcp.url.
+    audience: ""
+    # -- Scopes that clients request besides console.oidc.scopes, such as one that adds the audience.
+    scopes: []
+  service:
+    # -- Type of the Service.
+    type: ClusterIP
+    # -- Service annotations.
+    annotations: {}
+  # -- Number of replicas. Rate limits apply per replica.
+  replicas: 1
+  # -- Resource requests and limits.
+  resources:
+    requests: {cpu: 25m, memory: 256Mi}
+    limits: {memory: 1Gi}
+  # -- ServiceAccount annotations, such as the IAM role for Amazon Managed Prometheus.
+  serviceAccountAnnotations: {}
+
 scanner:
   # -- Open Incidents for resources that are forecast to run out. Requires prometheus.url.
   enabled: false
@@ -521,6 +562,8 @@ networkPolicies:
   alertsFrom: []
   # -- NetworkPolicyPeers allowed to reach the console, such as the ingress controller. Empty allows all sources.
   consoleFrom: []
+  # -- NetworkPolicyPeers allowed to reach the MCP server. Empty allows all sources.
+  mcpFrom: []
   # -- NetworkPolicyPeers allowed to scrape metrics. Empty allows all sources.
   metricsFrom: []
   # -- NetworkPolicyPeers with the API server's addresses. While it is empty and cilium is false, every pod can reach any host on apiServerPorts, whatever the other values say.
@@ -571,7 +614,7 @@ networkPolicies:
   renderSourcesTo: []
   # -- NetworkPolicyPeers for egress to the log store. Empty allows all destinations.
   logStoreTo: []
-  # -- NetworkPolicyPeers for the console's egress to the OIDC provider. Empty allows all destinations.
+  # -- NetworkPolicyPeers for the console's and the MCP server's egress to the OIDC provider. Empty allows all destinations.
   oidcTo: []
   # -- NetworkPolicyPeers for egress to the proxies in extraEnv. Empty allows all destinations.
   proxyTo: []

@@ -1,6 +1,8 @@
 # Made by `make manifests` of charts/incident-commander/templates/admission/fix-proposals.yaml: edit that one.
 # A FixProposal names its real author, targets only objects that the author may read, and never changes. The policy is
 # installed even while the feature is off, so that no unchecked FixProposal is waiting when it is turned on.
+# Only the MCP server may name another author. It reviews that author's permissions itself, and marks the FixProposal
+# with spec.submittedBy, so that the fix always needs approval.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -34,7 +36,8 @@ spec:
       reason: Forbidden
       message: spec.withdrawn cannot be unset; create another FixProposal
     - expression: >-
-        request.operation == 'CREATE' || request.userInfo.username == oldObject.spec.author || (
+        request.operation == 'CREATE' || request.userInfo.username == oldObject.spec.author ||
+        request.userInfo.username == dyn(oldObject.spec).?submittedBy.orValue('') || (
         object.spec.?withdrawn.orValue(false) == oldObject.spec.?withdrawn.orValue(false) &&
         dyn(object.metadata).?labels == dyn(oldObject.metadata).?labels &&
         dyn(object.metadata).?annotations == dyn(oldObject.metadata).?annotations)

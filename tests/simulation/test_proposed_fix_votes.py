@@ -13,13 +13,15 @@ from incident_agents import evidence_source
 from incident_agents.agent import Case
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal
-from incident_commander.api.incident import Incident, Phase
+from incident_commander.api.incident import Approval, Incident, Phase
 from incident_commander.api.policy import Mode
 from incident_commander.api.role import LOG_READERS, Role
+from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Refusal
 from incident_commander.evidence.edited import list_edits
 from incident_commander.executor import check
 from incident_commander.history.changes.memory import Memory
+from incident_commander.planning._approval.permissions import explain_unchecked_permission
 from incident_commander.planning._fix_proposals.draft import draft_runbook
 from incident_commander.planning._fix_proposals.steps import build_reference
 from incident_commander.planning.runbooks import parse_runbook
@@ -128,6 +130,19 @@ async def test_patches_and_literal_actions_need_no_diagnosis(shop):
     plan = await shop.propose(step(action="SetEnv", parameters={"name": "DIR", "value": "${HOME}"}), failing=True)
     assert (plan.steps[0].parameters["value"], "not low-risk" in plan.approval_reason) == ("${HOME}", True)
     await shop.expect_accepted(plan)
+
+
+async def test_a_fix_that_the_mcp_server_submitted_needs_another_users_approval(shop):
+    plan = await shop.propose(SCALE, submittedBy="mcp")
+    assert "always needs approval" in plan.approval_reason
+    await shop.expect_accepted(plan)
+    unmarked = plan.fix_proposal.model_copy(update={"submitted_by": None})
+    assert "submittedBy" not in unmarked.to_json()  # The digests of earlier releases' plans stay the same.
+    forged = with_digest(plan.model_copy(update={"fix_proposal": unmarked, "approval_reason": None}))
+    assert await shop.verify(forged) == "FixProposalDiffers"
+    own, other = (Approval(plan_digest=plan.digest, decision="Approve", approver=name) for name in ("bot", "ann"))
+    assert "another user must approve" in explain_unchecked_permission(plan, own)
+    assert explain_unchecked_permission(plan, other) is None
 
 
 async def test_a_recorded_change_is_reverted_by_its_id(shop):

@@ -67,6 +67,13 @@ console:
   destinations: [{urls: [{{ quote . }}], portsValue: oidcPorts, peersValue: oidcTo}]
   {{- end }}
 {{- end }}
+{{- if ($values.mcp).enabled }}
+mcp:
+  only: [mcp]
+  {{- if ($values.mcp.oidc).users }}
+  destinations: [{urls: [{{ quote $values.console.oidc.issuer }}], portsValue: oidcPorts, peersValue: oidcTo}]
+  {{- end }}
+{{- end }}
 {{- with ($values.gitOps).repositories }}
 forges:
   only: [{{ $one | default "executor" }}]
@@ -90,7 +97,7 @@ renderer:
 {{- end }}
 {{- with or ($values.traceStore).jaegerUrl ($values.traceStore).tempoUrl }}
 trace-store:
-  only: [agent-diagnosis, all-in-one, investigator]
+  only: [agent-diagnosis, all-in-one, investigator, mcp]
   destinations: [{urls: [{{ quote . }}], portsValue: traceStorePorts, peersValue: traceStoreTo}]
 {{- end }}
 {{- with $values.logStore }}
@@ -100,7 +107,7 @@ log-store:
 {{- end }}
 {{- with ($values.tracing).endpoint }}
 tracing:
-  except: [console, detector, investigator, renderer, scanner, setup, test]
+  except: [console, detector, investigator, mcp, renderer, scanner, setup, test]
   destinations: [{urls: [{{ quote . }}], portsValue: tracingPorts, peersValue: tracingTo}]
 {{- end }}
 {{- if or $values.notifications.urlSecret.name $values.notifications.destinations }}

@@ -1,6 +1,6 @@
 {{/* The components that query the log store. */}}
 {{- define "incident-commander.logStoreReaders" -}}
-agent-diagnosis all-in-one investigator
+agent-diagnosis all-in-one investigator mcp
 {{- end }}
 
 {{/* Map of env, volumes, mounts and annotations for the log store, the investigator and its callers. Arguments: {root, component}. */}}

@@ -246,7 +246,7 @@ securityContext:
 {{- $parts := dict "env" list "volumes" list "mounts" list -}}
 {{- with .root.Values.traceStore -}}
 {{- if and .jaegerUrl .tempoUrl }}{{ fail "traceStore.jaegerUrl and traceStore.tempoUrl are both set; set one of them" }}{{ end -}}
-{{- if and (or .jaegerUrl .tempoUrl) (has $.component (list "agent-diagnosis" "all-in-one" "investigator")) -}}
+{{- if and (or .jaegerUrl .tempoUrl) (has $.component (list "agent-diagnosis" "all-in-one" "investigator" "mcp")) -}}
 {{- $settings := dict "JAEGER_URL" .jaegerUrl "TEMPO_URL" .tempoUrl "TRACES_NAMESPACE" .namespace -}}
 {{- range $setting, $secret := dict "CA" .caSecret "HEADERS" .headersSecret -}}
 {{- if ($secret).name -}}
@@ -269,7 +269,7 @@ securityContext:
 {{/* Map of env, volumes and mounts for components that export traces; empty for others. Arguments: {root, component}. */}}
 {{- define "incident-commander.tracingParts" -}}
 {{- $tracing := .root.Values.tracing | default dict -}}
-{{- if and $tracing.endpoint (not (has .component (list "console" "detector" "investigator" "scanner"))) -}}
+{{- if and $tracing.endpoint (not (has .component (list "console" "detector" "investigator" "mcp" "scanner"))) -}}
 env:
   - {name: OTEL_EXPORTER_OTLP_ENDPOINT, value: {{ $tracing.endpoint | quote }}}
   - {name: OTEL_TRACES_SAMPLER, value: parentbased_traceidratio}

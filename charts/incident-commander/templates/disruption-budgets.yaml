@@ -15,7 +15,7 @@ spec:
     matchLabels:
       {{- include "incident-commander.selector" . | nindent 6 }}
       incidentcommander.io/voter: "true"
-{{- range $component := list "coordinator" "executor" "gateway" (and (.Values.console).enabled "console") | compact }}
+{{- range $component := list "coordinator" "executor" "gateway" (and (.Values.console).enabled "console") (and (.Values.mcp).enabled "mcp") | compact }}
 {{- if gt (int (index $.Values $component).replicas) 1 }}
 ---
 apiVersion: policy/v1

@@ -9,6 +9,7 @@
   "incident-commander" (dict "port" 8081 "from" (and $metricsFrom (concat $metricsFrom $ownPods)))
   "gateway" (dict "port" 8080 "from" (and $settings.alertsFrom (concat ($settings.alertsFrom | default list) $metricsFrom $ownPods)))
   "renderer" (dict "port" 8082 "from" (list (dict "podSelector" (dict "matchLabels" $executor))))
+  "mcp" (dict "port" 8443 "from" $settings.mcpFrom)
   "console" (dict "port" 8090 "from" $settings.consoleFrom) }}
 {{- $policies := include "incident-commander.egress" . | fromYaml }}
 {{- $_ := set $policies "gateway" (dict "only" (list (ternary "all-in-one" "gateway" .Values.allInOne.enabled))) }}

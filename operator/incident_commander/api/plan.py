@@ -369,6 +369,8 @@ class FixProposalRef(Model):
     """The user who submitted it."""
     reason: Text
     """The author's reason, redacted. It is untrusted text."""
+    submitted_by: ShortText | None = None
+    """The MCP server, if it submitted the fix for the author."""
 
 
 class Plan(Model):

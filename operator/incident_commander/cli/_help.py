@@ -33,6 +33,7 @@ SECTIONS = {
         "scanner",
         "detector",
         "investigator",
+        "mcp-server",
         "renderer",
     ),
 }

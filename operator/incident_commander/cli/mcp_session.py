@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import math
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
-from copy import copy
+from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -27,12 +27,12 @@ from incident_commander.cli.investigate.scopes import (
 )
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import CommandError, ExitCode, explain
-from incident_commander.cli.work.gather import Addresses, find_log_store, open_prometheus, open_traces
+from incident_commander.cli.work.gather import Addresses, open_sources
 from incident_commander.cli.work.session import CommandContext, create_console
 from incident_commander.decisions._fix_proposals.client import RealTimeClock
 from incident_commander.decisions._fix_proposals.tools import FixTools
 from incident_commander.decisions.errors import DecisionRefused
-from incident_commander.errors import IncidentCommanderError
+from incident_commander.errors import Forbidden, IncidentCommanderError
 from incident_commander.evidence.kube import fields
 from incident_commander.gateway.rest.reader import Reader
 
@@ -40,6 +40,35 @@ if TYPE_CHECKING:
     from mcp.server import MCPServer
 
 _SNAPSHOT_SECONDS = 30
+_RENEW_CREDENTIALS = (
+    "the API server rejects the kubeconfig's credentials, which may have expired; renew them with `kubectl create "
+    "token` and `kubectl config set-credentials`, or log in again, and restart this server; see `incident-commander "
+    "docs mcp`"
+)
+
+
+@dataclass(frozen=True, slots=True)
+class ToolOptions:
+    """Which tools a server has, and what their results show."""
+
+    console_url: str | None = None
+    propose_fixes: bool = False
+    show_configuration: bool = False
+    core_tools: bool = False
+
+    @property
+    def shows_configuration(self) -> bool:
+        """Whether settings are shown unless they may be credentials. A fix cannot be written without them."""
+        return self.propose_fixes or self.show_configuration
+
+
+def require_sdk() -> None:
+    """Raise ``CommandError`` unless the MCP SDK is installed."""
+    try:
+        require_installed("mcp", "mcp")
+    except NotInstalled:
+        advice = "install the extra: pip install 'incident-commander[mcp]'"
+        raise CommandError("start the MCP server", "the MCP SDK is not installed", advice, ExitCode.USAGE) from None
 
 
 async def serve_stdio(
@@ -51,15 +80,13 @@ async def serve_stdio(
     *,
     propose_fixes: bool = False,
     show_configuration: bool = False,
+    core_tools: bool = False,
 ) -> None:
     """Serve MCP until the client closes standard input."""
-    try:
-        require_installed("mcp", "mcp")
-    except NotInstalled:
-        advice = "install the extra: pip install 'incident-commander[mcp]'"
-        raise CommandError("start the MCP server", "the MCP SDK is not installed", advice, ExitCode.USAGE) from None
+    require_sdk()
     if bundle is not None:
-        await create_bundle_server(bundle, show_configuration=show_configuration).run_stdio_async()
+        server = create_bundle_server(bundle, show_configuration=show_configuration, core_tools=core_tools)
+        await server.run_stdio_async()
         return
     async with open_server(
         context,
@@ -68,6 +95,7 @@ async def serve_stdio(
         console_url,
         propose_fixes=propose_fixes,
         show_configuration=show_configuration,
+        core_tools=core_tools,
     ) as server:
         await server.run_stdio_async()
 
@@ -81,42 +109,60 @@ async def open_server(
     *,
     propose_fixes: bool = False,
     show_configuration: bool = False,
+    core_tools: bool = False,
 ) -> AsyncIterator[MCPServer]:
     """Yield a server whose tools use the command's cluster connection."""
+    options, fixes, refusal = ToolOptions(console_url, propose_fixes, show_configuration, core_tools), None, ""
+    if propose_fixes:
+        try:
+            author = await context.username()
+        except Forbidden as error:
+            if error.status != 401:
+                raise
+            # Clients hide the output of a server that exits, so it starts and reports the problem in each result.
+            author, refusal = "", _RENEW_CREDENTIALS
+        fixes = FixTools(context.cluster, author, RealTimeClock(context.now), console_url)
+        if warning := refusal or await fixes.describe_excess_permissions(context.namespace):
+            create_console(stderr=True).print(styled(f"Warning: {warning}"), soft_wrap=True)
+    async with open_sources(context.cluster, addresses, operator_namespace) as opened:
+        sources = replace(opened, shows_configuration=options.shows_configuration)
+        yield assemble_server(context, lambda _: sources, addresses, options, fixes, refusal=refusal)
+
+
+def assemble_server(
+    context: CommandContext,
+    get_sources: Callable[[str], Sources],
+    addresses: Addresses,
+    options: ToolOptions,
+    fixes: FixTools | None,
+    may_reuse: Callable[[Scope], Awaitable[bool]] | None = None,
+    refusal: str = "",
+) -> MCPServer:
+    """Return a server for a live cluster. Its tools read a namespace only through ``get_sources``."""
     from incident_commander.cli.investigate.mcp_tools import add_investigation_tools
     from incident_commander.gateway.mcp import Tools, create_server
 
     async def diagnose(namespace: str, target: str | None) -> dict[str, Any]:
-        call_context = copy(context)  # Tool calls run concurrently.
-        call_context.namespace = namespace
-        return _build_report(*await gather_and_diagnose(call_context, target, addresses, operator_namespace))
+        sources = get_sources(namespace)
+        call_context = context.with_cluster(sources.cluster, namespace)  # Tool calls run concurrently.
+        workup = await gather_and_diagnose(call_context, target, addresses, sources.operator_namespace, (), sources)
+        return _build_report(*workup)
 
     async def open_scope(namespace: str | None) -> Scope:
-        return await open_cluster_scope(copy(context), sources, addresses, namespace or context.namespace)
+        sources = get_sources(namespace := namespace or context.namespace)
+        return await open_cluster_scope(context.with_cluster(sources.cluster, namespace), sources, addresses, namespace)
 
-    fixes = None
-    if propose_fixes:
-        fixes = FixTools(context.cluster, await context.username(), RealTimeClock(context.now), console_url)
-        if warning := await fixes.describe_excess_permissions(context.namespace):
-            create_console(stderr=True).print(styled(f"Warning: {warning}"), soft_wrap=True)
-    async with open_prometheus(addresses) as metrics, open_traces(addresses) as traces:
-        reader = Reader(context.cluster, context.now, operator_namespace, metrics)
-        sources = Sources(
-            context.cluster,
-            metrics,
-            find_log_store(),
-            operator_namespace,
-            traces,
-            shows_configuration=propose_fixes or show_configuration,
-        )
-        tools = Tools(reader, diagnose, context.namespace, console_url)
-        stale = asyncio.Event()
-        server = create_server(tools, _describe_error, DiagnosisReport.model_json_schema(), fixes, stale.set)
-        add_investigation_tools(server, open_scope, _describe_error, _SNAPSHOT_SECONDS, stale)
-        yield server
+    home, stale = get_sources(context.namespace), asyncio.Event()
+    reader = Reader(home.cluster, context.now, home.operator_namespace, home.metrics)
+    tools, schema = Tools(reader, diagnose, context.namespace, options.console_url), DiagnosisReport.model_json_schema()
+    server = create_server(
+        tools, _describe_error, schema, fixes, stale.set, is_core=options.core_tools, refusal=refusal
+    )
+    add_investigation_tools(server, open_scope, _describe_error, _SNAPSHOT_SECONDS, stale, may_reuse)
+    return server
 
 
-def create_bundle_server(path: Path, *, show_configuration: bool = False) -> MCPServer:
+def create_bundle_server(path: Path, *, show_configuration: bool = False, core_tools: bool = False) -> MCPServer:
     """Return a server whose tools read a bundle. Raises ``CommandError``."""
     from incident_commander.cli.investigate.mcp_tools import add_investigation_tools
     from incident_commander.gateway.mcp import build_server, present_diagnosis
@@ -137,7 +183,7 @@ def create_bundle_server(path: Path, *, show_configuration: bool = False) -> MCP
             require_known_target(bundle, workup.case.evidence, ref, "diagnose")
         return present_diagnosis(_build_report("bundle", workup), verbose=verbose)
 
-    server = build_server([diagnose], _describe_error, DiagnosisReport.model_json_schema())
+    server = build_server([diagnose], _describe_error, DiagnosisReport.model_json_schema(), is_core=core_tools)
     add_investigation_tools(
         server, partial(open_bundle_scope, bundle, shows_configuration=show_configuration), _describe_error, math.inf
     )
@@ -160,6 +206,8 @@ def _build_report(subject: str, workup: Workup) -> dict[str, Any]:
 
 
 def _describe_error(error: IncidentCommanderError) -> str:
+    if isinstance(error, Forbidden) and error.status == 401:
+        return _RENEW_CREDENTIALS
     if isinstance(error, DecisionRefused):
         return f"{error.reason}: {error}; {error.advice}"
     return f"{error}; {explain(error, 'call the tool', 'incident-commander').advice}"

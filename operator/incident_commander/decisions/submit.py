@@ -18,6 +18,7 @@ from incident_commander.ports import Cluster, PatchType
 MAX_ATTEMPTS = 12
 MIN_BACKOFF_SECONDS, MAX_BACKOFF_SECONDS = 0.05, 1.0
 """Every destination records its delivery just as the buttons appear, so write conflicts come in bursts."""
+_OWN_FIX = "you proposed this fix through the MCP server"
 _PERMISSIONS_POLICY = "approver-permissions.incidentcommander.io"
 """The API server names the admission policy that denied a request."""
 
@@ -71,6 +72,8 @@ async def _write_change(cluster: Cluster, incident: Incident, change: SpecChange
         )
     except Forbidden as error:
         decision = change.value
+        if _OWN_FIX in str(error):
+            raise PermissionMissing(_OWN_FIX, "ask another user to approve it", "approve") from error
         if (
             not isinstance(decision, Approval | UndoRequest)
             or _PERMISSIONS_POLICY not in str(error)

@@ -9,7 +9,7 @@ rejected, because a missed selector would escape the label restriction.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from incident_commander.errors import QueryRefused
@@ -63,8 +63,10 @@ def parse_selectors(promql: str) -> tuple[Selector, ...]:
     return tuple(site.selector for site in _Parser(promql).read())
 
 
-def inject_label_matchers(promql: str, labels: Mapping[str, str]) -> str:
-    """Add equality matchers for ``labels`` to every selector in the expression. Raises ``QueryRefused``."""
+def inject_label_matchers(
+    promql: str, labels: Mapping[str, str], *, unless: Callable[[Selector], bool] = lambda _: False
+) -> str:
+    """Add equality matchers for ``labels`` to each selector not exempted by ``unless``. Raises ``QueryRefused``."""
     parts, offset = [], 0
     reader = _Parser(promql)
     sites = reader.read()
@@ -78,7 +80,7 @@ def inject_label_matchers(promql: str, labels: Mapping[str, str]) -> str:
         missing = [
             _format_matcher(name, value) for name, value in labels.items() if Matcher(name, "=", value) not in existing
         ]
-        if missing:
+        if missing and not unless(site.selector):
             parts += [promql[offset : site.end], site.before, ",".join(missing), site.after]
             offset = site.end
     return "".join([*parts, promql[offset:]])

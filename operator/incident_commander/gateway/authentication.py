@@ -33,10 +33,12 @@ class ClusterReviewer:
     """Access checks by TokenReview and SubjectAccessReview.
 
     Only successes are cached, for up to 10 s, keyed by the token's SHA-256. A failed API call raises ``ClusterError``.
+    Tokens must be issued for ``audience`` or, if that is empty, for the API server.
     """
 
-    def __init__(self, cluster: Cluster, clock: Clock, settings: GatewaySettings) -> None:
+    def __init__(self, cluster: Cluster, clock: Clock, settings: GatewaySettings, audience: str = "") -> None:
         self._cluster = cluster
+        self._audience = audience
         self._slots = asyncio.Semaphore(settings.api_concurrency)
         self._users: LoadingCache[str, User | None] = LoadingCache(
             clock, _MAX_CACHED_TOKENS, lambda user: _CACHE_TTL_SECONDS if user is not None else 0.0
@@ -55,8 +57,10 @@ class ClusterReviewer:
         return await self._access.get((user.key, namespace), lambda: self._review_access(user, namespace))
 
     async def _review_token(self, token: str, key: str) -> User | None:
-        status = await self._create_review(TOKEN_REVIEW, {"token": token})
-        if status.get("authenticated") is not True:
+        audiences = {"audiences": [self._audience]} if self._audience else {}
+        status = await self._create_review(TOKEN_REVIEW, {"token": token, **audiences})
+        # An authenticator that ignores audiences returns none.
+        if status.get("authenticated") is not True or (audiences and self._audience not in status.get("audiences", ())):
             return None
         user = status.get("user") or {}
         return User(str(user.get("username", "")), key, user)

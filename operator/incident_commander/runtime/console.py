@@ -13,6 +13,7 @@ from functools import partial
 
 import structlog
 from fastapi import FastAPI
+from starlette.types import ASGIApp
 
 from incident_commander.adapters.clock import SystemClock
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
@@ -24,6 +25,7 @@ from incident_commander.gateway.identity.settings import ConsoleSettings
 from incident_commander.gateway.rest.app import create_app
 from incident_commander.gateway.rest.backend import Backend, Recordings
 from incident_commander.gateway.rest.server import build_server
+from incident_commander.gateway.tls import Certificate
 from incident_commander.notifier.links import expand_links
 from incident_commander.ports import Metrics
 from incident_commander.ports.investigator import Investigator
@@ -85,9 +87,9 @@ async def _connect_investigator(
         return None
 
 
-async def serve_console(app: FastAPI, listener: socket.socket) -> None:
+async def serve_console(app: ASGIApp, listener: socket.socket, certificate: Certificate | None = None) -> None:
     """Serve until SIGINT or SIGTERM, then return so that the caller can clean up."""
-    server = build_server(app)
+    server = build_server(app, certificate)
     for number in (signal.SIGINT, signal.SIGTERM):
         # uvicorn re-raises the signal after shutdown, which would otherwise kill the process.
         signal.signal(number, server.handle_exit)

@@ -92,6 +92,8 @@ docs/mcp.md:
     runs: tests/chart/test_fix_proposals.py
   "kubectl create serviceaccount assistant -n shop":
     runs: tests/chart/test_fix_proposals.py
+  "kubectl create token assistant -n shop --audience incident-commander-mcp --duration 8h":
+    runs: tests/chart/test_fix_proposals.py
 docs/notifications.md:
   "kubectl create secret generic pagerduty -n incident-commander --from-literal=routing-key=YOUR_KEY":
     reason: the key is PagerDuty's

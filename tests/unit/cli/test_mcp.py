@@ -25,6 +25,7 @@ from incident_commander.gateway import mcp
 from incident_commander.gateway.truncation import truncate_json
 from tests.unit.cli.stage import Stage, incident, words
 from tests.unit.consensus.council import plan
+from tests.unit.decisions.fixes import FixCluster
 
 REF = {"namespace": "shop", "name": "web-crash"}
 PASSWORD = "hunter2hunter2"
@@ -230,3 +231,30 @@ async def test_bundle_server_shows_files_only_on_request(options) -> None:
         async with Client(create_bundle_server(bundle, **options)) as client:
             manifest = await call(client, "read_manifests", objects="configmap/nginx")
     assert ("proxy_set_header Host" in json.dumps(manifest)) == bool(options)
+
+
+async def test_the_core_set_has_ten_tools_and_instructions_that_name_no_other() -> None:
+    stage, where = Stage(FixCluster()), ConnectionOptions()
+    context = CommandContext(Session(), await stage.connect(where), where)
+    async with open_server(context, Addresses(), "ops", None, propose_fixes=True, core_tools=True) as server:
+        assert {tool.name for tool in await server.list_tools()} == mcp.CORE_TOOLS
+        assert not [name for name in TOOLS.keys() - mcp.CORE_TOOLS if name in server.instructions]
+
+
+@pytest.mark.parametrize("propose_fixes", [False, True])
+async def test_expired_credentials_give_every_tool_the_way_to_renew_them(propose_fixes: bool) -> None:
+    async def reject(*_: Any, **__: Any) -> None:
+        raise Forbidden("401 Unauthorized", status=401, reason="Unauthorized")
+
+    stage, where = Stage.of(), ConnectionOptions()
+    stage.cluster.get = stage.cluster.list = stage.cluster.create = reject
+    context = CommandContext(Session(), await stage.connect(where), where)
+    async with (
+        open_server(context, Addresses(), "ops", None, propose_fixes=propose_fixes) as server,
+        Client(server) as client,
+    ):
+        for tool in ("list_incidents", "diagnose", "list_workloads"):
+            result = await client.call_tool(tool, {"namespace": "shop"})
+            assert result.is_error
+            assert "`kubectl create token`" in result.content[0].text
+            assert "restart this server" in result.content[0].text

@@ -32,6 +32,13 @@ spec:
         (variables.approves ? dyn(object).spec.approval.?permissions.orValue([]) : []) +
         (variables.undoes ? dyn(object).spec.undo.?permissions.orValue([]) : [])
   validations:
+    {{- if (.Values.mcp).enabled }}
+    - expression: >-
+        !variables.approves || !dyn(oldObject).?status.?plan.?fixProposal.?submittedBy.hasValue() ||
+        dyn(oldObject).status.plan.fixProposal.author != request.userInfo.username
+      reason: Forbidden
+      message: you proposed this fix through the MCP server, so another user must approve it
+    {{- end }}
     # These two only report an incomplete list early. The executor checks the lists itself.
     - expression: >-
         !variables.approves || dyn(oldObject).?status.?approval.?permissions.orValue([]).all(p, p in variables.listed)

@@ -16,6 +16,10 @@ spec:
         resources: [changequeries, changequeries/status]
   validations:
     - expression: >-
+        {{- if (.Values.mcp).enabled }}
+        {{- /* The MCP server names the caller that it authenticated. It may read the whole journals itself. */}}
+        request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:mcp' ||
+        {{- end }}
         request.operation != 'CREATE' || (
         object.spec.requester.username == request.userInfo.username &&
         object.spec.requester.?uid.orValue('') == request.userInfo.?uid.orValue('') &&

@@ -26,7 +26,7 @@ spec:
       expression: >-
         request.userInfo.username in ['system:serviceaccount:{{ .Release.Namespace }}:coordinator',
         'system:serviceaccount:{{ .Release.Namespace }}:executor', 'system:serviceaccount:{{ .Release.Namespace }}:gateway',
-        'system:serviceaccount:{{ .Release.Namespace }}:console'] ||
+        'system:serviceaccount:{{ .Release.Namespace }}:console'{{ if (.Values.mcp).enabled }}, 'system:serviceaccount:{{ .Release.Namespace }}:mcp'{{ end }}] ||
         request.userInfo.username.startsWith('system:serviceaccount:{{ .Release.Namespace }}:agent-')
     - name: feedback
       expression: dyn(object).?spec.?feedback

@@ -1,5 +1,7 @@
 # A FixProposal names its real author, targets only objects that the author may read, and never changes. The policy is
 # installed even while the feature is off, so that no unchecked FixProposal is waiting when it is turned on.
+# Only the MCP server may name another author. It reviews that author's permissions itself, and marks the FixProposal
+# with spec.submittedBy, so that the fix always needs approval.
 {{- $account := printf "system:serviceaccount:%s" .Release.Namespace }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -29,14 +31,20 @@ spec:
   {{- end }}
   validations:
     {{- if (.Values.fixProposals).enabled }}
-    - expression: request.operation != 'CREATE' || object.spec.author == request.userInfo.username
+    {{- $isServer := (.Values.mcp).enabled | default false | ternary (printf "request.userInfo.username == '%s:mcp'" $account) "false" }}
+    - expression: >-
+        request.operation != 'CREATE' ||
+        ({{ $isServer }} ? dyn(object.spec).?submittedBy.orValue('') == request.userInfo.username : !has(dyn(object.spec).submittedBy))
+      reason: Forbidden
+      message: spec.submittedBy is set by the MCP server only, and always to its own user name
+    - expression: request.operation != 'CREATE' || object.spec.author == request.userInfo.username || {{ $isServer }}
       reason: Forbidden
       message: spec.author must be the requesting user
       messageExpression: >-
         'spec.author must be ' + request.userInfo.username + ', the requesting user: you cannot propose a fix for another user'
     - expression: >-
-        request.operation != 'CREATE' || !request.userInfo.username.matches(
-        '^{{ $account }}:(agent-.*|all-in-one|console|coordinator|detector|executor|gateway|{{ if not (.Values.investigator).proposeFixes }}investigator|{{ end }}renderer|scanner|setup)$')
+        request.operation != 'CREATE' || !object.spec.author.matches(
+        '^{{ $account }}:(agent-.*|all-in-one|console|coordinator|detector|executor|gateway|{{ if not (.Values.investigator).proposeFixes }}investigator|{{ end }}{{ if (.Values.mcp).enabled }}mcp|{{ end }}renderer|scanner|setup)$')
       reason: Forbidden
       message: the operator's own ServiceAccounts may not propose fixes
     # A preview and a status name the Incident and the affected workloads, which only the Incident's readers may learn.
@@ -80,7 +88,8 @@ spec:
       reason: Forbidden
       message: spec.withdrawn cannot be unset; create another FixProposal
     - expression: >-
-        request.operation == 'CREATE' || request.userInfo.username == oldObject.spec.author || (
+        request.operation == 'CREATE' || request.userInfo.username == oldObject.spec.author ||
+        request.userInfo.username == dyn(oldObject.spec).?submittedBy.orValue('') || (
         object.spec.?withdrawn.orValue(false) == oldObject.spec.?withdrawn.orValue(false) &&
         dyn(object.metadata).?labels == dyn(oldObject.metadata).?labels &&
         dyn(object.metadata).?annotations == dyn(oldObject.metadata).?annotations)

@@ -69,7 +69,9 @@ class FixProposalSpec(Model):
     """The proposed fix. Only withdrawn can change after submission."""
 
     author: ShortText
-    """Name of the proposer. Must match the authenticated user."""
+    """Name of the proposer. Must match the authenticated user, unless submittedBy is set."""
+    submitted_by: ShortText | None = None
+    """The MCP server, if it submitted the fix for an author that it authenticated. Such a fix always needs approval."""
     reason: Annotated[str, Field(min_length=1, max_length=1024)]
     """Why the author expects the fix to work. It is shown to the approver and is not checked."""
     incident: ShortText | None = None

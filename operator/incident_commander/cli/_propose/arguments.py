@@ -126,7 +126,7 @@ def _convert_proposal(objects: Sequence[Object]) -> Object:
         {**fields.mapping(step), "target": "/".join(fields.text(step, "target", key) for key in ("kind", "name"))}
         for step in spec["steps"]
     ]
-    return {key: value for key, value in spec.items() if key not in ("author", "withdrawn")}
+    return {key: value for key, value in spec.items() if key not in ("author", "submittedBy", "withdrawn")}
 
 
 def _load_patch(text: str) -> Any:

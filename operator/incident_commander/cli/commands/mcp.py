@@ -1,9 +1,10 @@
-"""``incident-commander mcp``."""
+"""``incident-commander mcp`` and ``mcp-server``."""
 
 from __future__ import annotations
 
 from functools import partial
-from typing import Annotated
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
@@ -20,7 +21,26 @@ from incident_commander.cli.options import (
     group,
 )
 
+if TYPE_CHECKING:
+    from incident_commander.cli.work.session import CommandContext
+
 app = group()
+_ConsoleUrl = Annotated[
+    str | None,
+    typer.Option(envvar="INCIDENT_COMMANDER_CONSOLE_URL", help="URL of the web console, for links in results."),
+]
+_ProposeFixes = Annotated[
+    bool, typer.Option("--propose-fixes", help="Add tools that preview, propose, follow and withdraw fixes.")
+]
+_ShowConfiguration = Annotated[
+    bool,
+    typer.Option(
+        "--show-configuration", help="Hide only credentials in settings and files. Implied by --propose-fixes."
+    ),
+]
+_CoreTools = Annotated[
+    bool, typer.Option("--core-tools", help="Offer only the ten tools that find, propose and follow a fix.")
+]
 
 
 @command(
@@ -31,25 +51,16 @@ app = group()
 @partial(on_cluster, unless="bundle")
 def mcp(
     ctx: typer.Context,
-    console_url: Annotated[
-        str | None,
-        typer.Option(envvar="INCIDENT_COMMANDER_CONSOLE_URL", help="URL of the web console, for links in results."),
-    ] = None,
+    console_url: _ConsoleUrl = None,
     operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESPACE,
     prometheus_url: PrometheusOption = None,
     alertmanager_url: AlertmanagerOption = None,
     bundle: BundleOption = None,
     jaeger_url: JaegerOption = None,
     tempo_url: TempoOption = None,
-    propose_fixes: Annotated[
-        bool, typer.Option("--propose-fixes", help="Add tools that preview, propose, follow and withdraw fixes.")
-    ] = False,
-    show_configuration: Annotated[
-        bool,
-        typer.Option(
-            "--show-configuration", help="Hide only credentials in settings and files. Implied by --propose-fixes."
-        ),
-    ] = False,
+    propose_fixes: _ProposeFixes = False,
+    show_configuration: _ShowConfiguration = False,
+    core_tools: _CoreTools = False,
 ) -> Work:
     """Serve tools to an AI assistant.
 
@@ -72,4 +83,45 @@ def mcp(
         bundle,
         propose_fixes=propose_fixes,
         show_configuration=show_configuration,
+        core_tools=core_tools,
     )
+
+
+@command(app, "incident-commander mcp-server --propose-fixes")
+@on_cluster
+def mcp_server(
+    ctx: typer.Context,
+    host: Annotated[str, typer.Option(help="Listen address. Any but loopback needs --url and TLS.")] = "127.0.0.1",
+    port: Annotated[int, typer.Option(min=0, max=65535, help="Listen port; 0 selects a free one.")] = 8443,
+    url: Annotated[str | None, typer.Option(help="The URL that clients use, as https://HOST/mcp.")] = None,
+    tls_cert_file: Annotated[Path | None, typer.Option(help="Certificate chain (PEM). Reloaded on change.")] = None,
+    tls_key_file: Annotated[Path | None, typer.Option(help="Private key (PEM).")] = None,
+    oidc_audience: Annotated[str | None, typer.Option(help="Audience of OIDC access tokens. Default: --url.")] = None,
+    console_url: _ConsoleUrl = None,
+    propose_fixes: _ProposeFixes = False,
+    show_configuration: _ShowConfiguration = False,
+    core_tools: _CoreTools = False,
+) -> Work:
+    """Serve the MCP tools over HTTP.
+
+    Each caller presents a token that was issued for this server, and gets only what its own RBAC permissions allow.
+    The chart runs this command if mcp.enabled is set; see `incident-commander docs mcp`.
+    """
+    from incident_commander.cli.mcp_session import ToolOptions, require_sdk
+    from incident_commander.cli.work.gather import validate_url
+
+    if bool(tls_cert_file) != bool(tls_key_file):
+        raise typer.BadParameter("set both or neither", param_hint="--tls-cert-file and --tls-key-file")
+    validate_url(ctx, "console_url", console_url)
+
+    async def serve(context: CommandContext) -> None:
+        require_sdk()
+        from incident_commander.cli._mcp_http import HttpOptions, serve_http
+        from incident_commander.gateway.tls import TlsFiles
+
+        context.set_operation("run the MCP server")
+        tls = TlsFiles(tls_cert_file, tls_key_file) if tls_cert_file and tls_key_file else None
+        options = ToolOptions(console_url, propose_fixes, show_configuration, core_tools)
+        await serve_http(context, HttpOptions(host, port, tls, url, oidc_audience), options)
+
+    return serve

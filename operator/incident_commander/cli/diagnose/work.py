@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Sequence
+from contextlib import nullcontext
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from incident_agents.diagnosis.engine import Workup, run_diagnosis
 from incident_agents.diagnosis.report.report import report_of
@@ -31,7 +33,11 @@ from incident_commander.cli.diagnose.texts import STDIN, open_inputs
 from incident_commander.cli.options import Drawing, Form, Output
 from incident_commander.cli.render.graph import render_dot, render_mermaid
 from incident_commander.cli.work.failure import CommandError, ExitCode
-from incident_commander.cli.work.gather import Addresses, fetch_alerts, find_log_store, open_prometheus, open_traces
+from incident_commander.cli.work.gather import (
+    Addresses,
+    fetch_alerts,
+    open_sources,
+)
 from incident_commander.cli.work.output import print_data
 from incident_commander.cli.work.progress import show_progress
 from incident_commander.cli.work.session import CommandContext, create_console, fail
@@ -46,6 +52,9 @@ from incident_commander.history.changes.memory import Memory
 from incident_commander.rules.matching import find_advice
 from incident_commander.rules.noise import remove_noise
 from incident_commander.rules.validation import CompiledRule, compile_resources
+
+if TYPE_CHECKING:
+    from incident_agents.investigation.scope import Sources
 
 
 def diagnose_bundle(
@@ -194,8 +203,12 @@ async def gather_and_diagnose(
     addresses: Addresses,
     operator_namespace: str = OPERATOR_NAMESPACE,
     rules: Sequence[CompiledRule] = (),
+    sources: Sources | None = None,
 ) -> tuple[str, Workup]:
-    """Gather and diagnose live evidence. Return the report's subject and the diagnosis."""
+    """Gather and diagnose live evidence. Return the report's subject and the diagnosis.
+
+    Without ``sources``, it connects to the stores at ``addresses``.
+    """
     ref = None
     from incident_commander.rules.live import list_rules  # offline diagnosis starts faster without it
 
@@ -213,16 +226,17 @@ async def gather_and_diagnose(
     ctx.set_operation(f"diagnose {target or f'namespace {ctx.namespace}'}")
     with show_progress(create_console(stderr=True), f"querying {addresses.describe_sources()}"):
         active = await fetch_alerts(addresses, ctx.namespace)
-        async with open_prometheus(addresses) as metrics, open_traces(addresses) as traces:
+        opened = nullcontext(sources) if sources else open_sources(ctx.cluster, addresses, operator_namespace)
+        async with opened as stores:
             evidence = await gather(
                 ref,
                 cluster=ctx.cluster,
-                metrics=metrics,
+                metrics=stores.metrics,
                 clock=SystemClock(),
                 namespace=ctx.namespace,
                 limits=ON_DEMAND_LIMITS,
-                traces=traces,
-                log_store=find_log_store(),
+                traces=stores.traces,
+                log_store=stores.log_store,
                 alerts=active.alerts,
                 history=Memory(ctx.cluster, ctx.now, operator_namespace),
             )

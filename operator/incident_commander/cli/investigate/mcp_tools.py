@@ -28,10 +28,11 @@ def add_investigation_tools(
     describe_error: Callable[[IncidentCommanderError], str],
     max_age_seconds: float,
     stale: asyncio.Event | None = None,
+    may_reuse: Callable[[Scope], Awaitable[bool]] | None = None,
 ) -> None:
     """Add every tool with a ``namespace`` argument.
 
-    Calls share the latest snapshot for ``max_age_seconds``, or until ``stale`` is set.
+    Calls share the latest snapshot for ``max_age_seconds``, until ``stale`` is set or ``may_reuse`` denies it.
     """
     numbers, lock = itertools.count(1), asyncio.Lock()
     cached: tuple[str | None, float, Scope] | None = None
@@ -42,7 +43,12 @@ def add_investigation_tools(
             if stale and stale.is_set():
                 stale.clear()
                 cached = None
-            if cached is None or cached[0] != namespace or time.monotonic() - cached[1] > max_age_seconds:
+            if (
+                cached is None
+                or cached[0] != namespace
+                or time.monotonic() - cached[1] > max_age_seconds
+                or (may_reuse and not await may_reuse(cached[2]))
+            ):
                 scope = await open_scope(namespace)
                 cached = namespace, time.monotonic(), scope
             return cached[2]

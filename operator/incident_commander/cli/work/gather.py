@@ -16,8 +16,9 @@ from incident_commander.api.incident import Alert
 from incident_commander.errors import Unavailable
 
 if TYPE_CHECKING:
+    from incident_agents.investigation.scope import Sources
     from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
-    from incident_commander.ports import Traces
+    from incident_commander.ports import Cluster, Traces
     from incident_commander.ports.log_store import LogStore
 
 
@@ -99,6 +100,15 @@ async def open_prometheus(addresses: Addresses) -> AsyncIterator[PrometheusMetri
     finally:
         if metrics is not None:
             await metrics.close()
+
+
+@asynccontextmanager
+async def open_sources(cluster: Cluster, addresses: Addresses, operator_namespace: str) -> AsyncIterator[Sources]:
+    """Yield the cluster with the configured metrics, log and trace stores."""
+    from incident_agents.investigation.scope import Sources
+
+    async with open_prometheus(addresses) as metrics, open_traces(addresses) as traces:
+        yield Sources(cluster, metrics, find_log_store(), operator_namespace, traces)
 
 
 def find_log_store() -> LogStore | None:

@@ -7,7 +7,8 @@ import os
 import re
 import sys
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
+from copy import copy
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, TypeVar
@@ -100,6 +101,13 @@ class CommandContext:
             raise RuntimeError(f"cannot {self.operation}: this command was started without a cluster")
         return self._connection.cluster
 
+    def with_cluster(self, cluster: Cluster, namespace: str) -> CommandContext:
+        """Return a copy that uses another client and namespace."""
+        context = copy(self)
+        context._connection = self._connection and replace(self._connection, cluster=cluster)
+        context.namespace = namespace
+        return context
+
     def set_operation(self, operation: str, namespace: str | None = None) -> None:
         """Record the next operation and its namespace for error messages. ``operation`` follows the word "cannot"."""
         self.operation, self.tried_namespace = operation, namespace
@@ -132,8 +140,9 @@ class CommandContext:
             raise CommandError(
                 self.operation, f"there is no namespace {namespace}", advice, ExitCode.NOT_FOUND
             ) from None
-        except Forbidden:
-            return  # The user may still have access to objects in the namespace.
+        except Forbidden as error:  # After a 403, the user may still have access to objects in the namespace.
+            if error.status == 401:
+                raise
 
     async def merge(
         self, kind: Kind, namespace: str | None, name: str, change: Object, manager: str, *, dry_run: bool = False

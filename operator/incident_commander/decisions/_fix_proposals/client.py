@@ -193,7 +193,7 @@ async def withdraw_fix(cluster: Cluster, namespace: str, name: str, *, author: s
 
 def _hash_content(spec: FixProposalSpec) -> str:
     """Identify a fix and its author. A reworded reason does not make another fix."""
-    content = spec.model_dump(mode="json", exclude={"reason", "withdrawn"}, exclude_defaults=True)
+    content = spec.model_dump(mode="json", exclude={"reason", "submitted_by", "withdrawn"}, exclude_defaults=True)
     return hashlib.sha256(json.dumps(content, sort_keys=True).encode()).hexdigest()[:16]
 
 

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Callable
+from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import Annotated, Any
 
@@ -30,6 +32,8 @@ FixName = Annotated[str, Field(pattern="^[a-z0-9][-.a-z0-9]{0,252}$", descriptio
 
 _WAIT_SECONDS, _MAX_WAIT_SECONDS, _VOTE_SECONDS = 45, 900, 20
 """Many MCP clients abandon a call after 60 s."""
+PROGRESS: ContextVar[Callable[[str], None]] = ContextVar("progress", default=lambda _: None)
+"""Receives the state of the fix that the current call waits for."""
 _UNGUARDED_KINDS = (kinds.INCIDENT, kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.CONFIG_MAP)
 _DEPENDANTS_CAVEAT = "dependants are inferred, so proxies and other callers may be missing"
 _TIMEOUTS = (reasons.Reason.PROPOSAL_TIMED_OUT, reasons.Reason.QUORUM_NOT_REACHED, reasons.Reason.EXECUTION_TIMED_OUT)
@@ -56,6 +60,7 @@ class FixTools:
     author: str
     clock: Clock
     console_url: str | None = None
+    max_wait_seconds: int = _MAX_WAIT_SECONDS
 
     async def preview_fix(
         self, namespace: Namespace, steps: Steps, incident: IncidentName = None, checks: Checks = ()
@@ -129,15 +134,22 @@ class FixTools:
         namespace: Namespace,
         name: FixName,
         seconds: Annotated[
-            int, Field(ge=0, le=_MAX_WAIT_SECONDS, description="Use 600, unless your client times out sooner.")
+            int, Field(ge=0, le=_MAX_WAIT_SECONDS, description="Omit it: many clients give up after 60 s.")
         ] = _WAIT_SECONDS,
     ) -> Json:
         """Wait for a fix's verdict, with measurements before and after. Call it again until `finished` is true.
 
-        Verification takes minutes. One call with seconds=600 usually covers it, and returns as soon as it ends.
+        Verification takes minutes. A call returns as soon as it ends.
         Only the verdict Remediated means that the failure is fixed.
         """
-        proposal = await client.wait_for_fix(self.cluster, namespace, name, clock=self.clock, timeout_seconds=seconds)
+        proposal = await client.wait_for_fix(
+            self.cluster,
+            namespace,
+            name,
+            clock=self.clock,
+            timeout_seconds=min(seconds, self.max_wait_seconds),
+            on_progress=lambda fix: PROGRESS.get()(f"{name} is in phase {fix.status.phase}"),
+        )
         is_running = proposal.status.phase in (FixPhase.VOTING, FixPhase.APPLYING, FixPhase.VERIFYING)
         progress = await self._read_progress(namespace, proposal.status) if is_running else {}
         return self._present(proposal) | progress
@@ -192,7 +204,7 @@ class FixTools:
 
     def _present(self, proposal: FixProposal, **remarks: str) -> Json:
         result, namespace = build_result(proposal), proposal.metadata.namespace
-        next_step = "Call wait_for_fix, with seconds=600 unless your client times out sooner."
+        next_step = "Call wait_for_fix until `finished` is true."
         if result.verdict is FixVerdict.REFUSED and result.reason in _TIMEOUTS:
             next_step = f'{_RETRY}: call propose_fix with the same steps and after="{result.name}".'
         elif result.finished and result.verdict:

@@ -46,7 +46,7 @@ async def read_traces(
         services = await calls.run(_SOURCE, traces.list_services)
     if services is None:
         return []
-    names = _list_service_names(namespace, objects)
+    names = list_service_names(namespace, objects)
     pending = sorted(name for name in services if name.removesuffix(f".{namespace}") in names)
     spans: dict[Span, None] = {}
     has_unplaced = has_failed = False
@@ -69,7 +69,7 @@ async def read_traces(
     return list(spans)
 
 
-def _list_service_names(namespace: str, objects: Objects) -> set[str]:
+def list_service_names(namespace: str, objects: Objects) -> set[str]:
     """Return the names that the namespace's workloads may use as ``service.name``."""
     names = set()
     for kind in (kinds.SERVICE, *LONG_RUNNING_KINDS):

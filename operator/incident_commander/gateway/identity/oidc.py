@@ -44,6 +44,7 @@ _LOGIN_TIMEOUT_SECONDS = 600
 _MAX_ATTEMPTS = 4
 """Logins in progress in one browser, such as in several tabs."""
 _DISCOVERY_TTL_SECONDS = 300
+_KEYS_TTL_SECONDS = 30
 _CLOCK_SKEW_SECONDS = 60
 _MAX_RESPONSE_BYTES = 1024 * 1024
 _REQUEST_TIMEOUT = aiohttp.ClientTimeout(total=8)
@@ -72,6 +73,7 @@ class OidcClient:
         self._clock = clock
         self._redirect_uri = f"{settings.url}/auth/callback"
         self._discovery: LoadingCache[None, dict[str, Any]] = LoadingCache(clock, 1, lambda _: _DISCOVERY_TTL_SECONDS)
+        self._keys: LoadingCache[str, dict[str, Any]] = LoadingCache(clock, 1, lambda _: _KEYS_TTL_SECONDS)
         self._read_client_secret()
         try:
             self._tls = ClientTls(settings.oidc_ca_file)
@@ -135,6 +137,24 @@ class OidcClient:
             raise _build_provider_error("it returned another user's ID token")
         return tokens
 
+    async def validate_access_token(self, token: str, audience: str, advice: str) -> dict[str, Any]:
+        """Return the claims of a JWT that the provider issued for ``audience``. Raises ``ApiError``."""
+        url = (await self._discovery.get(None, self._discover))["jwks_uri"]
+        keys = await self._keys.get(url, lambda: self._fetch_json("GET", url))
+        required = jwt.JWTClaimsRegistry(
+            now=int(self._clock.now().timestamp()),
+            leeway=_CLOCK_SKEW_SECONDS,
+            iss={"essential": True, "value": self._settings.oidc_issuer},
+            aud={"essential": True, "value": audience},
+            exp={"essential": True},
+        )
+        try:
+            claims = _decode_token(token, keys).claims
+            required.validate(claims)
+        except (JoseError, KeyError, TypeError, ValueError) as error:
+            raise ApiError(401, "InvalidToken", f"the access token is not valid ({error})", advice) from None
+        return claims
+
     async def build_logout_url(self, id_token: str) -> str:
         """Return the URL that ends the user's session at the provider. Raises ``ApiError``."""
         endpoint = str((await self._discovery.get(None, self._discover)).get("end_session_endpoint"))
@@ -194,8 +214,7 @@ class OidcClient:
         issuer, client_id = self._settings.oidc_issuer, self._settings.oidc_client_id
         now = int(self._clock.now().timestamp())
         try:
-            registry = JWSRegistry(algorithms=_ALGORITHMS, strict_check_header=False)
-            token = jwt.decode(id_token, KeySet.import_key_set(keys), registry=registry)
+            token = _decode_token(id_token, keys)
             claims = CodeIDToken(
                 token.claims,
                 token.header,
@@ -234,6 +253,11 @@ class OidcClient:
     def _read_client_secret(self) -> str | None:
         path = self._settings.oidc_client_secret_file
         return read_secret("oidc_client_secret_file", path) if path else None
+
+
+def _decode_token(token: str, keys: Any) -> jwt.Token:
+    registry = JWSRegistry(algorithms=_ALGORITHMS, strict_check_header=False)
+    return jwt.decode(token, KeySet.import_key_set(keys), registry=registry)
 
 
 def _has_state(request: Request, attempt: dict[str, str]) -> bool:

@@ -6,13 +6,14 @@ import socket
 from collections import OrderedDict
 
 import uvicorn
-from fastapi import FastAPI
+from starlette.types import ASGIApp
 
 from incident_commander.adapters.clock import SystemClock
 from incident_commander.errors import ConfigurationError
 from incident_commander.gateway.alerts.request_log import RefusalLog
 from incident_commander.gateway.server import BoundedConnection
 from incident_commander.gateway.stream.routes import UVICORN_OPTIONS
+from incident_commander.gateway.tls import Certificate
 
 _MAX_CONNECTIONS = 8192
 _KEEP_ALIVE_SECONDS = 75
@@ -31,7 +32,7 @@ def open_listener(host: str, port: int) -> socket.socket:
     return listener
 
 
-def build_server(app: FastAPI) -> uvicorn.Server:
+def build_server(app: ASGIApp, certificate: Certificate | None = None) -> uvicorn.Server:
     """Build a server with the gateway's connection limits. It has no access log, because URLs hold login codes."""
 
     class Connection(BoundedConnection):
@@ -54,6 +55,7 @@ def build_server(app: FastAPI) -> uvicorn.Server:
         lifespan="off",
         timeout_keep_alive=_KEEP_ALIVE_SECONDS,
         timeout_graceful_shutdown=_SHUTDOWN_SECONDS,
+        ssl_context_factory=(lambda *_: certificate.context) if certificate is not None else None,
         **UVICORN_OPTIONS,
     )
     return uvicorn.Server(config)

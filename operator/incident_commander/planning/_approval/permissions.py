@@ -61,6 +61,8 @@ def explain_required_approver(step: Step, plan: Plan) -> str | None:
 
 def explain_unchecked_permission(plan: Plan, approval: Approval) -> str | None:
     """Describe a required permission that the approval omits, and that admission therefore has not checked."""
+    if (fix := plan.fix_proposal) and fix.submitted_by and fix.author == approval.approver:
+        return f"{fix.author} proposed this fix through the MCP server, so another user must approve it"
     for needed in list_required_permissions(plan, approval.approver):
         if needed not in (approval.permissions or ()):
             return (

@@ -13,6 +13,8 @@ def explain_untrusted_proposer(plan: Plan, policy: RemediationPolicy | None) -> 
     """Name the opt-in that a low-risk proposed fix lacks. Any other always needs an approver's permission."""
     if plan.fix_proposal is None or not all(map(is_low_risk, plan.steps)):
         return None
+    if plan.fix_proposal.submitted_by:
+        return "a fix that is proposed through the MCP server over HTTP always needs approval"
     if policy is not None and plan.fix_proposal.author in (policy.spec.auto_proposers or ()):
         return None
     return "a proposed fix needs approval unless the policy's spec.autoProposers lists its author"

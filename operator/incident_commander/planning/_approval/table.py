@@ -77,7 +77,8 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
     ),
     WriteRule(
         "ProposedFix",
-        "The plan comes from a low-risk FixProposal whose author is not listed in `autoProposers`.",
+        "The plan comes from a low-risk FixProposal whose author is not listed in `autoProposers`, "
+        "or that was proposed over HTTP through the MCP server.",
         lambda w: explain_untrusted_proposer(w.plan, w.policy),
     ),
     WriteRule(

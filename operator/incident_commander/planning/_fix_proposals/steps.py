@@ -44,7 +44,10 @@ class ProposedFix(Hypothesis):
 def build_reference(proposal: FixProposal) -> FixProposalRef:
     """Return the reference that an Incident and a plan store."""
     meta, spec = proposal.metadata, proposal.spec
-    return FixProposalRef(name=meta.name, uid=meta.uid, author=spec.author, reason=redact(spec.reason)[:1024])
+    reason = redact(spec.reason)[:1024]
+    return FixProposalRef(
+        name=meta.name, uid=meta.uid, author=spec.author, reason=reason, submitted_by=spec.submitted_by
+    )
 
 
 def resolve_target(proposal: FixProposal, step: ProposedStep) -> tuple[kinds.Kind, TargetRef]:
