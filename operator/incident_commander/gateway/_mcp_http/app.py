@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import asyncio
 import math
 from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass
 from importlib.metadata import version
 
@@ -31,6 +32,7 @@ from incident_commander.ports import Clock, Cluster
 
 PATH = "/mcp"
 MAX_REQUESTS_PER_MINUTE = 600
+_DISCARD_SECONDS = 2
 _log = structlog.get_logger(__name__)
 
 
@@ -88,6 +90,14 @@ async def open_app(
         yield transport
 
 
+async def _discard_body(receive: Receive) -> None:
+    """Read a refused request's body. A client that is still sending would see a reset instead of the refusal."""
+    with suppress(TimeoutError):
+        async with asyncio.timeout(_DISCARD_SECONDS):
+            while (await receive()).get("more_body"):
+                pass
+
+
 class _Gate:
     """Refuses requests with a reason and a next step, which the SDK's own refusals lack."""
 
@@ -117,6 +127,7 @@ class _Gate:
             except ApiError as error:
                 if error.status >= 500:
                     _log.warning("Cannot authenticate a caller", error=str(error.__cause__ or error))
+                await _discard_body(receive)
                 await self._build_response(error, has_token="authorization" in headers)(scope, receive, send)
 
         return serve
