@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import json
+import re
 import time
 from collections import Counter
 from datetime import UTC, datetime
@@ -133,7 +134,7 @@ class Stores:
         if isinstance(query, LogQuery):
             return [StoredLine(query.end, "web-old", "app", f"ERROR {MARKERS[query.namespace]} failed")]
         now = time.time()
-        return [Span(m, m, "", m, m, "server", now - 5, 1, namespace=ns) for ns, m in MARKERS.items()]
+        return [Span(m, m, "", m, m, "server", now - 300, 1, namespace=ns) for ns, m in MARKERS.items()]
 
 
 @pytest.fixture
@@ -225,17 +226,18 @@ async def test_no_tool_tells_a_caller_about_another_namespace(cluster, server):
         "read_logs",
         "query_metrics",
         "summarise_traces",
-    } <= shown, allowed["summarise_traces"]
+    } <= shown
     assert MARKERS["shop"] in own["query_metrics"]
     assert MARKERS["shop"] in others[0]
     assert MARKERS["bank"] not in str([refused, own, others])
     assert "bank" not in str(own)
     for name in refused:  # Not even the namespace's existence shows.
-        assert drop_numbers(refused[name]) == drop_numbers(absent[name].replace("nowhere", "bank")), name
+        assert count_words(refused[name]) == count_words(absent[name].replace("nowhere", "bank")), name
 
 
-def drop_numbers(text):
-    return Counter("".join(c for c in text if not c.isdigit()).split())
+def count_words(text):
+    """Ignore times, result numbers, and the order of gaps from concurrent reads."""
+    return Counter(re.findall("[a-z]+", text))
 
 
 @apiserver

@@ -87,7 +87,7 @@ def mcp(
     )
 
 
-@command(app, "incident-commander mcp-server --propose-fixes")
+@command(app, "incident-commander mcp-server --propose-fixes", name="mcp-server")
 @on_cluster
 def mcp_server(
     ctx: typer.Context,

@@ -14,7 +14,7 @@ from incident_commander.api.names import DNS_LABEL
 from incident_commander.errors import Forbidden, Invalid
 from incident_commander.evidence.kube import fields
 from incident_commander.gateway.authentication import User
-from incident_commander.ports import Cluster, Object, PatchType
+from incident_commander.ports import Cluster, Object
 from incident_commander.ports.cluster import Discovery
 from incident_commander.ports.investigator import Asker
 from incident_commander.runtime.asker_cluster import AskerCluster
@@ -38,7 +38,9 @@ class CallerCluster(AskerCluster):
             raise Invalid(f"the name of the {kind.kind} is empty")
         return await super().get(kind, namespace, name)
 
-    async def create(self, kind: Kind, namespace: str | None, body: Object) -> Object:  # type: ignore[override]
+    async def create(  # type: ignore[override]
+        self, kind: Kind, namespace: str | None, body: Object, **options: Any
+    ) -> Object:
         """See ``ports.Cluster``. Reviews of the client's own identity describe the caller."""
         if kind == kinds.SELF_SUBJECT_REVIEW:
             return kind.body(status={"userInfo": dict(self._user.review)})
@@ -52,20 +54,20 @@ class CallerCluster(AskerCluster):
         else:
             await self._require_targets(namespace, FixProposalSpec.model_validate(body["spec"]))
             identity = {"author": self._user.name, "submittedBy": self._server}
-        return await self._cluster.create(kind, namespace, body | {"spec": body["spec"] | identity})
+        return await self._cluster.create(kind, namespace, body | {"spec": body["spec"] | identity}, **options)
 
     async def patch(  # type: ignore[override]
-        self, kind: Kind, namespace: str | None, name: str, body: Any, *, patch_type: PatchType
+        self, kind: Kind, namespace: str | None, name: str, body: Any, **options: Any
     ) -> Object:
         """Withdraw one of the caller's own FixProposals."""
-        if kind != FIX_PROPOSAL or fields.mapping(body, "spec") != {"withdrawn": True}:
+        if kind != FIX_PROPOSAL or fields.mapping(body, "spec") != {"withdrawn": True} or options.get("subresource"):
             raise Forbidden("the MCP server changes nothing but the withdrawal of a FixProposal")
         await self._require("patch", kind, namespace, name)
         stored = await self.get(kind, namespace, name)
         if fields.text(stored, "spec", "author") != self._user.name:
             raise Forbidden(f"only its author can withdraw FixProposal {namespace}/{name}")
         withdrawal = {"metadata": {"uid": stored["metadata"]["uid"]}, "spec": {"withdrawn": True}}
-        return await self._cluster.patch(kind, namespace, name, withdrawal, patch_type=patch_type)
+        return await self._cluster.patch(kind, namespace, name, withdrawal, **options)
 
     async def discover_kind(self, api_version: str, kind: str) -> Kind | None:
         """See ``ports.cluster.Discovery``. Every authenticated user may read the discovery API."""
