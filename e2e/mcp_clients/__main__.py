@@ -29,6 +29,7 @@ from tests.controlplane.pki import Authority
 
 HERE = Path(__file__).parent
 _HOST = f"mcp.{OPERATOR_NAMESPACE}.svc"
+_HOST_SERVICE_ADDRESS = "10.96.0.43"
 _FIX_SECONDS = 420
 
 
@@ -57,9 +58,8 @@ async def main() -> int:
 
 async def enable_server(suite: Suite, authority: Authority) -> str:
     """Upgrade the release with the MCP server, and return its URL for clients on this machine."""
-    address = (await suite.api.get("/api/v1/namespaces/default/services/kubernetes"))["spec"]["clusterIP"]
-    # The Service's address is not known before the certificate is needed, so this machine uses a Service of its own.
-    address = f"{address.rpartition('.')[0]}.43"
+    # The certificate needs an address before the chart's Service has one, so this machine uses a Service of its own.
+    address = _HOST_SERVICE_ADDRESS
     tls = authority.issue("mcp", "mcp", alternative_names=[f"DNS:{_HOST}", f"IP:{address}"])
     data = {"tls.crt": tls.certificate.read_text(), "tls.key": tls.key.read_text()}
     ports, selector = [{"port": 443, "targetPort": "mcp"}], {"app.kubernetes.io/component": "mcp"}

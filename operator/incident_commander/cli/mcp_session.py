@@ -17,6 +17,7 @@ from incident_agents.diagnosis.report.report import report_of
 from incident_agents.investigation.scope import Scope, Sources
 from incident_agents.investigation.tools.analysis import index_event_times
 from incident_commander.adapters.options import NotInstalled, require_installed
+from incident_commander.api import kinds
 from incident_commander.cli.diagnose.requested_target import require_known_target, resolve_target
 from incident_commander.cli.diagnose.work import diagnose_bundle, gather_and_diagnose
 from incident_commander.cli.investigate.scopes import (
@@ -32,7 +33,7 @@ from incident_commander.cli.work.session import CommandContext, create_console
 from incident_commander.decisions._fix_proposals.client import RealTimeClock
 from incident_commander.decisions._fix_proposals.tools import FixTools
 from incident_commander.decisions.errors import DecisionRefused
-from incident_commander.errors import Forbidden, IncidentCommanderError
+from incident_commander.errors import ClusterError, Forbidden, IncidentCommanderError
 from incident_commander.evidence.kube import fields
 from incident_commander.gateway.rest.reader import Reader
 
@@ -126,7 +127,16 @@ async def open_server(
             create_console(stderr=True).print(styled(f"Warning: {warning}"), soft_wrap=True)
     async with open_sources(context.cluster, addresses, operator_namespace) as opened:
         sources = replace(opened, shows_configuration=options.shows_configuration)
-        yield assemble_server(context, lambda _: sources, addresses, options, fixes, refusal=refusal)
+        yield assemble_server(context, lambda _: sources, addresses, options, fixes, _is_still_authenticated, refusal)
+
+
+async def _is_still_authenticated(scope: Scope) -> bool:
+    """Return False after a 401, so that a new snapshot reports the expired credentials instead of gaps."""
+    try:
+        await scope.sources.cluster.get(kinds.NAMESPACE, None, scope.namespace)
+    except ClusterError as error:
+        return error.status != 401
+    return True
 
 
 def assemble_server(
@@ -135,7 +145,7 @@ def assemble_server(
     addresses: Addresses,
     options: ToolOptions,
     fixes: FixTools | None,
-    may_reuse: Callable[[Scope], Awaitable[bool]] | None = None,
+    may_reuse: Callable[[Scope], Awaitable[bool]],
     refusal: str = "",
 ) -> MCPServer:
     """Return a server for a live cluster. Its tools read a namespace only through ``get_sources``."""

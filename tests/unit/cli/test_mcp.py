@@ -241,18 +241,22 @@ async def test_the_core_set_has_ten_tools_and_instructions_that_name_no_other() 
         assert not [name for name in TOOLS.keys() - mcp.CORE_TOOLS if name in server.instructions]
 
 
-@pytest.mark.parametrize("propose_fixes", [False, True])
-async def test_expired_credentials_give_every_tool_the_way_to_renew_them(propose_fixes: bool) -> None:
+@pytest.mark.parametrize("at_start", [False, True])
+async def test_expired_credentials_give_every_tool_the_way_to_renew_them(at_start: bool) -> None:
     async def reject(*_: Any, **__: Any) -> None:
         raise Forbidden("401 Unauthorized", status=401, reason="Unauthorized")
 
     stage, where = Stage.of(), ConnectionOptions()
-    stage.cluster.get = stage.cluster.list = stage.cluster.create = reject
+    stage.cluster.put(kinds.NAMESPACE, kinds.NAMESPACE.body(metadata={"name": "shop"}))
+    if at_start:
+        stage.cluster.create = reject
     context = CommandContext(Session(), await stage.connect(where), where)
     async with (
-        open_server(context, Addresses(), "ops", None, propose_fixes=propose_fixes) as server,
+        open_server(context, Addresses(), "ops", None, propose_fixes=at_start) as server,
         Client(server) as client,
     ):
+        assert (await client.call_tool("list_workloads", {"namespace": "shop"})).is_error == at_start
+        stage.cluster.get = stage.cluster.list = reject
         for tool in ("list_incidents", "diagnose", "list_workloads"):
             result = await client.call_tool(tool, {"namespace": "shop"})
             assert result.is_error
