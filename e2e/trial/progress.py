@@ -15,6 +15,7 @@ from e2e.harness.processes import Program
 from e2e.harness.waiting import Failure, Teller, meanwhile
 
 _LOG_INTERVAL_SECONDS = 30
+_MAX_LOG_LINE_LENGTH = 300
 
 
 class Progress(Teller):
@@ -45,7 +46,7 @@ class Progress(Teller):
             raise
         if not transient:
             duration = format_duration(self.elapsed() - started)
-            self.console.print(Text.assemble(("✓ ", "bold green"), title, (f"  {duration}", "dim")))
+            self.console.print(Text.assemble(("✓ ", "bold green"), title, (f"  {duration}", "dim")), soft_wrap=True)
 
     async def _refresh(self, status: Status, title: str, started: float) -> None:
         while True:
@@ -55,6 +56,7 @@ class Progress(Teller):
                 line.truncate(self.console.width - 3, overflow="ellipsis")
                 status.update(line)
             else:
+                line.truncate(_MAX_LOG_LINE_LENGTH, overflow="ellipsis")
                 self.console.print("…", line, soft_wrap=True)
 
 

@@ -124,4 +124,4 @@ def _iter_stages(incident: Incident) -> Iterator[Section]:
 
 
 def _mark(passed: bool, message: str) -> Text:
-    return Text.assemble(("✓ ", "green") if passed else ("- ", "yellow"), message, no_wrap=True, overflow="ellipsis")
+    return Text.assemble(("✓ ", "green") if passed else ("- ", "yellow"), message)
