@@ -15,7 +15,7 @@ from tempfile import TemporaryDirectory
 
 from e2e.harness import chart, scenario
 from e2e.harness.api import INCIDENTS, Json
-from e2e.harness.cluster import bring_up, take_down
+from e2e.harness.cluster import BASE_ADDONS, bring_up, take_down
 from e2e.harness.commands import run
 from e2e.harness.entrypoint import run_suite
 from e2e.harness.manifests import OUT
@@ -39,7 +39,7 @@ async def main() -> int:
     (template,) = scenario.find(["approve"])
     teams = [replace(template, name=name, folder=HERE) for name in ("python", "typescript")]
     async with AsyncExitStack() as stack:
-        cluster = await bring_up(say)
+        cluster = await bring_up(say, addons=BASE_ADDONS)
         stack.push_async_callback(take_down, cluster, say)
         suite = await prepare(stack, cluster, teams, say, by_chart=True)
         stack.push_async_callback(save_log)
