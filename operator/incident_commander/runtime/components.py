@@ -217,6 +217,7 @@ def add_agent(
             store_emails=process.settings.changes_store_emails,
         )
         process.serve(partial(journaling.run, process.stop))
+        process.delay_readiness("the change journal", lambda: lease.is_standby() or journaling.has_started())
 
 
 def _add_previews(process: Process, cluster: KubernetesCluster, lease: LeaseHold) -> None:

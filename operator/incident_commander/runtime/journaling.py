@@ -72,6 +72,11 @@ class Journaling:
         self._revisions = RevisionRecorder(cluster, self._store)
         self._responder = Responder(cluster, clock.now, namespace, writer)
         self._dropped = 0
+        self._unlisted: set[Kind | str] = {*WATCHED, *resources}
+
+    def has_started(self) -> bool:
+        """Return True once every kind has been listed or found unreadable. A change before that can be missed."""
+        return not self._unlisted
 
     async def run(self, stop: asyncio.Event) -> None:
         """Record changes until ``stop`` is set, retrying after API errors."""
@@ -174,8 +179,9 @@ class Journaling:
             try:
                 kind = resource if isinstance(resource, Kind) else await self._cluster.kind_of(resource)
                 special = {INCIDENT: self._watch_escalations, CHANGE_QUERY: self._watch_queries}
-                await (special[kind]() if kind in special else self._watch_kind(kind))
+                await (special[kind]() if kind in special else self._watch_kind(kind, resource))
             except (NotFound, Forbidden) as error:
+                self._unlisted.discard(resource)
                 if not warned and not (isinstance(error, NotFound) and isinstance(resource, Kind)):
                     _log.warning("Changes of this kind are not recorded", kind=str(resource), reason=str(error))
                 warned = True
@@ -202,7 +208,7 @@ class Journaling:
             for query in queries if event_type is not WatchEventType.DELETED else ():
                 self._responder.enqueue(query)
 
-    async def _watch_kind(self, kind: Kind) -> None:
+    async def _watch_kind(self, kind: Kind, resource: Kind | str) -> None:
         listed: set[Key] = set()
         async for event_type, objects in self._cluster.follow(kind, labels=f"!{LABEL}", metadata_only=kind == SECRET):
             now = self._clock.now()
@@ -218,6 +224,7 @@ class Journaling:
                         self._journal.record_object(kind, obj, now, listed=True)
                 case WatchEventType.ALL_LISTED:
                     self._journal.record_missing(kind, listed, now)
+                    self._unlisted.discard(resource)
                     listed = set()
                 case WatchEventType.CHANGED:
                     for obj in objects:

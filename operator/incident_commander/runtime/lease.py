@@ -79,6 +79,10 @@ class LeaseHold:
         """Return True if this process currently holds the Lease."""
         return self._held_until is not None and self._clock.now() < self._held_until
 
+    def is_standby(self) -> bool:
+        """Return True if this process does not hold the Lease, and has seen another process hold it."""
+        return self._observed_holder is not None and not self.is_held()
+
     def term(self) -> int:
         """Return the leadership term, or 0 if the Lease is not held. State cached in an earlier term is stale."""
         return self._terms if self.is_held() else 0

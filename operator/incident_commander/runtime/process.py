@@ -50,6 +50,8 @@ STUCK_SECONDS = 300.0
 GRACE_SECONDS = 15.0
 """The grace period for work in progress at shutdown."""
 NOT_IN_CHARGE_SECONDS = 5.0
+MAX_STARTUP_SECONDS = 30.0
+"""The longest time for which a service may delay readiness. The process is useful without any one of them."""
 
 _log = structlog.get_logger("incident_commander.operators.process")
 
@@ -89,6 +91,8 @@ class Process:
         self._only_open = True
         self._leases: list[LeaseHold] = []
         self._services: list[Callable[[], Coroutine[Any, Any, None]]] = []
+        self._starting: list[tuple[str, Callable[[], bool]]] = []
+        self._created_at = self.clock.now()
         self._watching = asyncio.Event()
         self._readiness = Readiness(self._base, self.clock)
         self.stop = asyncio.Event()
@@ -203,6 +207,10 @@ class Process:
         """Register a background service that ``run`` starts. It must keep running until ``stop`` is set."""
         self._services.append(service)
 
+    def delay_readiness(self, service: str, has_started: Callable[[], bool]) -> None:
+        """Report unready until ``has_started`` first returns True, for at most ``MAX_STARTUP_SECONDS``."""
+        self._starting.append((service, has_started))
+
     async def run(self) -> None:
         """Run until SIGTERM or SIGINT. Task errors propagate; an early task exit raises ``BackgroundTaskExited``."""
         self._install_signal_handlers()
@@ -292,8 +300,12 @@ class Process:
         return f"a reconcile of {', '.join(stuck)} has run for more than {STUCK_SECONDS:.0f} s" if stuck else ""
 
     async def _check_readiness(self) -> str:
-        problem = await self._readiness.find_problem()
-        return problem or ("" if self._watching.is_set() else "Incidents are not being watched yet")
+        if problem := await self._readiness.find_problem():
+            return problem
+        self._starting = [(service, has_started) for service, has_started in self._starting if not has_started()]
+        if self._starting and (self.clock.now() - self._created_at).total_seconds() < MAX_STARTUP_SECONDS:
+            return f"{self._starting[0][0]} is starting"
+        return "" if self._watching.is_set() else "Incidents are not being watched yet"
 
 
 async def _drain_tasks(tasks: list[asyncio.Task[None]]) -> None:

@@ -67,6 +67,7 @@ class TestAcquiring:
             world.clock.advance(5)
             await one.step()
         assert one.is_held()
+        assert [each.is_standby() for each in (one, two, hold("not started"))] == [False, True, False]
 
     async def test_a_silent_holder_loses_it_after_its_duration(self, world: World, hold: Holder) -> None:
         one, two = hold("one"), hold("two")
