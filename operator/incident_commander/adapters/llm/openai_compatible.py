@@ -14,7 +14,8 @@ from typing import Annotated, Any
 import aiohttp
 from pydantic import BaseModel, Field, TypeAdapter, ValidationError
 
-from incident_commander.adapters.llm._failures import classify_error, parse_retry_after, quote_error
+from incident_commander.adapters.destinations.http import parse_retry_after
+from incident_commander.adapters.llm._failures import classify_error, quote_error
 from incident_commander.adapters.llm.price import SETTINGS, get_price
 from incident_commander.adapters.llm.priced import (
     CUT_OFF,

@@ -3,9 +3,6 @@
 from __future__ import annotations
 
 import re
-from contextlib import suppress
-from datetime import UTC, datetime
-from email.utils import parsedate_to_datetime
 
 from incident_commander.errors import ModelFailure
 
@@ -37,15 +34,6 @@ def classify_error(status: int, message: str) -> ModelFailure:
         if status == known_status and re.search(pattern, message, re.IGNORECASE):
             return failure
     return _FAILURES.get(status, ModelFailure.TRANSIENT if status >= 500 else ModelFailure.OTHER)
-
-
-def parse_retry_after(header: str) -> float | None:
-    """Return the seconds that a ``Retry-After`` header requests, as a number or a date, or None if it is invalid."""
-    with suppress(ValueError):
-        return float(header)
-    with suppress(ValueError, TypeError):
-        return (parsedate_to_datetime(header) - datetime.now(UTC)).total_seconds()
-    return None
 
 
 def quote_error(text: str, key: str) -> str:
