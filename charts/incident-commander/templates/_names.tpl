@@ -111,3 +111,11 @@ automountServiceAccountToken: false
 {{- else }}[]
 {{- end }}
 {{- end }}
+
+{{/* A CEL expression that is true for a request by one of the operator's own ServiceAccounts. */}}
+{{- define "incident-commander.isOperator" -}}
+request.userInfo.username in ['system:serviceaccount:{{ .Release.Namespace }}:coordinator',
+'system:serviceaccount:{{ .Release.Namespace }}:executor', 'system:serviceaccount:{{ .Release.Namespace }}:gateway',
+'system:serviceaccount:{{ .Release.Namespace }}:console'{{ if (.Values.mcp).enabled }}, 'system:serviceaccount:{{ .Release.Namespace }}:mcp'{{ end }}] ||
+request.userInfo.username.startsWith('system:serviceaccount:{{ .Release.Namespace }}:agent-')
+{{- end }}

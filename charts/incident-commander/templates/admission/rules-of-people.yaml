@@ -18,10 +18,7 @@ spec:
   matchConditions:
     - name: is-of-the-operator
       expression: >-
-        request.userInfo.username in ['system:serviceaccount:{{ .Release.Namespace }}:coordinator',
-        'system:serviceaccount:{{ .Release.Namespace }}:executor', 'system:serviceaccount:{{ .Release.Namespace }}:gateway',
-        'system:serviceaccount:{{ .Release.Namespace }}:console'{{ if (.Values.mcp).enabled }}, 'system:serviceaccount:{{ .Release.Namespace }}:mcp'{{ end }}] ||
-        request.userInfo.username.startsWith('system:serviceaccount:{{ .Release.Namespace }}:agent-')
+        {{- include "incident-commander.isOperator" . | nindent 8 }}
   validations:
     - expression: >-
         has(request.subResource) && request.subResource == 'status' &&
