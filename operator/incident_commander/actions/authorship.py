@@ -106,7 +106,7 @@ def last_writer(obj: Object, paths: Iterable[str]) -> tuple[bool, FieldManager |
 
 
 def list_overwritten_authors(obj: Object, paths: Iterable[str]) -> list[FieldManager]:
-    """Return the last external writer of each field. Removed fields have none, so the last editor stands in."""
+    """Return the last external writer of each field. A removed field is attributed to the last editor."""
     writers = [writer for path in paths if (writer := last_writer(obj, [path])[1]) is not None]
     return writers or [editor for editor in list_editors(obj) if not editor.is_controller_manager][:1]
 

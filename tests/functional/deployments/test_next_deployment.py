@@ -60,7 +60,7 @@ class Case:
     current: Variant
     following: Variant
     change: str
-    """What is taken back: an edit, a deletion or a creation. A patch or an interrupted patch sets ``earlier``."""
+    """The reverted change: an edit, a deletion or a creation. A patch or an interrupted patch sets ``earlier``."""
     by_command: bool
     is_undone: bool
     versions: list[Version] = field(default_factory=list)
@@ -85,7 +85,7 @@ def generate_cases(rng: random.Random) -> Iterator[Case]:
 
 @dataclass
 class Site:
-    """The namespace that is written to. It also stands in for the change journals."""
+    """The namespace that is written to. It also acts as a fake change journal."""
 
     cluster: KubernetesCluster
     deployer: Deployer

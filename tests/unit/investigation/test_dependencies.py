@@ -1,4 +1,4 @@
-"""What the tools show of a failing caller, its replicas and its silent dependency."""
+"""The tools' results for a failing caller, its replicas and its silent dependency."""
 
 import json
 from dataclasses import replace

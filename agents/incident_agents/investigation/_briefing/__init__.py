@@ -1,4 +1,4 @@
-"""What the operator and the model have already tried or concluded for an Incident. Pure."""
+"""An Incident's earlier fixes and conclusions, as context for the model. Pure."""
 
 from __future__ import annotations
 

@@ -23,7 +23,7 @@ _MAPS = ("/annotations", "/labels", "/data", "/nodeSelector", "/resources", "/li
 
 
 class Manifest(enum.Enum):
-    """Stands in for a manifest that cannot be read. Helm stores its manifests in Secrets."""
+    """The placeholder for a manifest that cannot be read. Helm stores its manifests in Secrets."""
 
     UNKNOWN = enum.auto()
     """Assumed to declare every value that differs from the API server's default."""

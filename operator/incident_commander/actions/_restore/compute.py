@@ -86,7 +86,7 @@ class Restore:
     pinned: Sequence[str] = ()
     """The addresses and node ports that the manifest of a created or deleted Service set."""
     notes: Sequence[str] = ()
-    """What else the result lacks, or has that a preview does not show."""
+    """Other omissions from the result, and content that a preview does not show."""
 
     @property
     def hazards(self) -> list[str]:
