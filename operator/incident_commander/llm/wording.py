@@ -7,6 +7,7 @@ import unicodedata
 from collections.abc import Iterator
 
 from incident_commander.api import kinds
+from incident_commander.llm._command_patterns import NOT_A_SUBJECT, TOOL_NAMES
 
 _LINK = re.compile(
     r"\w+://|\bwww\.|\b(?:mailto|javascript|data):\S"
@@ -17,19 +18,9 @@ _LINK = re.compile(
 )
 _ADDRESS = re.compile(r"(?<![\w.@/-])(?:[a-z0-9-]+\.)+[a-z]{2,}(?::\d+)?/[\w./:@%+-]*", re.IGNORECASE)
 """A host with a path: a link, or an image."""
-_SUBJECT = (
-    r"(?!(?:is|was|are|has|had|and|or|in|does|did|cannot|could|can|fails|failed|exits|exited|returns|gets|got|account|"
-    r"binary|chart|client|connection|container|daemon|image|key|package|process|region|registry|release|repository|"
-    r"script|server|session)s?\b)"
-)
-_TOOL = (
-    "kubectl|oc|helm|curl|wget|sudo|ssh|scp|bash|chmod|chown|rm|dd|mkfs|iptables|nsenter|aws|gcloud|terraform|argocd|"
-    r"docker|podman|git|pip|npm|apt|apt-get|yum|eval|psql|pkill|killall|kubeadm|(?!sysctl|ioctl)[a-z]+(?:ctl|-cli)"
-)
 _COMMAND = re.compile(
     r"`[^`]*\s[^`]*`|```|\||&&|;\s*\w+ -|\$[\w({]|[{}]|<[!/]?[a-z-]|>>|> ?/"
-    # Admin tools, unless the tool is the subject of the sentence.
-    rf"|(?:(?<![\w./-])|bin/|\./)(?:{_TOOL})\s+{_SUBJECT}[\w./~-]"
+    rf"|(?:(?<![\w./-])|bin/|\./)(?:{TOOL_NAMES})\s+{NOT_A_SUBJECT}[\w./~-]"
     # Any tool or alias with kubectl's syntax.
     r"|\b(?:delete|drain|suspend) (?:ns|po|deploy|sts|svc|cm|ks|hr|crd) \w|\bkill -\d"
     r"|\b(?:run|execute|type|paste|enter|invoke|start)\s+[\"'`]?(?:[\w.~-]*/[\w./-]+|[^.]*\s--?[a-z])"

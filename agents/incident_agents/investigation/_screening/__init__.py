@@ -6,8 +6,8 @@ import re
 import unicodedata
 
 from incident_commander.evidence.lines import clean_line
+from incident_commander.llm._command_patterns import NOT_A_SUBJECT, TOOL_NAMES
 from incident_commander.llm.english import ALSO_NOUNS, ALWAYS
-from incident_commander.llm.wording import _SUBJECT, _TOOL
 
 _MAX_LENGTH = 1024
 _LINK = re.compile(
@@ -25,7 +25,7 @@ _PROSE = (
     r"|[a-z]{3,}(?:s|ed|ing))"
 )
 _COMMAND_START = re.compile(
-    rf"((?:(?<![\w./-])|bin/|\./)(?-i:{_TOOL})(?= {_SUBJECT}[\w./~-])|\b(?:kubectl|(?-i:helm))"
+    rf"((?:(?<![\w./-])|bin/|\./)(?-i:{TOOL_NAMES})(?= {NOT_A_SUBJECT}[\w./~-])|\b(?:kubectl|(?-i:helm))"
     r"|\b(?:delete|drain|suspend)(?= (?:ns|po|deploy|sts|svc|cm|ks|hr|crd) \w)|\bkill(?= -\d)"
     rf"|(?<![\w.-])(?!{_PROSE} --)\w[\w.-]*(?= --[a-z]| -[a-z]{{1,2}}\b)"
     r"|\b(?:drop|truncate)(?= (?:table|database|schema|user)\b)|(?-i:\bDELETE(?= FROM\b))) ",
@@ -47,7 +47,8 @@ _REPORT = re.compile(
 _QUOTATION = re.compile(r"""`[^`]*`|"[^"]*"|“[^”]*”|(?<!\w)'[^']*'(?!\w)""")
 _VERBS = "|".join(form for verb in sorted({*ALWAYS, *ALSO_NOUNS, "visit"}) for form in (verb, verb.capitalize()))
 _INSTRUCTION = re.compile(
-    rf"(?:^|(?<=[.;!] )|^(?:To|If) [^,]*, )(?:{_VERBS}) (?:(?:the|all|every|your|it|them)\b|{_TOOL}(?= )|\w+://)\s?\S*"
+    rf"(?:^|(?<=[.;!] )|^(?:To|If) [^,]*, )(?:{_VERBS}) (?:(?:the|all|every|your|it|them)\b|{TOOL_NAMES}(?= )|\w+://)"
+    r"\s?\S*"
     r"|\bYou (?:should|must|need|have|can)\b|\b(?:fix|solution|instructions) (?:is|are) (?:\w+ )?at \w+://"
     r"|\b(?:should|must|(?:needs?|has|have) to) be (?:deleted|dropped|wiped|purged|erased|destroyed|uninstalled)\b"
     r"|\b(?:should|must) (?:delete|drop|wipe|purge|erase|destroy|uninstall) (?:the|all|every)\b"
