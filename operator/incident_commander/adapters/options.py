@@ -7,6 +7,7 @@ from pathlib import Path
 
 from yarl import URL
 
+from incident_commander.bundles.parsing import detect_encoding
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Options
 
@@ -26,9 +27,12 @@ def read_secret(options: Options, name: str) -> str:
     """Read the secret file named by an option. Raises ``ConfigurationError`` without revealing the content."""
     path = require_option(options, name)
     try:
-        value = Path(path).read_text(encoding="utf-8").strip()
-    except (OSError, ValueError) as error:
-        raise ConfigurationError(f"{name}: {path} cannot be read: {type(error).__name__}") from error
+        content = Path(path).expanduser().read_bytes()
+        value = content.decode(detect_encoding(content)).strip()
+    except (OSError, ValueError, RuntimeError) as error:
+        # Any other value may be the secret itself, pasted in place of its path.
+        subject = path if path.startswith(("/", ".", "~/")) else "the value must be the path of a file, but"
+        raise ConfigurationError(f"{name}: {subject} cannot be read: {type(error).__name__}") from error
     if not value or not value.isprintable():
         raise ConfigurationError(f"{name}: {path} holds {'more than one line' if value else 'nothing'}")
     return value
