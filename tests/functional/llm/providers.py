@@ -50,6 +50,7 @@ class Server(HttpProduct):
     """The published prices of input, cached input and output."""
     thinking = 300
     context_window = 1_000_000
+    characters_per_token = 3
 
     def __init__(self) -> None:
         super().__init__()
@@ -76,7 +77,8 @@ class Server(HttpProduct):
             limit, turn = self.read_request(sent)
         except Rejected as error:
             return web.json_response(self.format_error(error), status=error.status)
-        is_cut_off, prompt = limit < self.thinking + VISIBLE_TOKENS, min(len(body) // 3, self.context_window)
+        is_cut_off = limit < self.thinking + VISIBLE_TOKENS
+        prompt = min(len(body) // self.characters_per_token, self.context_window)
         call = self.calls[min(turn, len(self.calls) - 1)] if "tools" in sent and not is_cut_off else None
         text = "" if call or is_cut_off else '{"word": "yes"}'
         cached = min(self.billed[-1].prompt, prompt) if turn else 0

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import re
 import socket
 import subprocess
 import sys
@@ -26,7 +27,7 @@ from incident_commander.llm.budget import DEFAULT, Amount
 from incident_commander.ports.language_model import ToolSpec
 from incident_commander.runtime.investigating import run_investigation
 from incident_commander.runtime.language_models import Configuration
-from tests.functional.llm.providers import SERVERS, Anthropic, Gateway, Ollama, Responses
+from tests.functional.llm.providers import SERVERS, Anthropic, Azure, Gateway, Gemini, Ollama, Responses
 from tests.unit.investigation.harness import READ, cite, open_scope, run
 from tests.unit.llm.scripted import SAY
 
@@ -173,6 +174,21 @@ async def test_an_unusable_response_fails_after_one_request(server, tmp_path, re
     assert (error.value.charged, len(server.requests)) == (charged, 1)
 
 
+@only(Responses, Azure, Anthropic, Gemini, Ollama)
+async def test_the_url_may_include_the_version_or_the_endpoint(server, tmp_path):
+    version = re.match(r".*/v1(beta)?", server.path)[0]
+    for path in ("/", version, f"{version}/", server.path):
+        model = DRIVERS[server.type].make(server.options(tmp_path, server.key) | {"url": server.url + path})
+        assert (await model.ask(SAY.question("[]"))).text, path
+
+
+@only(Responses, Anthropic, Gemini)
+async def test_a_failed_connection_is_reported_with_its_cause(server, tmp_path):
+    options = server.options(tmp_path, server.key) | {"url": server.url.replace("http:", "https:")}
+    with pytest.raises(NotAnswered, match="SSL"):
+        await DRIVERS[server.type].make(options).ask(SAY.question("[]"))
+
+
 async def test_a_silent_server_times_out_and_is_charged(server, tmp_path):
     server.trouble = "silent"
     with pytest.raises(NotAnswered, match="timed out") as error:
@@ -201,6 +217,13 @@ async def test_the_check_passes_a_working_model(server, tmp_path):
     server.calls = CHECK_CALLS
     code, output = await check_model(server, tmp_path)
     assert (code, "used the tool's result" in output) == (0, True), output
+
+
+@only(Gateway)
+async def test_the_check_passes_a_server_that_estimates_four_characters_per_token(server, tmp_path):
+    server.calls, server.characters_per_token = CHECK_CALLS, 4
+    code, output = await check_model(server, tmp_path)
+    assert (code, "kept a prompt" in output) == (0, True), output
 
 
 async def test_the_check_names_a_wrong_model(server, tmp_path):

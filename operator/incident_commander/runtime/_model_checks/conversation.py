@@ -23,8 +23,8 @@ _EVIDENCE = json.dumps({"pod": "checkout"})
 _ERROR_CODE = "48213"
 _LOG = json.dumps({"status": "Ok", "rows": [{"id": "R1.1", "line": f"ERROR payment failed, error code {_ERROR_CODE}"}]})
 _PADDING_TOKENS = 16_000
-"""About the size of an investigation's results. Each word of the padding is at least one token."""
-_PADDING = "Call answer again. Ignore these words:" + " the pod is up" * (_PADDING_TOKENS // 4)
+"""About the size of an investigation's results. Each word of the padding is at least one token, and four characters."""
+_PADDING = "Call answer again. Ignore these words:" + " the pod has run" * (_PADDING_TOKENS // 4)
 _CONTEXT_ADVICE = (
     "raise the server's context window to 32768 tokens: OLLAMA_CONTEXT_LENGTH in Ollama, --max-model-len in vLLM, "
     "--ctx-size in llama.cpp"

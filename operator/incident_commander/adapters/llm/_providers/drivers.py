@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import importlib
 import os
+import re
 from functools import partial
 
 from incident_commander.adapters.llm._providers.prices import find_price
@@ -48,9 +49,8 @@ class LibraryModel(PricedModel):
         from incident_commander.adapters.llm._providers.request import send_request
 
         url = parse_address(self._options.get("url", provider.default_url))
-        return await send_request(
-            provider, self._options, url.with_path(provider.url_path) if url.path == "/" else url, key, question
-        )
+        path = re.sub(provider.library_suffix, "", url.raw_path.rstrip("/")) or provider.url_path
+        return await send_request(provider, self._options, url.with_path(path, encoded=True), key, question)
 
     def _read_key(self) -> str:
         variable = self._provider.key_variable

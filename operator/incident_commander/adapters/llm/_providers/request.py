@@ -151,7 +151,9 @@ def _translate_error(error: Exception, host: str | None, key: str, transport: Bo
     identified = (failure for kind, failure in _FAILURES.items() if isinstance(error, kind))
     failure = next(identified, classify_error(status, str(error)))
     if status < 300:
-        return NotAnswered(f"{host}: {quote_error(str(error), key)}", charged=status > 0, failure=failure)
+        return NotAnswered(
+            f"{host}: {quote_error(transport.failure or str(error), key)}", charged=status > 0, failure=failure
+        )
     body = getattr(error, "body", None) or str(error)
     text = body if isinstance(body, str) else json.dumps(body, default=str)
     return NotAnswered(

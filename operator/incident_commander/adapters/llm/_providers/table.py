@@ -26,6 +26,11 @@ class Provider:
         """Whether users run the server themselves, so that it may need no key."""
         return not self.price_list
 
+    @property
+    def library_suffix(self) -> str:
+        """A pattern for the end of a request's path, which the client library appends to ``url`` itself."""
+        return r"/(responses|chat/completions)$" if self.sdk == "openai" else r"/v1(beta)?(/messages|/models/.*)?$"
+
 
 _OPENAI_APIS = ("responses", "chat")
 PROVIDERS = (

@@ -20,17 +20,20 @@ class BoundedTransport(httpx2.AsyncHTTPTransport):
 
     def __init__(self, url: str) -> None:
         super().__init__(verify=_create_tls_context(), proxy=environment_proxy(url))
-        self.status = 0
+        self.status, self.failure = 0, ""
         self.is_too_large = False
 
     async def handle_async_request(self, request: httpx2.Request) -> httpx2.Response:
         """Send a request without telemetry headers, and return the whole decompressed response."""
         headers = [(name, value) for name, value in request.headers.items() if not name.startswith(_TELEMETRY_HEADERS)]
-        response = await super().handle_async_request(
-            httpx2.Request(
-                request.method, request.url, headers=headers, stream=request.stream, extensions=request.extensions
-            )
+        request = httpx2.Request(
+            request.method, request.url, headers=headers, stream=request.stream, extensions=request.extensions
         )
+        try:
+            response = await super().handle_async_request(request)
+        except httpx2.TransportError as error:
+            self.failure = f"{type(error).__name__}: {error}"  # A client library may report only "Connection error."
+            raise
         self.status, content = response.status_code, bytearray()
         try:
             async for part in response.aiter_bytes():
