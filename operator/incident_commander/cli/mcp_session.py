@@ -33,7 +33,7 @@ from incident_commander.cli.work.session import CommandContext, create_console
 from incident_commander.decisions._fix_proposals.client import RealTimeClock
 from incident_commander.decisions._fix_proposals.tools import FixTools
 from incident_commander.decisions.errors import DecisionRefused
-from incident_commander.errors import ClusterError, Forbidden, IncidentCommanderError
+from incident_commander.errors import ClusterError, Forbidden, IncidentCommanderError, NotFound
 from incident_commander.evidence.kube import fields
 from incident_commander.gateway.rest.reader import Reader
 
@@ -216,8 +216,12 @@ def _build_report(subject: str, workup: Workup) -> dict[str, Any]:
 
 
 def _describe_error(error: IncidentCommanderError) -> str:
-    if isinstance(error, Forbidden) and error.status == 401:
-        return _RENEW_CREDENTIALS
+    if isinstance(error, Forbidden):
+        return (
+            _RENEW_CREDENTIALS if error.status == 401 else f"{error}; check the namespace, or request this permission"
+        )
+    if isinstance(error, NotFound) and '" not found' in str(error):  # Otherwise the CRD is missing.
+        return f"{error}; check the name and the namespace"
     if isinstance(error, DecisionRefused):
         return f"{error.reason}: {error}; {error.advice}"
     return f"{error}; {explain(error, 'call the tool', 'incident-commander').advice}"

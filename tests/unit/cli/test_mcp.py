@@ -166,6 +166,16 @@ def test_truncation_keeps_short_fields(value: Any) -> None:
     assert (result["name"], result["truncated"], bool(result["value"])) == ("web", True, True)
 
 
+async def test_errors_name_no_flag_that_a_tool_lacks() -> None:
+    stage = Stage.of()
+    stage.cluster.refuse["list", kinds.INCIDENT.resource] = Forbidden("forbidden")
+    async with connect(stage) as client:
+        for tool, arguments in (("list_incidents", {}), ("show_incident", REF)):
+            result = await client.call_tool(tool, arguments)
+            assert result.is_error
+            assert not {"--context;", "-n", "-A`,"} & set(str(result.content).replace("'", " ").split())
+
+
 def test_missing_extra_and_invalid_url_are_usage_errors(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "mcp", None)
     for arguments, expected in (((), "[mcp]"), (("--console-url=console",), "--console-url")):
