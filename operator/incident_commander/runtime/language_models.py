@@ -6,6 +6,8 @@ import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from decimal import Decimal, InvalidOperation
+from json import detect_encoding
+from pathlib import Path
 
 from incident_agents.investigation.prompt import INVESTIGATE
 from incident_commander.adapters.llm import DRIVERS, GUARDRAILS, bedrock, bedrock_catalogue
@@ -45,7 +47,7 @@ def load_model_config(settings: Settings) -> Configuration:
     if file is None:
         return Configuration({}, {}, DEFAULT)
     try:
-        return parse_model_config(file.read_text(encoding="utf-8"))
+        return parse_model_config(_read_text(file))
     except (OSError, UnicodeDecodeError) as error:
         raise ConfigurationError(f"{PREFIX}LANGUAGE_MODELS_FILE: {file} cannot be read: {error}") from error
     except ConfigurationError as error:
@@ -56,10 +58,15 @@ def load_limits(settings: Settings) -> Limits:
     """Load only the spending limits, which needs no model's credentials. May raise ``ConfigurationError``."""
     file = settings.language_models_file
     try:
-        document = read_yaml(file.read_text(encoding="utf-8")) if file else {}
+        document = read_yaml(_read_text(file)) if file else {}
     except (OSError, UnicodeDecodeError) as error:
         raise ConfigurationError(f"{PREFIX}LANGUAGE_MODELS_FILE: {file} cannot be read: {error}") from error
     return _parse_limits(document.get("limits") if isinstance(document, Mapping) else None)
+
+
+def _read_text(file: Path) -> str:
+    content = file.read_bytes()
+    return content.decode(detect_encoding(content))
 
 
 def parse_model_config(text: str) -> Configuration:
@@ -196,8 +203,11 @@ def _parse_map(value: object, path: str, allowed: Sequence[str]) -> Mapping[str,
     """Return the value as a map, empty if unset. Raises ``ConfigurationError`` for other types or unknown keys."""
     if value in (None, ""):
         return {}
-    if not isinstance(value, Mapping) or not value.keys() <= set(allowed):
-        raise ConfigurationError(f"{path} must be a map that has {', '.join(allowed)}, and nothing else")
+    expected = f"{path} must be a map that has {', '.join(allowed)}, and nothing else"
+    if not isinstance(value, Mapping):
+        raise ConfigurationError(expected)
+    if unknown := [key for key in value if key not in allowed]:
+        raise ConfigurationError(f"{expected}; it has {unknown[0]!r}")
     return value
 
 

@@ -38,6 +38,7 @@ def test_the_file_says_who_is_asked_and_for_how_much(tmp_path: Path) -> None:
     [
         ("models: {}", "models is empty"),
         ("model: {}", "it must be a map that has models, tasks, limits"),
+        ("languageModels: {}", "and nothing else; it has 'languageModels'"),
         ("models: {small: {type: gpt}}", "valid types: openai-compatible, bedrock"),
         ("models: {small: {type: bedrock}}", "model small: region is missing"),
         ("models: {small: {type: bedrock, region: frankfurt}}", "region is 'frankfurt'; it must be an AWS Region"),
@@ -108,3 +109,10 @@ def test_who_configures_none_loads_none() -> None:
     assert [
         name for name in found if name.startswith(("incident_commander.llm", "incident_commander.adapters.llm"))
     ] == []
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_the_file_may_have_another_encoding(tmp_path: Path, encoding: str) -> None:
+    file = tmp_path / "models.yaml"
+    file.write_text(f"models: {{{SMALL}}}\r\n", encoding=encoding)
+    assert list(load_model_config(Settings(language_models_file=file)).models) == ["small"]
