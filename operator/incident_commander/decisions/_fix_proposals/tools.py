@@ -45,7 +45,7 @@ _NEXT_STEPS = {
     FixVerdict.REJECTED: "Nothing was changed. Ask the user before proposing this again.",
     FixVerdict.WITHDRAWN: "The fix is not in place.",
     FixVerdict.UNDONE: "The fix was undone. If the failure continues, use the measurements to find a different fix.",
-    FixVerdict.UNVERIFIED: "The change is still in place but is not verified. Report that, and check the symptoms.",
+    FixVerdict.UNVERIFIED: "The fix was neither verified nor undone. Report that, and check the object and symptoms.",
 }
 
 

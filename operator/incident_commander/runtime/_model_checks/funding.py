@@ -33,7 +33,7 @@ def find_funding_problems(config: Configuration) -> dict[str, tuple[str, str]]:
             problems[name] = f"{message}, but none may spend more than ${MAX_ALLOWANCE.dollars}", "use a cheaper model"
         elif settings := list(_list_sufficient_settings(config.limits, needed)):
             problem = f"{message}, but gets only {ALLOWANCE_RATIO:.0%} of the tightest limit and may stop early"
-            problems[name] = problem, f"set {', '.join(settings)}, or use a cheaper model"
+            problems[name] = problem, f"set {', '.join(settings)}"
     return problems
 
 
