@@ -6,12 +6,12 @@ import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from decimal import Decimal, InvalidOperation
-from json import detect_encoding
 from pathlib import Path
 
 from incident_agents.investigation.prompt import INVESTIGATE
 from incident_commander.adapters.llm import DRIVERS, GUARDRAILS, bedrock, bedrock_catalogue
 from incident_commander.adapters.llm.price import parse_dollars
+from incident_commander.bundles.parsing import detect_encoding
 from incident_commander.errors import ConfigurationError
 from incident_commander.llm.budget import DEFAULT, Amount, Limits, Period
 from incident_commander.llm.comparison import COMPARE

@@ -68,7 +68,7 @@ async def test_the_default_budget_ends_with_a_proposal_and_an_answer(dollars, ca
 
 async def test_the_advised_limit_funds_an_investigation():
     model = CuriousModel(10, caches=True)
-    dollars = re.search(r"limits.hour.dollars to ([0-9.]+),", find_funding_problems(configure(model))["main"][1])[1]
+    dollars = re.search(r"limits.hour.dollars to ([0-9.]+)", find_funding_problems(configure(model))["main"][1])[1]
     config = configure(model, replace(DEFAULT, caps={Period.HOUR: Amount(Decimal(dollars), 500_000)}))
     transcript = await run_investigation(config, await open_scope(), "Why?", lambda _: None, fixes=Fixes())
     assert (find_funding_problems(config), transcript.investigation.fix_proposal) == ({}, "fix")
