@@ -34,6 +34,7 @@ def filter_evidence_since(evidence: Evidence, moment: datetime) -> Evidence:
         objects[kinds.JOB.resource] = [job for end, job in finish_times if end is None or end >= moment]
     return replace(
         evidence,
+        since=moment,
         objects=objects,
         baseline_logs=(),
         symptoms=(),

@@ -122,6 +122,8 @@ class Evidence:
     """The measured series behind application alerts."""
     revision_records: Mapping[str, RevisionRecords] = field(default_factory=dict)
     """The change journals' records of each workload's revisions, by UID."""
+    since: datetime | None = None
+    """The time of a fix, if everything earlier was dropped. An alert that began earlier is no evidence either."""
 
     def list_objects(self, kind: Kind) -> Sequence[Object]:
         """Return the objects of a kind; empty if there are none or they could not be read."""

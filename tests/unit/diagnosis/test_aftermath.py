@@ -16,7 +16,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 from incident_commander.ports import Object
-from incident_commander.verification.cause import cause_check
+from incident_commander.verification.cause import cause_check, find_remaining_cause
 from tests.unit.agents.board import a_plan
 from tests.unit.diagnosis.builders import (
     NOW,
@@ -209,3 +209,20 @@ def test_what_a_container_went_through_before_the_change_is_no_sign_of_it_now() 
     seen = diagnose_after_change(before, incident().model_copy(update={"status": status}), NOW)
     assert seen is not None
     assert Cause.MEMORY_LIMIT_TOO_LOW not in {h.cause for h in seen.hypotheses if h.confidence >= 50}, told(seen)
+
+
+def test_an_edit_is_not_blamed_again_for_the_alert_that_the_fix_addressed() -> None:
+    """The pods started with the edit before the alert, and still serve after a fix of their dependency."""
+    web = deployment(template=template("web", container(envFrom=[{"configMapRef": {"name": "settings"}}])))
+    owner = replica_set(web, "6d4b75cb6d", revision=1, template=web["spec"]["template"])
+    edit = {"manager": "kubectl-edit", "operation": "Update", "time": ago(seconds=800)}
+    settings = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": meta("settings", age=90000, managedFields=[edit])}
+    serving = pod(owner, "aaaaa", running(age=780), age=790)
+    serving["status"]["startTime"] = ago(seconds=790)
+    state, alerted = evidence(web, owner, settings, serving), incident("HighErrorRate", since=500)
+    (blamed,) = (h for h in diagnose(state, alerted, NOW).hypotheses if h.cause is Cause.CONFIGURATION_CHANGED)
+    plan = a_plan(cause=Cause.UNKNOWN, object=blamed.object)
+    verification = Verification(attempt_id="1-x", started_at=NOW - timedelta(seconds=CHANGED))
+    status = IncidentStatus(phase=Phase.VERIFYING, plan=plan, verification=verification)
+    after = diagnose_after_change(state, alerted.model_copy(update={"status": status}), NOW)
+    assert find_remaining_cause(plan, after, blamed.confidence) is None
