@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 
+from incident_agents.diagnosis._attribution.outages import build_request_graph
 from incident_agents.investigation.scope import Scope
 from incident_agents.investigation.tools._support.changes import list_entries
 from incident_agents.investigation.tools.analysis import find_symptoms
@@ -30,6 +31,10 @@ def connect_to_symptoms(scope: Scope) -> dict[str, list[str]]:
         neighbours[edge.source].add(edge.target)
         if edge.relation not in (Relation.RUNS_ON, Relation.RUNS_AS):
             neighbours[edge.target].add(edge.source)
+    for caller, callees in build_request_graph(scope.case).items():
+        for callee in callees:
+            neighbours[caller].add(callee)
+            neighbours[callee].add(caller)
     objects = {
         reference(obj): obj
         for resource, listed in evidence.objects.items()

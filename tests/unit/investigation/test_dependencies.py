@@ -5,9 +5,11 @@ from dataclasses import replace
 
 import pytest
 
+from incident_agents.investigation.connections import connect_to_symptoms
 from incident_agents.investigation.scope import build_scope
 from incident_agents.investigation.tools import TOOLS
 from incident_commander.api import kinds
+from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.evidence.collect.gaps import Gap
 from incident_commander.evidence.redaction.settings import mask_value
 from tests.unit.history.changes.test_timeline import data
@@ -135,3 +137,13 @@ async def test_a_failed_read_can_be_repeated_once():
     failing = ("read_logs", {"pod": "absent"})
     result = (await run(await open_scope(Outage()), ScriptedModel(READ, failing))).investigation
     assert [step.status for step in result.steps[2:]] == ["Failed", "Failed"]
+
+
+async def test_a_backend_is_connected_to_the_proxy_that_counts_its_requests():
+    scope = await open_scope(Store("ERROR upstream failed", address=""))
+    end = scope.end.timestamp()
+    points = [(end - age, 0.0 if age > 300 else 1.0) for age in range(1500, 0, -15)]
+    labels = {"pod": "cart", "exported_service": "shop-stock-80@kubernetes"}
+    symptom = Symptom("", "errors", "errors", Quantity.ERROR_RATIO, 1, 0.05, 15, 60, points, labels=labels)
+    measured = await build_scope(scope.sources, replace(scope.case.evidence, symptoms=[symptom]), "shop")
+    assert [bool(connect_to_symptoms(each)["Deployment/shop/stock"]) for each in (scope, measured)] == [False, True]
