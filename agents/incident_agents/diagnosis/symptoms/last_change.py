@@ -21,9 +21,7 @@ SAME_CHANGE_WINDOW = timedelta(seconds=30)
 
 def find_alert_after_change(case: Case, workload: Workload, at: datetime) -> Alert | None:
     """Return the first alert if it began soon after the change, may concern the workload, and no change intervened."""
-    since = case.evidence.since
-    alerts = (alert for alert in find_unexplained_alerts(case) if since is None or alert.starts_at >= since)
-    first = min(alerts, key=lambda alert: alert.starts_at, default=None)
+    first = min(find_unexplained_alerts(case), key=lambda alert: alert.starts_at, default=None)
     if first is None or not timedelta(0) <= first.starts_at - at <= MAX_ALERT_LAG:
         return None
     subjects = [other for alert, other in find_workload_alerts(case) if alert is first]

@@ -18,6 +18,8 @@ _REQUEST = compile_lazily(
     r".{0,80}?\b(?:GET|POST|PUT|PATCH|DELETE|HEAD) +\"?/"
 )
 """Matches a status after the path or before the method, but not a parameter, port, connection ID or duration."""
+_STATUS_FIELD = compile_lazily(r'(?<![\w?&-])status(?:_?[cC]ode)?"?[=:] ?"?([1-5]\d\d)(?![\w.-])')
+"""A named status. It takes precedence, because a structured line may have a size or duration before it."""
 _REQUEST_MARKERS = ("GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "HTTP", "status=")
 _FAILED = compile_lazily(r"(?<![\w=\"'-])(?<!\b0 )(?:failed(?::| with\b)|failed to |error: )", re.IGNORECASE)
 """Error wording in scripts that have no log levels."""
@@ -62,7 +64,10 @@ def is_below_warning(line: str) -> bool:
 def parse_http_status(line: str) -> str:
     """Return the response status in an access log line, or an empty string."""
     request = _REQUEST.search(line) if any(verb in line for verb in _REQUEST_MARKERS) else None
-    return (request["after"] or request["alone"] or request["before"]) if request is not None else ""
+    if request is None:
+        return ""
+    named = _STATUS_FIELD.search(line)
+    return named[1] if named else request["after"] or request["alone"] or request["before"]
 
 
 def is_error(line: str) -> bool | None:
