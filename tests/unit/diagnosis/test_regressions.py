@@ -14,6 +14,7 @@ from incident_agents.diagnosis.report.next_step import next_step
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.statement import CitationKind, Hypothesis
+from incident_commander.evidence.after_change import filter_evidence_since
 from incident_commander.ports import Series
 from tests.unit.diagnosis.builders import (
     NOW,
@@ -54,6 +55,7 @@ def believed(
     query: str = "request_error_ratio",
     more: list[Series] | None = None,
     back: bool = False,
+    fixed: float | None = None,
     cause: Cause = Cause.CRASH_AFTER_ROLLOUT,
 ) -> Hypothesis | None:
     """The newest revision of web as a cause. Shares of its failed requests before and after it came, minutes ago."""
@@ -83,6 +85,8 @@ def believed(
     slices = [endpoint_slice(one, True) for one in services]
     found = evidence(None, web, retired, current, own, store, kept, behind, *services, *slices, node())
     found = replace(found, series={query: series}, alerts=alerts)
+    if fixed is not None:
+        found = filter_evidence_since(found, NOW - timedelta(minutes=fixed))
     told = diagnose(found, None, NOW).hypotheses
     return next((h for h in told if h.cause is cause and h.confidence >= CONFIDENCE_THRESHOLD), None)
 
@@ -125,6 +129,11 @@ def test_an_unmeasured_alert_of_any_name_only_suggests_the_release(name) -> None
     assert measured is not None
     assert alerted is not None
     assert alerted.confidence < 60 < measured.confidence
+
+
+@pytest.mark.parametrize(("fixed", "is_blamed"), [(1, False), (3, True)])
+def test_after_a_fix_only_a_new_alert_suggests_the_release(fixed, is_blamed):
+    assert bool(believed(None, None, alerts=(firing(2),), fixed=fixed, cause=Cause.HARMFUL_CHANGE)) is is_blamed
 
 
 def test_nobody_is_sent_to_the_last_words_of_a_container_that_runs():

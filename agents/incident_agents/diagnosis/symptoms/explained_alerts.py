@@ -84,10 +84,13 @@ def all_explained(case: Case) -> bool:
 
 @cached_per_case
 def find_unexplained_alerts(case: Case) -> Iterator[Alert]:
-    """Yield the firing alerts in scope that have no benign explanation and are not about status or scraping."""
-    namespace, has_no_target = case.evidence.namespace, case.evidence.target is None
+    """Yield the firing alerts in scope that have no benign explanation and are not about status or scraping.
+
+    After a fix, an earlier alert only lags behind the recovery. Verification checks it separately.
+    """
+    namespace, has_no_target, since = case.evidence.namespace, case.evidence.target is None, case.evidence.since
     attributed = [alert for alert, _ in find_workload_alerts(case)]
-    for alert in case.alerts:
+    for alert in (alert for alert in case.alerts if since is None or alert.starts_at >= since):
         in_scope = has_no_target and namespace in (None, alert.labels.get("namespace", namespace))
         if (
             (case.is_alert_triggered or in_scope or alert in attributed)
