@@ -103,7 +103,7 @@ class AuditLog:
                     continue
                 part = f"/{target['subresource']}" if target.get("subresource") else ""
                 yield Write(
-                    user=(event.get("impersonatedUser") or event["user"])["username"],
+                    user=(event.get("impersonatedUser") or event["user"]).get("username", ""),  # Empty after a 401.
                     verb=event["verb"],
                     resource=target.get("resource", "") + part,
                     namespace=target.get("namespace", ""),
