@@ -102,3 +102,9 @@ class TestCost:
             "nodes sick",
             "pods/eviction web-1",
         ]
+
+
+def test_an_unauthenticated_request_has_no_user(tmp_path: Path) -> None:
+    rejected = json.loads(event("patch", "deployments", "web", code=401)) | {"user": {}}
+    (write,) = log_of(tmp_path, json.dumps(rejected)).iter_writes(["web"])
+    assert (write.user, write.status) == ("", 401)
