@@ -10,6 +10,7 @@ import signal
 import time
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from contextlib import AbstractContextManager
+from datetime import datetime
 from functools import partial
 from types import MappingProxyType
 from typing import Any
@@ -92,7 +93,7 @@ class Process:
         self._leases: list[LeaseHold] = []
         self._services: list[Callable[[], Coroutine[Any, Any, None]]] = []
         self._starting: list[tuple[str, Callable[[], bool]]] = []
-        self._created_at = self.clock.now()
+        self._connected_at: datetime | None = None
         self._watching = asyncio.Event()
         self._readiness = Readiness(self._base, self.clock)
         self.stop = asyncio.Event()
@@ -208,7 +209,10 @@ class Process:
         self._services.append(service)
 
     def delay_readiness(self, service: str, has_started: Callable[[], bool]) -> None:
-        """Report unready until ``has_started`` first returns True, for at most ``MAX_STARTUP_SECONDS``."""
+        """Report unready until ``has_started`` first returns True, for at most ``MAX_STARTUP_SECONDS``.
+
+        The limit starts when the API server is first usable, because the service cannot start earlier.
+        """
         self._starting.append((service, has_started))
 
     async def run(self) -> None:
@@ -302,8 +306,9 @@ class Process:
     async def _check_readiness(self) -> str:
         if problem := await self._readiness.find_problem():
             return problem
+        self._connected_at = self._connected_at or self.clock.now()
         self._starting = [(service, has_started) for service, has_started in self._starting if not has_started()]
-        if self._starting and (self.clock.now() - self._created_at).total_seconds() < MAX_STARTUP_SECONDS:
+        if self._starting and (self.clock.now() - self._connected_at).total_seconds() < MAX_STARTUP_SECONDS:
             return f"{self._starting[0][0]} is starting"
         return "" if self._watching.is_set() else "Incidents are not being watched yet"
 

@@ -30,3 +30,9 @@ async def test_a_service_that_never_starts_does_not_keep_the_process_unready(pro
     assert await process._check_readiness() == "the journal is starting"
     process.clock.advance(module.MAX_STARTUP_SECONDS)
     assert await process._check_readiness() == ""
+
+
+async def test_a_slow_start_of_the_process_does_not_shorten_the_limit(process: module.Process) -> None:
+    process.delay_readiness("the journal", lambda: False)
+    process.clock.advance(module.MAX_STARTUP_SECONDS)
+    assert await process._check_readiness() == "the journal is starting"
