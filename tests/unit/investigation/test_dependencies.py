@@ -8,6 +8,7 @@ import pytest
 from incident_agents.investigation.connections import connect_to_symptoms
 from incident_agents.investigation.scope import build_scope
 from incident_agents.investigation.tools import TOOLS
+from incident_agents.investigation.tools.analysis import list_dependencies
 from incident_commander.api import kinds
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.evidence.collect.gaps import Gap
@@ -147,3 +148,5 @@ async def test_a_backend_is_connected_to_the_proxy_that_counts_its_requests():
     symptom = Symptom("", "errors", "errors", Quantity.ERROR_RATIO, 1, 0.05, 15, 60, points, labels=labels)
     measured = await build_scope(scope.sources, replace(scope.case.evidence, symptoms=[symptom]), "shop")
     assert [bool(connect_to_symptoms(each)["Deployment/shop/stock"]) for each in (scope, measured)] == [False, True]
+    calls = [{row.object: row.depends_on for row in (await list_dependencies(each)).rows} for each in (scope, measured)]
+    assert ["calls Service/shop/stock" in each.get("Deployment/shop/cart", []) for each in calls] == [False, True]

@@ -17,6 +17,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import AlertStatus, Incident, IncidentSpec, IncidentStatus
 from incident_commander.api.meta import Model, ObjectMeta
 from incident_commander.api.statement import CitationKind
+from incident_commander.evidence._symptoms.calls import iter_implied_calls
 from incident_commander.evidence.changes import Change, build_timeline
 from incident_commander.evidence.citing import cite_alert, cite_event
 from incident_commander.evidence.evidence import Evidence, reference
@@ -208,7 +209,7 @@ def _iter_creations(evidence: Evidence) -> Iterator[Change]:
 async def list_dependencies(scope: Scope, name: Name = "") -> Rows[DependencyRow]:
     """List which objects call, select, read, mount or filter which others. `name` matches either side."""
     targets: dict[str, dict[str, None]] = {}
-    for edge in build_graph(scope.case.evidence).edges:
+    for edge in (*build_graph(scope.case.evidence).edges, *iter_implied_calls(scope.case.evidence)):
         is_wanted = has_name(edge.source, name) or has_name(edge.target, name)
         if is_wanted and scope.includes(edge.source) and edge.relation is not Relation.RUNS_AS:
             targets.setdefault(edge.source, {})[f"{edge.relation} {edge.target}"] = None
