@@ -118,6 +118,10 @@ class Case:
         """The alerts that report a measured problem, excluding meta-alerts and failed queries."""
         return filter_problem_alerts(self.source_alerts)
 
+    def predates_fix(self, alert: Alert) -> bool:
+        """Return True if the alert began before the fix under verification, so it may only lag behind the recovery."""
+        return self.evidence.since is not None and alert.starts_at < self.evidence.since
+
     def memoize(self, key: object, make: Callable[[], _T]) -> _T:
         """Return the result of ``make``, cached by key. For lookups defined in other modules."""
         if key not in self._cache:

@@ -13,6 +13,7 @@ from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus
+from incident_commander.evidence.after_change import filter_evidence_since
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.kube.content import get_content
 from incident_commander.evidence.trim import LAST_APPLIED, trim
@@ -85,7 +86,9 @@ def test_a_caller_is_not_blamed_for_a_port_that_was_taken_from_under_it(was, oth
     assert (top.cause is Cause.SERVICE_WRONG_PORT and top.confidence >= PLANNED_FROM) is sure, top
 
 
-def score_retargeted_port(alerted: str, edited_minutes_ago: int, *, has_target: bool = True) -> int:
+def score_retargeted_port(
+    alerted: str, edited_minutes_ago: int, *, has_target: bool = True, fixed_minutes_ago: int | None = None
+) -> int:
     """Return the confidence in a wrong port when all pods are ready and the Service's metrics port still works."""
     app = shop()
     orders, metrics = app.services["orders"], {"port": 9100, "targetPort": 8080}
@@ -111,6 +114,8 @@ def score_retargeted_port(alerted: str, edited_minutes_ago: int, *, has_target: 
         labels = {**alert.labels, "namespace": orders["metadata"]["namespace"], "deployment": alerted}
         unrelated = alert.model_copy(update={"fingerprint": "b", "starts_at": NOW - timedelta(days=1)})
         evidence = replace(evidence, target=None, alerts=(unrelated, alert.model_copy(update={"labels": labels})))
+    if fixed_minutes_ago is not None:
+        evidence = filter_evidence_since(evidence, NOW - timedelta(minutes=fixed_minutes_ago))
     hypotheses = diagnose(evidence, None, NOW).hypotheses
     return max((h.confidence for h in hypotheses if h.cause is Cause.SERVICE_WRONG_PORT), default=0)
 
@@ -119,6 +124,11 @@ def score_retargeted_port(alerted: str, edited_minutes_ago: int, *, has_target: 
 @pytest.mark.parametrize("has_target", [True, False])
 def test_ready_caller_counts_only_if_its_alert_closely_follows_the_edit(edited_minutes_ago, is_cause, has_target):
     assert (score_retargeted_port("web", edited_minutes_ago, has_target=has_target) >= PLANNED_FROM) is is_cause
+
+
+@pytest.mark.parametrize(("fixed_minutes_ago", "is_cause"), [(1, False), (10, True)])
+def test_after_a_fix_only_a_new_alert_blames_the_edit(fixed_minutes_ago, is_cause):
+    assert (score_retargeted_port("web", 21, fixed_minutes_ago=fixed_minutes_ago) >= PLANNED_FROM) is is_cause
 
 
 def test_edited_port_of_the_alerted_service_is_a_suspicion_for_log_readers_to_confirm():

@@ -86,11 +86,11 @@ def all_explained(case: Case) -> bool:
 def find_unexplained_alerts(case: Case) -> Iterator[Alert]:
     """Yield the firing alerts in scope that have no benign explanation and are not about status or scraping.
 
-    After a fix, an earlier alert only lags behind the recovery. Verification checks it separately.
+    Alerts from before a fix are left out, because verification checks them separately.
     """
-    namespace, has_no_target, since = case.evidence.namespace, case.evidence.target is None, case.evidence.since
+    namespace, has_no_target = case.evidence.namespace, case.evidence.target is None
     attributed = [alert for alert, _ in find_workload_alerts(case)]
-    for alert in (alert for alert in case.alerts if since is None or alert.starts_at >= since):
+    for alert in (alert for alert in case.alerts if not case.predates_fix(alert)):
         in_scope = has_no_target and namespace in (None, alert.labels.get("namespace", namespace))
         if (
             (case.is_alert_triggered or in_scope or alert in attributed)

@@ -57,9 +57,10 @@ def _has_alerted_since_edit(case: Case, caller: Workload, service: Object) -> bo
     edit = last_alteration(service)
     own_alerts = [alert for alert, workload in find_workload_alerts(case) if workload.ref == caller.ref]
     alerts = case.alerts if caller.ref in case.target_refs and (case.incident or not own_alerts) else own_alerts
-    if edit is None or not alerts or not is_unchanged(caller):
+    starts = [alert.starts_at for alert in alerts if not case.predates_fix(alert)]
+    if edit is None or not starts or not is_unchanged(caller):
         return False
-    return edit.at <= min(alert.starts_at for alert in alerts) <= edit.at + _MAX_ALERT_DELAY
+    return edit.at <= min(starts) <= edit.at + _MAX_ALERT_DELAY
 
 
 def infer_callers_from_edit(case: Case, service: Object) -> list[Workload]:
