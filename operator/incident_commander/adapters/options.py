@@ -7,7 +7,7 @@ from pathlib import Path
 
 from yarl import URL
 
-from incident_commander.bundles.parsing import detect_encoding
+from incident_commander.bundles._encoding import read_text_file
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Options
 
@@ -27,8 +27,7 @@ def read_secret(options: Options, name: str) -> str:
     """Read the secret file named by an option. Raises ``ConfigurationError`` without revealing the content."""
     path = require_option(options, name)
     try:
-        content = Path(path).expanduser().read_bytes()
-        value = content.decode(detect_encoding(content)).strip()
+        value = read_text_file(Path(path).expanduser()).strip()
     except (OSError, ValueError, RuntimeError) as error:
         # Any other value may be the secret itself, pasted in place of its path.
         subject = path if path.startswith(("/", ".", "~/")) else "the value must be the path of a file, but"

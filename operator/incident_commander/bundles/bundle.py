@@ -14,6 +14,7 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Alert
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
+from incident_commander.bundles._encoding import MARK_BYTES, decode_text, is_utf8
 from incident_commander.bundles.capture_time import (
     find_latest_time,
     find_log_end_time,
@@ -39,14 +40,7 @@ from incident_commander.bundles.layout import (
 )
 from incident_commander.bundles.mixed import SUFFIXES
 from incident_commander.bundles.objects import Objects
-from incident_commander.bundles.parsing import (
-    MARK_BYTES,
-    decode_text,
-    is_utf8,
-    parse_alerts,
-    parse_json,
-    parse_series,
-)
+from incident_commander.bundles.parsing import parse_alerts, parse_json, parse_series
 from incident_commander.bundles.usage import MEMORY, USAGE, parse_memory_usage
 from incident_commander.errors import BundleError, LogsUnavailable
 from incident_commander.evidence.collect.gaps import CAPTURE_PREFIX, Gap

@@ -6,9 +6,9 @@ import json
 import re
 from collections.abc import Iterator
 
+from incident_commander.bundles._encoding import decode_text
 from incident_commander.bundles.folder import BundleFileError, Folder
 from incident_commander.bundles.layout import BASELINE, TRACES
-from incident_commander.bundles.parsing import decode_text
 from incident_commander.evidence.collect.log_reader import parse_log
 from incident_commander.evidence.collect.scope import RECORDED_LIMITS
 from incident_commander.evidence.evidence import Log

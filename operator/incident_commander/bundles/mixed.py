@@ -11,8 +11,9 @@ import yaml
 
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
+from incident_commander.bundles._encoding import decode_text
 from incident_commander.bundles.folder import BundleFileError
-from incident_commander.bundles.parsing import MAX_DEPTH, MAX_VALUES, decode_text, is_too_deep, parse_json
+from incident_commander.bundles.parsing import MAX_DEPTH, MAX_VALUES, is_too_deep, parse_json
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
 

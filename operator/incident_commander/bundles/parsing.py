@@ -1,14 +1,14 @@
-"""Decoding and size-limited parsing of bundle files."""
+"""Size-limited parsing of bundle files."""
 
 from __future__ import annotations
 
-import codecs
 import json
 import re
 from typing import Any
 
 from incident_commander.api.incident import Alert
 from incident_commander.api.kinds import Kind
+from incident_commander.bundles._encoding import decode_text
 from incident_commander.bundles.folder import BundleFileError
 from incident_commander.evidence._manifests.syntax import explain_yaml_error as explain_yaml_error
 from incident_commander.evidence._query_results import parse_result
@@ -20,36 +20,6 @@ MAX_VALUES = 2_000_000
 
 MAX_DEPTH = 64
 """Nesting of an object, far above what Kubernetes itself stores."""
-
-_BYTE_ORDER_MARKS = (
-    (codecs.BOM_UTF8, "utf-8-sig"),
-    (codecs.BOM_UTF32_LE, "utf-32"),
-    (codecs.BOM_UTF32_BE, "utf-32"),
-    (codecs.BOM_UTF16_LE, "utf-16"),
-    (codecs.BOM_UTF16_BE, "utf-16"),
-)
-"""PowerShell's ``>`` writes UTF-16 with a byte order mark."""
-_UNMARKED = ((re.compile(rb"[^\0]\0[^\0]\0"), "utf-16-le"), (re.compile(rb"\0[^\0]\0[^\0]"), "utf-16-be"))
-"""Patterns for UTF-16 without a byte order mark, assuming that the text starts with ASCII."""
-
-
-def decode_text(content: bytes) -> str:
-    """Decode bytes in their detected encoding, replacing invalid sequences with U+FFFD."""
-    return content.decode(detect_encoding(content[:MARK_BYTES]), "replace")
-
-
-MARK_BYTES = max(len(mark) for mark, _ in _BYTE_ORDER_MARKS)
-
-
-def is_utf8(start: bytes) -> bool:
-    """Return True if a file with these first bytes is decoded as UTF-8."""
-    return detect_encoding(start).startswith("utf-8")
-
-
-def detect_encoding(start: bytes) -> str:
-    """Detect a file's encoding from its first bytes."""
-    marked = next((name for mark, name in _BYTE_ORDER_MARKS if start.startswith(mark)), None)
-    return marked or next((name for pattern, name in _UNMARKED if pattern.match(start)), "utf-8")
 
 
 def parse_json(path: str, content: bytes) -> Any:

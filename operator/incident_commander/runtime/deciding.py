@@ -10,6 +10,7 @@ from functools import partial
 import structlog
 
 from incident_commander.adapters.chat.slack import SlackButtons
+from incident_commander.bundles._encoding import read_text_file
 from incident_commander.errors import ConfigurationError, IncidentCommanderError
 from incident_commander.notifier.decisions.decisions import Decisions
 from incident_commander.notifier.decisions.people import parse_user_mapping
@@ -58,7 +59,7 @@ def read_chat_users(settings: Settings) -> Mapping[tuple[str, str], str]:
     if file is None:
         return {}
     try:
-        return parse_user_mapping(read_yaml(file.read_text(encoding="utf-8")))
+        return parse_user_mapping(read_yaml(read_text_file(file)))
     except (OSError, UnicodeDecodeError, ConfigurationError) as error:
         raise ConfigurationError(f"{PREFIX}NOTIFY_PEOPLE_FILE: {file}: {error}") from error
 

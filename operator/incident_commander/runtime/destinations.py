@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from incident_commander.adapters.destinations import BY_FORMAT, DRIVERS
+from incident_commander.bundles._encoding import read_text_file
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Destination
 from incident_commander.runtime.drivers import Configured, parse_entries, read_yaml
@@ -33,7 +34,7 @@ def read_destinations(settings: Settings) -> tuple[dict[str, Configured[Destinat
     if (file := settings.notify_destinations_file) is not None:
         where = f"{PREFIX}NOTIFY_DESTINATIONS_FILE: {file}"
         try:
-            destinations, errors = _parse_each(file.read_text(encoding="utf-8"))
+            destinations, errors = _parse_each(read_text_file(file))
             problems = {name: f"{where}: {error}" for name, error in errors.items()}
         except (OSError, UnicodeDecodeError) as error:
             problems[""] = f"{where} cannot be read: {error}"

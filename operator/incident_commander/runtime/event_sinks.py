@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import TypeVar
 
 from incident_commander.adapters.event_sinks import DRIVERS
+from incident_commander.bundles._encoding import read_text_file
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import EventSink
 from incident_commander.runtime.drivers import Configured, parse_entries, read_yaml
@@ -70,7 +71,7 @@ def _parse_entries(document: object) -> dict[str, Configured[EventSink]]:
 def _read_sinks_file(file: Path, read: Callable[[str], Found]) -> Found:
     """Parse the audit sinks file with ``read``, adding the setting and path to any ``ConfigurationError``."""
     try:
-        return read(file.read_text(encoding="utf-8"))
+        return read(read_text_file(file))
     except (OSError, UnicodeDecodeError) as error:
         raise ConfigurationError(f"{PREFIX}AUDIT_SINKS_FILE: {file} cannot be read: {error}") from error
     except ConfigurationError as error:

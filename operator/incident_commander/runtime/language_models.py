@@ -6,12 +6,11 @@ import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from decimal import Decimal, InvalidOperation
-from pathlib import Path
 
 from incident_agents.investigation.prompt import INVESTIGATE
 from incident_commander.adapters.llm import DRIVERS, GUARDRAILS, bedrock, bedrock_catalogue
 from incident_commander.adapters.llm.price import parse_dollars
-from incident_commander.bundles.parsing import detect_encoding
+from incident_commander.bundles._encoding import read_text_file
 from incident_commander.errors import ConfigurationError
 from incident_commander.llm.budget import DEFAULT, Amount, Limits, Period
 from incident_commander.llm.comparison import COMPARE
@@ -47,7 +46,7 @@ def load_model_config(settings: Settings) -> Configuration:
     if file is None:
         return Configuration({}, {}, DEFAULT)
     try:
-        return parse_model_config(_read_text(file))
+        return parse_model_config(read_text_file(file))
     except (OSError, UnicodeDecodeError) as error:
         raise ConfigurationError(f"{PREFIX}LANGUAGE_MODELS_FILE: {file} cannot be read: {error}") from error
     except ConfigurationError as error:
@@ -58,15 +57,10 @@ def load_limits(settings: Settings) -> Limits:
     """Load only the spending limits, which needs no model's credentials. May raise ``ConfigurationError``."""
     file = settings.language_models_file
     try:
-        document = read_yaml(_read_text(file)) if file else {}
+        document = read_yaml(read_text_file(file)) if file else {}
     except (OSError, UnicodeDecodeError) as error:
         raise ConfigurationError(f"{PREFIX}LANGUAGE_MODELS_FILE: {file} cannot be read: {error}") from error
     return _parse_limits(document.get("limits") if isinstance(document, Mapping) else None)
-
-
-def _read_text(file: Path) -> str:
-    content = file.read_bytes()
-    return content.decode(detect_encoding(content))
 
 
 def parse_model_config(text: str) -> Configuration:

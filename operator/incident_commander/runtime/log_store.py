@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import structlog
 
+from incident_commander.bundles._encoding import read_text_file
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports.log_store import LogStore
 from incident_commander.runtime.drivers import parse_entries, read_yaml
@@ -15,7 +16,7 @@ def load_log_store(settings: Settings) -> LogStore | None:
     if (file := settings.log_store_file) is None:
         return None
     try:
-        return parse_log_store(file.read_text(encoding="utf-8"))
+        return parse_log_store(read_text_file(file))
     except (OSError, UnicodeDecodeError, ConfigurationError) as error:
         raise ConfigurationError(f"{PREFIX}LOG_STORE_FILE: {file}: {error}") from error
 

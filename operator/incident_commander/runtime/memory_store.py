@@ -8,6 +8,7 @@ from contextlib import closing
 from pathlib import Path
 
 from incident_commander.adapters.memory import DRIVERS
+from incident_commander.bundles._encoding import read_text_file
 from incident_commander.coordinator.memory_search import FindNearest, MemorySearcher
 from incident_commander.coordinator.unusable_settings import InvalidSettingsReporter
 from incident_commander.errors import ConfigurationError, StoreError
@@ -33,7 +34,7 @@ def load_search(path: Path) -> FindNearest:
     """Return the search function of a local store, or of the service that a YAML file describes."""
     if path.suffix.lower() not in (".yaml", ".yml"):
         return lambda text, limit: asyncio.to_thread(_search_local_store, path, text, limit)
-    config = {"store": read_yaml(path.read_text(encoding="utf-8-sig"))}
+    config = {"store": read_yaml(read_text_file(path))}
     return parse_entries(config, DRIVERS, "a store", "{type: opensearch, url: ...}")["store"].make().nearest
 
 

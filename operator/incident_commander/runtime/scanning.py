@@ -11,6 +11,7 @@ import structlog
 
 from incident_commander.adapters.telemetry.predictions import ScannerMetrics
 from incident_commander.api.prediction import PredictedSeries
+from incident_commander.bundles._encoding import read_text_file
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.gateway.health import HealthServer
 from incident_commander.gateway.predictions import PREDICTIONS_PATH
@@ -70,7 +71,7 @@ async def post_to_gateway(settings: Settings, path: str, body: object) -> None:
     """Post a JSON body, rereading the token and certificate because they rotate. Raises ``NotDelivered``."""
     url, token = (settings.scanner_gateway_url or "").rstrip("/") + path, settings.scanner_token_file
     try:
-        headers = {"Authorization": f"Bearer {token.read_text().strip()}"} if token else {}
+        headers = {"Authorization": f"Bearer {read_text_file(token).strip()}"} if token else {}
         tls = None
         if settings.scanner_ca_file:
             tls = ssl.create_default_context(cafile=settings.scanner_ca_file)

@@ -16,6 +16,7 @@ from incident_commander.adapters.destinations.http import Poster, Request
 from incident_commander.adapters.options import parse_address
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.api.meta import format_time
+from incident_commander.bundles._encoding import read_text_file
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Driver, Notice, Options
 
@@ -73,12 +74,12 @@ def _build_headers(options: Options, key: str) -> dict[str, str]:
     # The key is a string as in RFC 8941 (draft-ietf-httpapi-idempotency-key-header-07).
     headers = {"Content-Type": "application/json", "Idempotency-Key": f'"{key}"'}
     if "tokenFile" in options:
-        headers["Authorization"] = f"Bearer {Path(options['tokenFile']).read_text().strip()}"
+        headers["Authorization"] = f"Bearer {read_text_file(Path(options['tokenFile'])).strip()}"
     return headers
 
 
 def _load_url(options: Options) -> URL:
     """Load the webhook URL. A ``ConfigurationError`` never includes the URL, which may be secret."""
-    text = Path(options["urlFile"]).read_text() if "urlFile" in options else options.get("url", "")
+    text = read_text_file(Path(options["urlFile"])) if "urlFile" in options else options.get("url", "")
     names = "the webhook's address (url or urlFile; INCIDENT_COMMANDER_NOTIFY_URL or …_URL_FILE)"
     return parse_address(text.strip(), names)

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import BinaryIO, TextIO
 
 from incident_commander.adapters.options import require_option
-from incident_commander.bundles.parsing import MARK_BYTES, detect_encoding
+from incident_commander.bundles._encoding import MARK_BYTES, detect_encoding
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import AuditEvent, Driver, Options, StoredEvent
 

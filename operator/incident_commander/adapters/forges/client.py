@@ -16,6 +16,7 @@ from incident_commander.adapters.destinations.http import parse_retry_after
 from incident_commander.adapters.forges._objects import BlobCache
 from incident_commander.adapters.http_body import read_body
 from incident_commander.adapters.proxy import environment_proxy
+from incident_commander.bundles._encoding import read_text_file
 from incident_commander.errors import ForgeRefused, ForgeUnauthorized, ForgeUnavailable
 from incident_commander.evidence.citing import redact_and_truncate
 from incident_commander.ports import Clock
@@ -52,7 +53,7 @@ class Client:
     def read_credential(self, key: str, *, required: bool = True) -> str:
         """Read a key of the mounted Secret. It is not cached, so rotation needs no restart."""
         try:
-            value = (self._credentials / key).read_text().strip()
+            value = read_text_file(self._credentials / key).strip()
         except (OSError, ValueError):
             value = ""
         if required and not value:

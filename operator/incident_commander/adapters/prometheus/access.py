@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from incident_commander.adapters.tls import ClientTls
+from incident_commander.bundles._encoding import read_text_file
 from incident_commander.errors import ConfigurationError, MetricsUnavailable
 from incident_commander.settings import PREFIX, Settings
 
@@ -79,6 +80,6 @@ class PrometheusAccess:
 
 def _read_file(setting: str, path: Path) -> str:
     try:
-        return path.read_text(encoding="utf-8")
+        return read_text_file(path)
     except (OSError, UnicodeDecodeError) as error:
         raise MetricsUnavailable(f"{PREFIX}{setting}: {error}") from error

@@ -14,6 +14,7 @@ from yarl import URL
 from incident_commander.adapters.http_body import read_body
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.adapters.tls import ClientTls
+from incident_commander.bundles._encoding import read_text_file
 from incident_commander.errors import ConfigurationError, TracesUnavailable
 from incident_commander.evidence.spans import parse_otlp
 from incident_commander.ports import Span
@@ -54,7 +55,7 @@ class TraceStore:
         """Return the request headers. The file is read each time, so that credentials can be rotated."""
         headers = {"Accept": "application/json", **({"Authorization": self._login} if self._login else {})}
         path = self._settings.traces_headers_file
-        for number, line in enumerate(path.read_text(encoding="utf-8").splitlines() if path else (), 1):
+        for number, line in enumerate(read_text_file(path).splitlines() if path else (), 1):
             name, colon, value = line.partition(":")
             if colon:
                 headers[name.strip()] = value.strip()

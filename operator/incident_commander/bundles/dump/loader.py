@@ -9,6 +9,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from incident_commander.api import kinds
+from incident_commander.bundles._encoding import decode_text, detect_encoding
 from incident_commander.bundles.bundle import Bundle
 from incident_commander.bundles.dump.files import Extent, ExtentFolder, Spool, read_chunks
 from incident_commander.bundles.dump.inventory import Inventory, guess_kind
@@ -18,7 +19,6 @@ from incident_commander.bundles.dump.sources import DumpLimits, Source, is_archi
 from incident_commander.bundles.folder import BundleFileError
 from incident_commander.bundles.layout import FOLDERS, MANIFEST, OBJECTS, VERSION, log_path
 from incident_commander.bundles.mixed import SUFFIXES, parse_documents
-from incident_commander.bundles.parsing import decode_text, detect_encoding
 from incident_commander.bundles.pasted.logs import has_log_records
 from incident_commander.bundles.pasted.paste import MAX_BYTES, build_bundle, is_paste
 from incident_commander.errors import BundleError

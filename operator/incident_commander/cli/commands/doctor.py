@@ -11,6 +11,7 @@ from typing import Annotated
 import typer
 
 from incident_commander.api.names import DNS_LABEL, OPERATOR_NAMESPACE
+from incident_commander.bundles._encoding import read_text_file
 from incident_commander.cli.options import (
     ContextOption,
     KubeconfigOption,
@@ -100,7 +101,7 @@ def examine_cluster(
         if value and not re.fullmatch(pattern, value, re.ASCII):
             raise typer.BadParameter(f"expected {example}", param_hint=option)
     try:
-        token = token_file.read_text().strip() if token_file is not None else None
+        token = read_text_file(token_file).strip() if token_file is not None else None
     except (OSError, UnicodeDecodeError) as error:
         raise typer.BadParameter(f"{token_file} cannot be read: {error}", param_hint="--token-file") from None
     options = DoctorOptions(

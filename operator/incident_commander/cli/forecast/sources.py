@@ -11,7 +11,7 @@ from pathlib import Path
 
 from incident_commander.adapters.prometheus.access import PrometheusAccess
 from incident_commander.adapters.prometheus.bulk import BulkPrometheus, parse_matrix
-from incident_commander.bundles.parsing import MARK_BYTES, detect_encoding
+from incident_commander.bundles._encoding import MARK_BYTES, detect_encoding
 from incident_commander.cli.forecast.table import parse_table
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.progress import show_progress

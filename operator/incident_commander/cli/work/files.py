@@ -7,7 +7,7 @@ from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 
-from incident_commander.bundles.parsing import MARK_BYTES, detect_encoding
+from incident_commander.bundles._encoding import MARK_BYTES, detect_encoding
 from incident_commander.cli.work.failure import CommandError
 from incident_commander.evidence._manifests.loader import Dialect, DocumentError, LimitError, load_documents
 from incident_commander.evidence._manifests.scalars import resolve_stored_scalar

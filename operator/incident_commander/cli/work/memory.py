@@ -18,6 +18,7 @@ from incident_commander.adapters.memory import DRIVERS
 from incident_commander.adapters.memory.imports import MAX_IMPORT_BYTES, read
 from incident_commander.adapters.memory.imports.post_mortem import WRITTEN, WRITTEN_BEFORE
 from incident_commander.api.pattern import Pattern
+from incident_commander.bundles._encoding import read_text_file
 from incident_commander.cli.options import HistoryLocation, Output
 from incident_commander.cli.render.memory import MemoryView
 from incident_commander.cli.render.text import styled
@@ -83,7 +84,7 @@ def _is_service(path: Path) -> bool:
 
 def _open_service(path: Path) -> PatternStore:
     try:
-        config = yaml.safe_load(path.read_text(encoding="utf-8-sig"))
+        config = yaml.safe_load(read_text_file(path))
     except (OSError, ValueError, yaml.YAMLError) as error:
         raise StoreError(f"{path} cannot be read: {' '.join(str(error).split())}") from error
     options = {str(name): str(value) for name, value in config.items()} if isinstance(config, dict) else {}

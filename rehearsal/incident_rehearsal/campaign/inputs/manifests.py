@@ -13,8 +13,9 @@ import yaml
 
 from incident_commander.api.kinds import Kind, find_kind
 from incident_commander.bundles import layout
+from incident_commander.bundles._encoding import decode_text
 from incident_commander.bundles.mixed import SUFFIXES, ObjectLoader
-from incident_commander.bundles.parsing import MAX_DEPTH, decode_text
+from incident_commander.bundles.parsing import MAX_DEPTH
 from incident_commander.errors import IncidentCommanderError
 from incident_commander.evidence._manifests.syntax import explain_yaml_error
 from incident_commander.evidence.kube import fields

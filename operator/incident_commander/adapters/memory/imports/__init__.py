@@ -15,7 +15,8 @@ from pydantic import ValidationError
 from incident_commander.adapters.memory.imports import exported, incident_io, pagerduty, post_mortem
 from incident_commander.adapters.memory.imports.entry import Unusable
 from incident_commander.api.pattern import Pattern
-from incident_commander.bundles.parsing import decode_text, is_too_deep
+from incident_commander.bundles._encoding import decode_text
+from incident_commander.bundles.parsing import is_too_deep
 
 MAX_IMPORT_BYTES = 64 * 1024 * 1024
 """Maximum file size, about 50,000 incidents."""
