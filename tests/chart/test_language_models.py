@@ -95,3 +95,17 @@ def test_a_task_may_name_one_of_the_models_that_a_region_stands_for(tmp_path: Pa
     found = render(tmp_path, models={"aws": AWS, "near": EMBEDS}, tasks=tasks)
     told = parse_model_config(found["ConfigMap", "language-models"]["data"]["language-models.yaml"])
     assert (told.routes["explain"], told.routes["summary"]) == (["aws-pro"], [])
+
+
+@pytest.mark.parametrize("value", ["sk-a1b2c3", "https://hooks.example/a1b2c3"])
+def test_a_credential_in_place_of_its_file_is_refused_without_showing_it(tmp_path: Path, value: str) -> None:
+    with pytest.raises(HelmError, match=r"apiKeyFile of large.*Secret") as refusal:
+        render(tmp_path, models={"large": {"type": "openai", "model": "m", "apiKeyFile": value}})
+    assert "a1b2c3" not in str(refusal.value)
+
+
+@pytest.mark.parametrize("path", ["/vault/secrets/key", "vault/key", "./key"])
+def test_the_path_of_a_mounted_file_is_kept(tmp_path: Path, path: str) -> None:
+    rendered = render(tmp_path, models={"large": {"type": "openai", "model": "m", "apiKeyFile": path}})
+    config = yaml.safe_load(rendered["ConfigMap", "language-models"]["data"]["language-models.yaml"])
+    assert config["models"]["large"]["apiKeyFile"] == path

@@ -340,6 +340,9 @@ mounts: []
 {{- range $name, $options := .products -}}
 {{- $told := dict -}}
 {{- range $option, $value := $options -}}
+{{- if and (hasSuffix "File" $option) (kindIs "string" $value) (regexMatch "^[^/]+$|://" (toString $value)) -}}
+{{- fail (printf "%s of %s (%s) is not a path, and would be stored in a ConfigMap; put the credential in a Secret and set %s: {name: SECRET, key: KEY}" $option $name (base $.folder) $option) -}}
+{{- end -}}
 {{- $path := printf "%s/%s/%s" $.folder $name $option -}}
 {{- $_ := set $told $option (kindIs "map" $value | ternary $path $value) -}}
 {{- end -}}
