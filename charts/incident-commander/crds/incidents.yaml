@@ -1646,6 +1646,62 @@ spec:
                             description: For the cause Unknown, the advice on a quoted error.
                             type: string
                             maxLength: 256
+                      explanation:
+                        description: The result of comparing a hypothesis with the failure.
+                        type: object
+                        x-kubernetes-map-type: atomic
+                        required: [certainty]
+                        properties:
+                          certainty:
+                            description: >-
+                              How well a hypothesis explains the failure. A Remark is a finding that does not explain it.
+                            type: string
+                            enum: [Confirmed, Suspected, NotIdentified, Remark, Refuted]
+                          reason:
+                            description: The row of the cause table that decided the certainty.
+                            type: string
+                            maxLength: 256
+                          error:
+                            description: The error that belongs to the failure. Omitted if none does.
+                            type: object
+                            x-kubernetes-map-type: atomic
+                            required: [kind, ref]
+                            properties:
+                              kind:
+                                description: Where the fact was read.
+                                type: string
+                                enum: [Object, Event, Metric, Log, Alert, Note]
+                              ref:
+                                description: >-
+                                  Kind/namespace/name of an object or of an event's object, the PromQL query, Pod/namespace/name/container
+                                  of a log, or the alert's name.
+                                type: string
+                                maxLength: 1024
+                              path:
+                                description: Field path in the object, the Event's reason, or the log line number.
+                                type: string
+                                maxLength: 1024
+                              value:
+                                description: The observed field value, measurement with unit, or log line.
+                                type: string
+                                maxLength: 1024
+                              resourceVersion:
+                                description: resourceVersion at which the object was read.
+                                type: string
+                                maxLength: 256
+                          link:
+                            description: Why the cause explains the failure, or why it does not.
+                            type: string
+                            maxLength: 256
+                          scope:
+                            description: >-
+                              What the failing requests or pods have in common: a route, a revision, a node or a zone.
+                            type: string
+                            maxLength: 256
+                          command:
+                            description: A read-only command whose output would confirm a suspected cause.
+                            type: string
+                            maxLength: 256
                 gaps:
                   description: Evidence that could not be read.
                   type: array

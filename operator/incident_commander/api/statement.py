@@ -110,6 +110,32 @@ class Brief(Model):
     """For the cause Unknown, the advice on a quoted error."""
 
 
+class Certainty(enum.StrEnum):
+    """How well a hypothesis explains the failure. A Remark is a finding that does not explain it."""
+
+    CONFIRMED = "Confirmed"
+    SUSPECTED = "Suspected"
+    NOT_IDENTIFIED = "NotIdentified"
+    REMARK = "Remark"
+    REFUTED = "Refuted"
+
+
+class Explanation(Model):
+    """The result of comparing a hypothesis with the failure."""
+
+    certainty: Certainty
+    reason: ShortText = ""
+    """The row of the cause table that decided the certainty."""
+    error: Citation | None = None
+    """The error that belongs to the failure. Omitted if none does."""
+    link: ShortText = ""
+    """Why the cause explains the failure, or why it does not."""
+    scope: ShortText = ""
+    """What the failing requests or pods have in common: a route, a revision, a node or a zone."""
+    command: ShortText = ""
+    """A read-only command whose output would confirm a suspected cause."""
+
+
 class Hypothesis(Model):
     """A possible cause."""
 
@@ -130,6 +156,7 @@ class Hypothesis(Model):
     checks: Annotated[list[HypothesisCheck], Field(max_length=4)] | None = None
     """Checks that passed or failed. A check that the evidence cannot decide is omitted."""
     brief: Brief | None = None
+    explanation: Explanation | None = None
 
 
 class AlertState(enum.StrEnum):
