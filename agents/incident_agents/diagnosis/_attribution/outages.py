@@ -62,6 +62,17 @@ class Outage:
         """The period in which the outage began, according to the series that showed it first."""
         return min(filter(None, (symptom.onset for symptom in self.on_path)), key=lambda period: period[::-1])
 
+    @property
+    def failed_per_second(self) -> float | None:
+        """The failed or slow requests per second since the onset, or None if the series does not count requests.
+
+        A latency does not show how many requests are slow, so all of them count.
+        """
+        level = self.symptom.level
+        if level is None or level.requests_per_second is None:
+            return None
+        return level.requests_per_second * (level.value if self.symptom.quantity.is_ratio else 1)
+
     def is_healthy_at(self, refs: Set[str]) -> bool:
         """Return True if the alert's quantity is steady at one of the workloads, and none of them got worse."""
         steady = (reading for reading in self.steady if reading.symptom.quantity is self.symptom.quantity)

@@ -37,6 +37,14 @@ class Step:
         return (value - self.before) / (self.after - self.before)
 
 
+@dataclass(frozen=True, slots=True)
+class Level:
+    """An error ratio or latency since its onset."""
+
+    value: float
+    requests_per_second: float | None
+
+
 def find_step(points: Points, sign: int, threshold: float | None) -> Step | None:
     """Return the start of the latest deterioration, or None if the series has no baseline that differs from it."""
     times, values = [at for at, _ in points], [sign * value for _, value in points]

@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 import enum
+import math
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from functools import cached_property
-from statistics import median
+from statistics import fmean, median
 
 from incident_commander.evidence._promql_syntax import Aggregate, Call, Matcher, Node, PromQLError, Selector, parse
 from incident_commander.evidence._symptoms import tree
-from incident_commander.evidence._symptoms.steps import Points, Step, average, find_step
+from incident_commander.evidence._symptoms.steps import Level, Points, Step, average, find_step
 from incident_commander.evidence.promql import METRIC_NAME
 
 _MAX_NOUN_LENGTH = 140
@@ -95,6 +96,24 @@ class Symptom:
             return None
         lag = self.scrape_seconds * (2 if self.began_as_new_series else 1) + _REQUEST_SECONDS
         return self.step.last_normal_at - lag, self.step.first_bad_at
+
+    @cached_property
+    def level(self) -> Level | None:
+        """The level since the onset, which every output states. None without a step."""
+        return self.step and self.measure_level(self.step, math.inf)
+
+    def measure_level(self, step: Step, until: float) -> Level:
+        """Measure the requests from a step to a Unix time, leaving out samples whose range began before the step."""
+        since = [point for point in self.points if step.first_bad_at <= point[0] <= until]
+        if not (self.traffic and self.quantity.is_service_level):
+            return Level(step.after, None)
+        last_bad_at = max(at for at, value in since if step.scale(value) >= _MIN_ONGOING_LEVEL)
+        settled_at = min(last_bad_at, step.first_bad_at + self.window_seconds - self.scrape_seconds)
+        traffic = dict(self.traffic)
+        values, rates = zip(
+            *((v, traffic.get(at, 0)) for at, v in since if settled_at <= at <= last_bad_at), strict=True
+        )
+        return Level(fmean(values, rates), fmean(rates)) if sum(rates) > 0 else Level(step.after, None)
 
     @property
     def is_total_failure(self) -> bool:
