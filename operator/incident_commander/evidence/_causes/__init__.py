@@ -1,0 +1,1 @@
+"""The cause table, which compares a finding with the failure."""

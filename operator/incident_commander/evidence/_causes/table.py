@@ -1,0 +1,76 @@
+"""The cause table. To change which finding is a cause, correct a row here or the fact that it reads."""
+
+from __future__ import annotations
+
+from enum import Enum
+from functools import cache
+
+from incident_commander.api._decision_table import Row, find_row
+from incident_commander.api.statement import Certainty, Explanation
+from incident_commander.evidence._causes.facts import (
+    FITS,
+    Basis,
+    CauseFacts,
+    Fit,
+    FixResult,
+    Path,
+    Rival,
+    Standing,
+    Timing,
+)
+
+
+class Rule(Enum):
+    """Each row's reason."""
+
+    REVERT_VERIFIED = "Reverting the change ended the failure."
+    REVERT_USELESS = "The change was reverted and the failure continued, so it is not the sole cause."
+    LASTING_DAMAGE = "Reverting the change did not help, but it may have left lasting damage."
+    ENDED = "The evidence is out of date."
+    NO_FAILURE = "Nothing is failing."
+    OFF_PATH = "It cannot affect what is failing."
+    NO_IMPACT = "No workload that depends on this setting is failing."
+    UNCHANGED = "It does not set the failure apart from normal operation."
+    BACKGROUND = "The error does not belong to the failure."
+    OLDER = "The error has been logged for a long time, and newer evidence explains the failure."
+    OUTRANKED = "It is an effect, or its evidence is too weak."
+    REPORTED = "The failure itself identifies the cause."
+    CORROBORATED = "The defect is observed, and the failure's own error agrees with it."
+    PLAUSIBLE = "It could cause the failure, but nothing proves that it did."
+
+
+CAUSE_TABLE: tuple[Row[Rule, Certainty], ...] = (
+    Row(Rule.REVERT_VERIFIED, Certainty.CONFIRMED, FixResult.RECOVERED),
+    Row(Rule.REVERT_USELESS, Certainty.REFUTED, FixResult.UNCHANGED),
+    Row(Rule.LASTING_DAMAGE, Certainty.SUSPECTED, FixResult.LASTING),
+    Row(Rule.ENDED, Certainty.REMARK, Timing.ENDED),
+    Row(Rule.NO_FAILURE, Certainty.REMARK, Standing.NONE),
+    Row(Rule.OFF_PATH, Certainty.REMARK, Path.NONE | Path.OTHER_KIND),
+    Row(Rule.NO_IMPACT, Certainty.REMARK, Basis.LATENT, ~Path.DIRECT),
+    Row(Rule.UNCHANGED, Certainty.REMARK, Timing.UNCHANGED),
+    Row(Rule.BACKGROUND, Certainty.REMARK, Basis.LOGGED, Fit.BACKGROUND),
+    Row(Rule.OLDER, Certainty.REMARK, Basis.LOGGED, Fit.STEADY, Rival.RECENT),
+    Row(Rule.OUTRANKED, Certainty.REMARK, Rival.BETTER),
+    Row(Rule.REPORTED, Certainty.CONFIRMED, Standing.NEW, Path.DIRECT, Basis.REPORTED, Rival.NONE),
+    Row(Rule.CORROBORATED, Certainty.CONFIRMED, Standing.NEW, Path.DIRECT, Basis.OBSERVED, FITS, Rival.NONE),
+    Row(Rule.PLAUSIBLE, Certainty.SUSPECTED),
+)
+
+
+@cache
+def judge_cause(facts: CauseFacts) -> Row[Rule, Certainty]:
+    """Return the row that decides whether a finding is a cause."""
+    return find_row(CAUSE_TABLE, facts)
+
+
+def explain_row(row: Row[Rule, Certainty]) -> Explanation:
+    """Return a row's certainty, with its name in CamelCase and its reason as a clause."""
+    reason = row.rule.value
+    return Explanation(
+        certainty=row.decision, reason=row.rule.name.title().replace("_", ""), link=reason[0].lower() + reason[1:-1]
+    )
+
+
+def explain_result(result: FixResult) -> Explanation:
+    """Return what the result of a revert proves about the reverted change."""
+    return explain_row(judge_cause(CauseFacts(result=result)))
