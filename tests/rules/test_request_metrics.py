@@ -15,10 +15,11 @@ from incident_commander.evidence import namespace_queries
 from incident_commander.evidence._requests.catalogue import FAMILIES
 from incident_commander.evidence._requests.counts import read_counts
 from incident_commander.evidence._requests.discovery import discover_sources, survey_sources
-from incident_commander.evidence._requests.expressions import build_condition, format_signal
+from incident_commander.evidence._requests.expressions import format_signal
 from incident_commander.evidence._requests.namespace import read_other_sources
 from incident_commander.evidence._requests.sources import RequestSignal
 from incident_commander.evidence._symptoms.reader import SymptomReader
+from incident_commander.evidence._symptoms.regressions import build_condition
 from incident_commander.ports import Query
 from tests.rules import promtool
 from tests.unit.cli.doctor.test_preview import deploy

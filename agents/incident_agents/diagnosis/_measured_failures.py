@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 import numpy as np
 
+from incident_agents.diagnosis._attribution.outages import find_unalerted_outages
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.localise.ranking import localise
 from incident_agents.diagnosis.metrics.measures import Measure
@@ -22,6 +23,8 @@ _MIN_GROWTH_SECONDS, _MIN_GROWTH_MESSAGES, _MAX_SAMPLE_AGE_SECONDS = 1800, 100, 
 
 def iter_degraded_requests(case: Case) -> Iterator[Symptom]:
     """Yield the large, ongoing rises in errors or latency, even if their origin is uncertain."""
+    for outage in () if case.is_alert_triggered else find_unalerted_outages(case):
+        yield Symptom(outage.describe(), frozenset({outage.workload.ref}), citations=(outage.cite(),))
     for suspect in (suspect for suspect in localise(case) if suspect.is_significant):
         workload = suspect.workload
         for shift in suspect.changes if case.is_in_scope(workload.ref, workload.namespace) else ():

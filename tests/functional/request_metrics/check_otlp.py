@@ -16,10 +16,10 @@ from incident_commander.doctor._preview.request_metrics import read_request_cove
 from incident_commander.doctor._prometheus import PrometheusReader
 from incident_commander.evidence._requests.counts import read_counts
 from incident_commander.evidence._requests.discovery import survey_sources
-from incident_commander.evidence._requests.expressions import build_condition
 from incident_commander.evidence._requests.namespace import ERRORS, LATENCY, read_other_sources
 from incident_commander.evidence._requests.sources import RequestSignal, find_source
 from incident_commander.evidence._symptoms.reader import SymptomReader
+from incident_commander.evidence._symptoms.regressions import build_condition
 from incident_commander.evidence.namespace_queries import build_namespace_queries
 from tests.ports import free_port
 from tests.unit.evidence.fakes import FakeCluster

@@ -172,3 +172,16 @@ def test_the_wait_is_not_shortened_while_recreated_pods_are_starting():
     target = replace(serve(errors=step(0, 1)), pods=build_pods(serving=0))
     change = Change(WRITE, WRITE + timedelta(seconds=60), build_pods(), rolled_out_at=WRITE)
     assert check_service(ServiceHistory(WRITE + timedelta(seconds=120), target), change).reason == "Unsettled"
+
+
+@pytest.mark.parametrize("scrape", [15, 30, 60])
+@pytest.mark.parametrize("age", [20, 26, 50, 100])
+def test_a_young_outage_that_continues_is_not_made_worse_by_the_fix(scrape, age):
+    target = serve(lambda t: min(1, max(0, (t + age) / scrape)), scrape=scrape)
+    check = check_service(ServiceHistory(WRITE + timedelta(minutes=4), target), Change(WRITE, WRITE, build_pods()))
+    assert (check.reason, check.message) == ("Unchanged", "Deployment/api fails 100% of requests (100% before)")
+
+
+@pytest.mark.parametrize(("age", "level"), [(60, 0.4), (30, 0.05)])
+def test_a_fix_can_still_worsen_a_young_outage(age, level):
+    assert follow(serve(lambda t: 0 if t <= -age else level if t <= 0 else 1))[0] == "Worse"

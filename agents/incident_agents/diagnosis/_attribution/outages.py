@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence, Set
+from collections.abc import Iterable, Iterator, Sequence, Set
 from dataclasses import dataclass
 
 from incident_agents.diagnosis.case import Case, cached_per_case, group_by
@@ -19,6 +19,7 @@ from incident_commander.evidence._symptoms.calls import iter_implied_calls
 from incident_commander.evidence._symptoms.reader import POD_LABELS, SYMPTOM_QUERY
 from incident_commander.evidence._symptoms.steps import Step
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_commander.evidence._symptoms.unalerted import estimate_failures, is_failure
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.series import inline
 from incident_commander.ports import Query
@@ -38,7 +39,7 @@ class Reading:
 
 @dataclass(frozen=True, slots=True)
 class Outage:
-    """An alert's ongoing step."""
+    """An ongoing step in an alert's series or in a workload's requests."""
 
     symptom: Symptom
     step: Step
@@ -91,22 +92,55 @@ class Outage:
 
 @cached_per_case
 def find_outages(case: Case) -> Iterator[Outage]:
-    """Yield the latest ongoing step of each alerting workload, preferring errors and latency to other values."""
-    if not case.evidence.symptoms:
+    """Yield the latest ongoing step of each failing workload, those with an alert first.
+
+    An Incident has only the outages of its alerts, because plans rest on them and verification follows those series.
+    """
+    yield from _find_alerted_outages(case)
+    if case.incident is None:
+        yield from find_unalerted_outages(case)
+
+
+@cached_per_case
+def find_unalerted_outages(case: Case) -> Iterator[Outage]:
+    """Yield the request failures that no alert's series covers. After a fix, verification measures them instead."""
+    if case.evidence.since is not None:
         return
-    readings = [_resolve(case, symptom) for symptom in case.evidence.symptoms]
-    firing = {alert.fingerprint for alert in case.alerts if is_firing(case, alert)}
+    readings = list(_list_readings(case))
+    measured = {(r.subject, r.symptom.quantity) for r in readings if r.symptom.traffic}
+    estimated = (_resolve(case, symptom) for symptom in estimate_failures(case.evidence.series, case.now))
+    readings += [r for r in estimated if (r.subject, r.symptom.quantity) not in measured]
+    alerted = (outage for outage in _find_alerted_outages(case) if outage.symptom.quantity.is_service_level)
+    covered = {reading.subject for outage in alerted for reading in outage.stepped}
+    yield from _group_outages(
+        case, readings, (r for r in readings if r.subject not in covered and is_failure(r.symptom))
+    )
+
+
+@cached_per_case
+def _find_alerted_outages(case: Case) -> Iterator[Outage]:
+    if readings := _list_readings(case):
+        firing = {alert.fingerprint for alert in case.alerts if is_firing(case, alert)}
+        yield from _group_outages(case, readings, (r for r in readings if r.symptom.fingerprint in firing))
+
+
+@cached_per_case
+def _list_readings(case: Case) -> list[Reading]:
+    return [_resolve(case, symptom) for symptom in case.evidence.symptoms]
+
+
+def _group_outages(case: Case, readings: Sequence[Reading], candidates: Iterable[Reading]) -> Iterator[Outage]:
+    """Yield the latest ongoing step of each candidate's workload, preferring errors and latency to other values."""
     ongoing = [reading for reading in readings if reading.symptom.is_ongoing(case.now)]
-    alerting = (r for r in ongoing if r.symptom.fingerprint in firing and r.subject in case.by_ref)
-    graph = build_request_graph(case)
-    for ref, group in group_by(alerting, lambda reading: reading.subject).items():
+    failing = (r for r in candidates if r in ongoing and r.subject in case.by_ref)
+    for ref, group in group_by(failing, lambda reading: reading.subject).items():
         latest = max(group, key=lambda r: (r.symptom.quantity.is_service_level, r.symptom.onset))
         together = [r for r in group if _began_together(r.symptom, latest.symptom)]
         main = min(together, key=lambda r: (list(Quantity).index(r.symptom.quantity), r.symptom.onset))
         others = [r for r in readings if r is not main and r.symptom.quantity.is_service_level]
         stepped = [r for r in others if r in ongoing and _began_together(r.symptom, main.symptom)]
         # A proxy or probe in the namespace is part of the path, although only what it measures can be a dependency.
-        path = transitive_callees(graph, ref) | {ref, main.exporter}
+        path = transitive_callees(build_request_graph(case), ref) | {ref, main.exporter}
         if main.symptom.step and case.is_in_scope(ref, case.by_ref[ref].namespace):
             steady = [r for r in others if r not in ongoing and _has_recent_samples(case, r.symptom)]
             yield Outage(main.symptom, main.symptom.step, case.by_ref[ref], path, [main, *stepped], steady, others)

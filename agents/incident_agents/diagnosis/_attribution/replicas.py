@@ -120,7 +120,8 @@ def _compare_logs(case: Case, outage: Outage, workload: Workload) -> Finding | N
     """Return a finding if some requests fail, and one stateless pod keeps logging errors that its peers do not log."""
     is_stateless = workload.kind == "Deployment" and not has_claims(workload.object) and not detect_datastore(workload)
     symptom = outage.symptom
-    failed = outage.step.after if symptom.sign > 0 else 1 - outage.step.after
+    level = symptom.level.value if symptom.level else outage.step.after
+    failed = level if symptom.sign > 0 else 1 - level
     if not (is_stateless and symptom.quantity.is_ratio and workload.only_newest(list(workload.ready))):
         return None
     read = [pod for pod in workload.ready if any(case.logs(pod))]

@@ -11,7 +11,11 @@ from pydantic import Field
 from incident_agents.diagnosis.workload import Workload
 from incident_agents.investigation._backends import list_backends
 from incident_agents.investigation.scope import CLUSTER_KINDS, Scope, format_moment
-from incident_agents.investigation.tools._support.error_rates import ErrorRate, measure_error_rates
+from incident_agents.investigation.tools._support.error_rates import (
+    ErrorRate,
+    find_request_failures,
+    measure_error_rates,
+)
 from incident_agents.investigation.tools._support.masking import mask
 from incident_agents.investigation.tools.analysis import find_symptoms
 from incident_agents.investigation.tools.tool import Moment, Name, Rows, Search, has_name, list_source_gaps, list_unread
@@ -103,6 +107,7 @@ async def list_workloads(scope: Scope, name: Name = "") -> Rows[WorkloadRow]:
     rates = await measure_error_rates(scope, [pod for workload in workloads for pod in workload.pods])
     failing = {pod for pod, rate in rates.items() if rate.is_failing}
     symptoms = {row.object: row.description for row in find_symptoms(scope)}
+    outages = find_request_failures(scope)
     called = {ref for backend in list_backends(scope) if backend.callers for ref in backend.refs}
     for workload in workloads:
         members = sorted(workload.pods, key=lambda pod: (pods.is_ready(pod), fields.name(pod) not in failing))
@@ -110,6 +115,8 @@ async def list_workloads(scope: Scope, name: Name = "") -> Rows[WorkloadRow]:
         if len(listed) > _MAX_PODS:
             listed[_MAX_PODS:] = [f"and {len(listed) - _MAX_PODS} more"]
         problem = symptoms.get(workload.ref) if failing.isdisjoint(map(fields.name, members)) else "requests fail"
+        if outage := outages.get(workload.ref):
+            problem = outage.symptom.describe()
         is_measured = any(fields.name(pod) in rates for pod in members)
         healthy, status = _judge_health(workload, problem, is_called=workload.ref in called, is_measured=is_measured)
         rows.append(

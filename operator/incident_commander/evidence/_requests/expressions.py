@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from incident_commander.evidence._promql_syntax import Matcher, parse
+from incident_commander.evidence._promql_syntax import Matcher
 from incident_commander.evidence._requests.catalogue import Shape
 from incident_commander.evidence._requests.sources import Matchers, RequestSignal, Source
-from incident_commander.evidence._symptoms.signals import Condition
-from incident_commander.evidence._symptoms.symptom import Quantity
 from incident_commander.evidence.promql import METRIC_NAME
 from incident_commander.evidence.queries import RATE_WINDOW_SECONDS, escape
 
@@ -60,9 +58,3 @@ def format_signal(source: Source, signal: RequestSignal, by: str = "") -> str:
     if source.shape is Shape.MOVING_AVERAGE:
         mean = f"({mean} and max{grouping}({format_settled(source)}))"
     return mean if source.seconds_per_unit == 1 else f"{mean} * {source.seconds_per_unit}"
-
-
-def build_condition(source: Source, signal: RequestSignal) -> Condition:
-    """Return the signal in the form that ``SymptomReader.read`` measures. It is already confined to the workload."""
-    quantity = Quantity.ERROR_RATIO if signal is RequestSignal.ERRORS else Quantity.LATENCY
-    return Condition(parse(format_signal(source, signal)), 1, None, quantity)

@@ -22,7 +22,7 @@ from incident_commander.evidence.kube import fields
 from incident_commander.ports import Cluster, Metrics, Query, Series
 
 RATE, ERRORS, LATENCY = _MEASURES = "request_rate", "request_error_ratio", "request_latency_milliseconds"
-_MEASURE = "request_measure"
+_MEASURE, _OTHER_SOURCES_QUERY = "request_measure", "request_measures"
 _MAX_SOURCES = 6
 
 
@@ -58,11 +58,18 @@ async def read_other_sources(
         measures = [LATENCY] if identity.is_common and source.metric != get_metric(source.timed) else _MEASURES
         by = format_names(identity.label)
         promql = " or ".join(add_label(_format_measure(m, source, by), _MEASURE, m) for m in measures)
-        for series in await metrics.query_range(Query("request_measures", promql), start, end, step_seconds):
+        for series in await metrics.query_range(Query(_OTHER_SOURCES_QUERY, promql), start, end, step_seconds):
             if server := _identify_server(series.labels.get(identity.label, ""), identity.naming, patterns):
                 labels = {"namespace": namespace, **server, "source": source.name}
                 results.setdefault(series.labels[_MEASURE], []).append(Series(labels, series.points))
     return results
+
+
+def list_measure_series(series: Mapping[str, Sequence[Series]], measure: str) -> list[Series]:
+    """Return a measure's series of all sources. A bundle stores the less common ones as Prometheus returned them."""
+    recorded = (s for s in series.get(_OTHER_SOURCES_QUERY, ()) if s.labels.get(_MEASURE) == measure)
+    others = (Series({k: v for k, v in s.labels.items() if k != _MEASURE}, s.points) for s in recorded)
+    return [*series.get(measure, ()), *others]
 
 
 @lru_cache(maxsize=16)

@@ -8,10 +8,8 @@ from dataclasses import dataclass
 
 from incident_commander.api._effect import RequestCounts, ServiceMeasure, WorkloadService, WorkloadState
 from incident_commander.evidence._requests.sources import RequestSignal
-from incident_commander.evidence._service.statistics import add_min_effect, measure_divergence
+from incident_commander.evidence._service.statistics import MIN_EVIDENCE, add_min_effect, weigh_samples
 
-MIN_EVIDENCE = 6.0
-"""A log-likelihood ratio that chance exceeds in about one of 2,000 comparisons of independent requests."""
 MIN_TRAFFIC_RATIO = 0.3
 MIN_ERROR_INCREASE, _MIN_SLOWDOWN_MILLISECONDS = 0.03, 100
 _HALF_VALUE_MILLISECONDS = 2000
@@ -121,7 +119,7 @@ def has_fewer_errors(before: WorkloadService, after: WorkloadService) -> bool:
     pairs = ((old, new) for old in before.requests if (new := later.get(old.source)) and old.requests and new.requests)
     return any(
         old.error_ratio - new.error_ratio >= MIN_ERROR_INCREASE
-        and _weigh(RequestSignal.ERRORS, *((c.error_ratio, c.requests) for c in (old, new))) >= MIN_EVIDENCE
+        and weigh_samples(RequestSignal.ERRORS, *((c.error_ratio, c.requests) for c in (old, new))) >= MIN_EVIDENCE
         for old, new in pairs
     )
 
@@ -153,7 +151,8 @@ def _fails_more(high: RequestCounts, low: RequestCounts, min_evidence: float) ->
     if high.error_ratio < add_min_effect(RequestSignal.ERRORS, low.error_ratio, MIN_ERROR_INCREASE):
         return False
     return (
-        _weigh(RequestSignal.ERRORS, (high.error_ratio, high.requests), (low.error_ratio, low.requests)) >= min_evidence
+        weigh_samples(RequestSignal.ERRORS, (high.error_ratio, high.requests), (low.error_ratio, low.requests))
+        >= min_evidence
     )
 
 
@@ -167,7 +166,7 @@ def _refuses_more(new: RequestCounts, old: RequestCounts, min_evidence: float) -
     usual, ratio = old.client_errors / earlier if earlier else _MAX_USUAL_CLIENT_ERRORS, new.client_errors / later
     if ratio < add_min_effect(RequestSignal.ERRORS, usual, _MIN_CLIENT_ERROR_INCREASE):
         return False
-    return _weigh(RequestSignal.ERRORS, (ratio, later), (usual, earlier or old.requests)) >= min_evidence
+    return weigh_samples(RequestSignal.ERRORS, (ratio, later), (usual, earlier or old.requests)) >= min_evidence
 
 
 def _is_slower(high: RequestCounts, low: RequestCounts, min_evidence: float) -> bool:
@@ -177,13 +176,7 @@ def _is_slower(high: RequestCounts, low: RequestCounts, min_evidence: float) -> 
     slow, fast = high.latency_milliseconds, max(low.latency_milliseconds, 1)
     if slow < add_min_effect(RequestSignal.LATENCY, fast, _MIN_SLOWDOWN_MILLISECONDS):
         return False
-    return _weigh(RequestSignal.LATENCY, (slow, high.requests), (fast, low.requests)) >= min_evidence
-
-
-def _weigh(signal: RequestSignal, *samples: tuple[float, int]) -> float:
-    """Return the log-likelihood ratio that samples, each a level and its requests, have no common level."""
-    pooled = sum(level * requests for level, requests in samples) / sum(requests for _, requests in samples)
-    return sum(requests * measure_divergence(signal, level, pooled) for level, requests in samples)
+    return weigh_samples(RequestSignal.LATENCY, (slow, high.requests), (fast, low.requests)) >= min_evidence
 
 
 def score_requests(counts: RequestCounts) -> float:

@@ -8,7 +8,11 @@ from datetime import datetime
 
 from incident_commander.api._effect import RequestCounts, ServiceMeasure, WorkloadService, WorkloadState
 from incident_commander.evidence._requests.counts import Interval
+from incident_commander.evidence._requests.level import count_since_onset
 from incident_commander.evidence._requests.sources import RequestSignal, Source
+from incident_commander.evidence._service.statistics import measure_divergence
+
+_MAX_CHANCE_EVIDENCE = 2.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,6 +44,17 @@ class RequestSeries:
             latency_milliseconds=round(1000 * sum(i.latency_seconds for i in scraped) / timed) if timed else None,
         )
 
+    def count_at_level(self, start: datetime, end: datetime) -> RequestCounts | None:
+        """Count a period with the error ratio since the onset of its failure, unless that has changed since."""
+        counts = self.count(start, end)
+        if not (counts and counts.failures and (counted := count_since_onset(self.intervals, end.timestamp()))):
+            return counts
+        onset, level = counted
+        evidence = counts.requests * measure_divergence(RequestSignal.ERRORS, counts.error_ratio, level.value)
+        if onset <= start.timestamp() and evidence > _MAX_CHANCE_EVIDENCE:
+            return counts
+        return counts.model_copy(update={"failures": round(level.value * counts.requests)})
+
 
 @dataclass(frozen=True, slots=True)
 class WorkloadHistory:
@@ -58,13 +73,17 @@ class ServiceHistory:
     target: WorkloadHistory
     callers: Sequence[WorkloadHistory] = ()
 
-    def measure(self, start: datetime, end: datetime) -> ServiceMeasure:
-        """Measure a period. Pods have no history, so only a period that ends now includes them."""
+    def measure(self, start: datetime, end: datetime, *, since_onset: bool = False) -> ServiceMeasure:
+        """Measure a period. Pods have no history, so only a period that ends now includes them.
+
+        ``since_onset`` keeps the healthy time before a failure out of the error ratios.
+        """
+        count = RequestSeries.count_at_level if since_onset else RequestSeries.count
         target, *callers = (
             WorkloadService(
                 name=workload.pods.workload.short_ref[:256],
                 pods=workload.pods if end >= self.now else None,
-                requests=[counts for series in workload.series if (counts := series.count(start, end))],
+                requests=[counts for series in workload.series if (counts := count(series, start, end))],
             )
             for workload in (self.target, *self.callers)
         )

@@ -7,6 +7,8 @@ import math
 from incident_commander.evidence._requests.sources import RequestSignal
 
 EPSILON = 1e-9
+MIN_EVIDENCE = 6.0
+"""A log-likelihood ratio that chance exceeds in about one of 2,000 comparisons of independent requests."""
 _MIN_FACTOR = 2.0
 _MIN_INCREASE = {RequestSignal.ERRORS: 0.01, RequestSignal.LATENCY: 0.02}
 
@@ -24,3 +26,9 @@ def measure_divergence(signal: RequestSignal, level: float, expected: float) -> 
         return level / expected - 1 - math.log(level / expected)
     level, expected = min(level, 1 - EPSILON), min(expected, 1 - EPSILON)
     return level * math.log(level / expected) + (1 - level) * math.log((1 - level) / (1 - expected))
+
+
+def weigh_samples(signal: RequestSignal, *samples: tuple[float, float]) -> float:
+    """Return the log-likelihood ratio that samples, each a level and its requests, have no common level."""
+    pooled = sum(level * requests for level, requests in samples) / sum(requests for _, requests in samples)
+    return sum(requests * measure_divergence(signal, level, pooled) for level, requests in samples)

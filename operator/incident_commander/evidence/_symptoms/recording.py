@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 
+from incident_commander.evidence._requests.counts import Interval
 from incident_commander.evidence._symptoms.steps import Points
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.ports import Series
@@ -32,6 +34,10 @@ def encode_symptoms(symptoms: Iterable[Symptom]) -> Iterator[Series]:
         parts += [("traffic", Series({}, symptom.traffic))] if symptom.traffic else []
         for label, groups in symptom.splits.items():
             parts += [("split", Series({label: name}, points)) for name, points in groups.items()]
+        for pod in sorted({interval.pod for interval in symptom.counts}):
+            own = [interval for interval in symptom.counts if interval.pod == pod]
+            parts.append(("requests", Series({"pod": pod}, [(i.end, i.requests) for i in own])))
+            parts.append(("failures", Series({"pod": pod}, [(i.end, i.failures) for i in own])))
         yield from (Series({**s.labels, _INDEX: str(index), _PART: part}, s.points) for part, s in parts)
 
 
@@ -55,6 +61,12 @@ def _decode(parts: dict[str, list[Series]]) -> Symptom:
     for series in parts.get("split", ()):
         for label, name in series.labels.items():
             splits.setdefault(label, {})[name] = series.points
+    counts = [
+        Interval(end, requests.labels.get("pod", ""), total, failed)
+        for requests, failures in zip(parts.get("requests", ()), parts.get("failures", ()), strict=True)
+        for (end, total), (_, failed) in zip(requests.points, failures.points, strict=True)
+        if 0 <= failed <= total < math.inf
+    ]
     return Symptom(
         fingerprint=settings["fingerprint"],
         metric=settings["metric"],
@@ -70,4 +82,5 @@ def _decode(parts: dict[str, list[Series]]) -> Symptom:
         labels=parts["labels"][0].labels,
         began_as_new_series=settings["began_as_new_series"] == "True",
         is_refusal=settings.get("is_refusal") == "True",
+        counts=tuple(sorted(counts, key=lambda interval: interval.end)),
     )

@@ -51,7 +51,8 @@ def assess_recovery(symptom: Symptom, fixed_at: datetime, settled_at: datetime, 
     current = average(symptom.points, start)
     if current is None:
         return Recovery(Course.UNKNOWN, f"{symptom.noun} has no recent samples from after the fix")
-    value, bad, baseline = map(symptom.format_value, (current, step.after, step.before))
+    level = symptom.measure_level(step, fixed_at.timestamp())
+    value, bad, baseline = map(symptom.format_value, (current, level.value, step.before))
     message = f"{symptom.noun} is {value} ({bad} before the fix, normally {baseline})"
     # A rate that was still climbing at the fix understates the outage.
     climb = (sample for at, sample in symptom.points if 0 <= at - step.first_bad_at <= symptom.window_seconds)

@@ -11,23 +11,25 @@ from bisect import bisect_right
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
-from datetime import datetime
+from datetime import UTC, datetime
 from statistics import median_low
 
 from incident_commander.api import kinds
 from incident_commander.api.detection import REQUEST_SIGNAL_LABEL, REQUEST_SOURCE_LABEL, is_regression
 from incident_commander.api.incident import Alert
-from incident_commander.errors import NotFound
+from incident_commander.errors import NotFound, QueryRefused
 from incident_commander.evidence._promql_syntax import Matcher, parse
 from incident_commander.evidence._requests.catalogue import Shape
+from incident_commander.evidence._requests.counts import read_counts
 from incident_commander.evidence._requests.discovery import discover_sources, read_objects
-from incident_commander.evidence._requests.expressions import build_condition
+from incident_commander.evidence._requests.expressions import format_signal
 from incident_commander.evidence._requests.sources import RequestSignal, Source, find_source
 from incident_commander.evidence._service.statistics import add_min_effect
 from incident_commander.evidence._symptoms import tree
 from incident_commander.evidence._symptoms.reader import SymptomReader
-from incident_commander.evidence._symptoms.signals import shorten_ranges
-from incident_commander.evidence._symptoms.symptom import Symptom
+from incident_commander.evidence._symptoms.signals import Condition, shorten_ranges
+from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_commander.evidence._symptoms.unalerted import SIGNALS
 from incident_commander.evidence.dependencies import iter_calls
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
@@ -38,6 +40,9 @@ from incident_commander.ports import Cluster, Metrics, Object
 
 _MAX_ALERTS, _MAX_SPLITS, _MAX_PEERS = 2, 4, 12
 _BASELINE_SECONDS = 1800
+_MAX_COUNTED_SECONDS, _COUNTED_BASELINE_SECONDS = 900, 300
+"""An older step has enough samples whose range covers only the failure."""
+_MAX_UNALERTED_WORKLOADS = 4
 _DECAY_REQUESTS = 512
 """The time constant of HAProxy's moving average, in requests."""
 
@@ -68,6 +73,7 @@ async def measure_regressions(
             continue
         if peers is None and signal is RequestSignal.LATENCY and source.shape is Shape.MOVING_AVERAGE:
             symptom = await _remove_lag(reader, source, symptom)
+        symptom = await _add_counts(metrics, source, symptom, now)
         symptoms.append(replace(symptom, fingerprint=alert.fingerprint))
         if peers is not None and symptom.step and alert is latest[0]:
             # The other signal shows whether the change ended an outage, and the request rate that a gauge lacks.
@@ -78,6 +84,39 @@ async def measure_regressions(
                 compared += [(peer, s, signal) for s in sources if signal in s.signals][:1]
             symptoms += filter(None, await asyncio.gather(*(_read_peer(reader, *entry) for entry in compared)))
     return symptoms
+
+
+async def measure_unalerted(
+    cluster: Cluster, metrics: Metrics, estimates: Sequence[Symptom], workloads: Sequence[Object], now: datetime
+) -> list[Symptom]:
+    """Measure estimated failures like regressions. Raises ``ClusterError`` or ``MetricsUnavailable``.
+
+    Both the pods and a proxy are read, because pods do not count the requests that hang or never reach them.
+    """
+    objects, reader = await read_objects(cluster, fields.namespace(workloads[0])), SymptomReader(metrics, now, now)
+    signals = sorted({SIGNALS[estimate.quantity] for estimate in estimates})
+    names = {value for estimate in estimates for label, value in estimate.labels.items() if "namespace" not in label}
+
+    async def measure(workload: Object) -> list[Symptom]:
+        best: dict[tuple[RequestSignal, bool], Source] = {}
+        for source in await discover_sources(metrics, workload, objects, now):
+            for signal in (s for s in signals if s in source.signals and source.shape is not Shape.PROBE):
+                best.setdefault((signal, bool(source.pod_label)), source)
+        return [
+            _label(await _add_counts(metrics, source, symptom, now), workload)
+            for (signal, _), source in best.items()
+            if (symptom := await _read_regression(reader, source, signal, now, _MAX_SPLITS))
+        ]
+
+    named_first = sorted(workloads, key=lambda workload: fields.name(workload) not in names)
+    groups = await asyncio.gather(*map(measure, named_first[:_MAX_UNALERTED_WORKLOADS]))
+    return [symptom for group in groups for symptom in group]
+
+
+def build_condition(source: Source, signal: RequestSignal) -> Condition:
+    """Return the signal in the form that ``SymptomReader.read`` measures. It is already confined to the workload."""
+    quantity = Quantity.ERROR_RATIO if signal is RequestSignal.ERRORS else Quantity.LATENCY
+    return Condition(parse(format_signal(source, signal)), 1, None, quantity)
 
 
 def list_peers(objects: Objects, namespace: str, target: str) -> list[Object]:
@@ -122,6 +161,17 @@ async def _read_regression(
     return await reader.read(condition, {}, splits)
 
 
+async def _add_counts(metrics: Metrics, source: Source, symptom: Symptom, now: datetime) -> Symptom:
+    """Add the counts around a recent step in errors. Verification reads the same ones."""
+    step = symptom.step if symptom.quantity is Quantity.ERROR_RATIO else None
+    if step is None or now.timestamp() - step.last_normal_at > _MAX_COUNTED_SECONDS:
+        return symptom
+    start = datetime.fromtimestamp(step.last_normal_at - _COUNTED_BASELINE_SECONDS, UTC)
+    with suppress(QueryRefused):
+        return replace(symptom, counts=await read_counts(metrics, source, start, now))
+    return symptom
+
+
 async def _remove_lag(reader: SymptomReader, source: Source, symptom: Symptom) -> Symptom:
     """Solve a moving average for the mean of each window. At a low request rate, it stays high long after a fix.
 
@@ -141,4 +191,8 @@ async def _remove_lag(reader: SymptomReader, source: Source, symptom: Symptom) -
 
 async def _read_peer(reader: SymptomReader, workload: Object, source: Source, signal: RequestSignal) -> Symptom | None:
     symptom = await reader.read(build_condition(source, signal), {}, 0)
-    return symptom and replace(symptom, labels={"namespace": fields.namespace(workload), "job": fields.name(workload)})
+    return symptom and _label(symptom, workload)
+
+
+def _label(symptom: Symptom, workload: Object) -> Symptom:
+    return replace(symptom, labels={"namespace": fields.namespace(workload), "job": fields.name(workload)})

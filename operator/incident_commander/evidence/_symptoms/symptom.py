@@ -5,13 +5,15 @@ from __future__ import annotations
 import enum
 import math
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from functools import cached_property
 from statistics import fmean, median
 
 from incident_commander.evidence._promql_syntax import Aggregate, Call, Matcher, Node, PromQLError, Selector, parse
+from incident_commander.evidence._requests.counts import Interval
+from incident_commander.evidence._requests.level import count_since_onset
 from incident_commander.evidence._symptoms import tree
 from incident_commander.evidence._symptoms.steps import Level, Points, Step, average, find_step
 from incident_commander.evidence.promql import METRIC_NAME
@@ -83,6 +85,10 @@ class Symptom:
     """Whether an input series appeared at the step. Its rate then shows one scrape later."""
     is_refusal: bool = False
     """Whether the step consists of client errors (4xx), such as denials, rate limits or removed routes."""
+    counts: Sequence[Interval] = ()
+    """The requests of each scrape around a recent step in errors, if their source is known."""
+    estimate: Level | None = None
+    """The level, if the samples' range is too long to measure it."""
 
     @cached_property
     def step(self) -> Step | None:
@@ -100,10 +106,12 @@ class Symptom:
     @cached_property
     def level(self) -> Level | None:
         """The level since the onset, which every output states. None without a step."""
-        return self.step and self.measure_level(self.step, math.inf)
+        return self.estimate or (self.measure_level(self.step, math.inf) if self.step else None)
 
     def measure_level(self, step: Step, until: float) -> Level:
         """Measure the requests from a step to a Unix time, leaving out samples whose range began before the step."""
+        if counted := count_since_onset(self.counts, until):
+            return counted[1]
         since = [point for point in self.points if step.first_bad_at <= point[0] <= until]
         if not (self.traffic and self.quantity.is_service_level):
             return Level(step.after, None)
@@ -164,9 +172,10 @@ class Symptom:
 
     def describe(self) -> str:
         """State the step, or else the current value."""
-        if self.step is None:
+        if self.step is None or self.level is None:
             return f"{self.noun} is {self.format_value(self.points[-1][1])}"
-        before, after = self.format_value(self.step.before), self.format_value(self.step.after)
+        before, level = self.format_value(self.step.before), self.level.value
+        after = f"about {self.format_value(round(level, 2))}" if self.estimate else self.format_value(level)
         at = datetime.fromtimestamp(self.step.first_bad_at, UTC)
         return f"{self.noun} {'rose' if self.sign > 0 else 'fell'} from {before} to {after} at {at:%H:%M}Z"
 

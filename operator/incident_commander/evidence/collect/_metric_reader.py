@@ -14,9 +14,10 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.stored_text import NO_PROMETHEUS
 from incident_commander.evidence._requests.namespace import read_other_sources
 from incident_commander.evidence._symptoms.gather import measure_symptoms
-from incident_commander.evidence._symptoms.regressions import list_peers, measure_regressions
+from incident_commander.evidence._symptoms.regressions import list_peers, measure_regressions, measure_unalerted
 from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence._symptoms.tenancy import ADDRESSED_KINDS, Tenant
+from incident_commander.evidence._symptoms.unalerted import estimate_failures
 from incident_commander.evidence.alert_expression import build_gauge_queries
 from incident_commander.evidence.collect._object_reader import ObjectReader
 from incident_commander.evidence.collect.gaps import NOT_IN_BUNDLE, Gaps
@@ -120,6 +121,17 @@ class MetricReader:
             self.unmeasured = ["metrics"]
         for gap in gaps:
             self._gaps.add(gap, source)
+
+    async def read_unalerted_symptoms(self) -> None:
+        """Measure the request failures that the collected series show, unless an alert's series already does."""
+        now = self._calls.started
+        is_measured = any(s.quantity.is_service_level and s.is_ongoing(now) for s in self.symptoms)
+        if self._metrics is None or self._namespace is None or is_measured:
+            return
+        estimates = list(estimate_failures({name: result.series for name, result in self.measured.items()}, now))
+        if estimates and (workloads := list_peers(self._reader.objects, self._namespace, str(self._target))):
+            measure = partial(measure_unalerted, self._cluster, self._metrics, estimates, workloads, now)
+            self.symptoms = [*self.symptoms, *(await self._calls.run("the failing requests' series", measure) or ())]
 
     def _nodes_in_use(self, namespace: str) -> list[Object]:
         """Return the nodes of the target's pods, then those of the namespace's other pods."""

@@ -104,6 +104,8 @@ async def gather(
             )
         )
     await asyncio.gather(*reads)
+    if recording is None and scope.cluster_context and not measured_alerts:
+        await gathering.metrics.read_unalerted_symptoms()
     evidence = gathering.evidence()
     if recording is not None or not scope.custom or evidence.omitted_hosts:
         return evidence

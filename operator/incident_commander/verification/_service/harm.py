@@ -70,7 +70,7 @@ def build_service_check(reason: ServiceReason, message: str) -> Check:
 
 def measure_before(history: ServiceHistory, change: Change, period: timedelta = _MINUTE) -> ServiceMeasure:
     """Measure the period that ends with the write."""
-    measure = history.measure(change.began_at - period, change.began_at)
+    measure = history.measure(change.began_at - period, change.began_at, since_onset=True)
     return measure.model_copy(update={"target": measure.target.model_copy(update={"pods": change.pods_before})})
 
 

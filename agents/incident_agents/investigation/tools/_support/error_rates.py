@@ -7,11 +7,14 @@ from collections.abc import Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
+from incident_agents.diagnosis._attribution.outages import Outage, find_outages, find_unalerted_outages
+from incident_agents.diagnosis._attribution.replicas import iter_replicas
 from incident_agents.investigation.scope import Scope
 from incident_agents.investigation.tools.logs import read_timed_lines
 from incident_agents.investigation.tools.metrics import is_in_namespace
 from incident_commander.errors import ClusterError, LogsUnavailable
 from incident_commander.evidence._requests.namespace import ERRORS
+from incident_commander.evidence._symptoms.symptom import Quantity
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.logs._errors import is_probe, parse_http_status
 from incident_commander.ports import LogRef, Object
@@ -28,15 +31,17 @@ class ErrorRate(NamedTuple):
     is_failing: bool
 
 
+def find_request_failures(scope: Scope) -> dict[str, Outage]:
+    """Return the diagnosis' measurement of each workload whose requests fail or are slow."""
+    outages = (*find_unalerted_outages(scope.case), *find_outages(scope.case))
+    return {outage.workload.ref: outage for outage in outages if outage.symptom.quantity.is_service_level}
+
+
 async def measure_error_rates(scope: Scope, listed: Sequence[Object]) -> dict[str, ErrorRate]:
     """Return the rates by pod name, from request metrics or else access logs. Pods with neither are left out."""
     since = scope.end.timestamp() - _WINDOW_SECONDS
-    rates = {
-        series.labels["pod"]: ErrorRate(f"{ratio:.0%} of requests fail", ratio >= _MIN_FAILING_RATIO)
-        for series in scope.case.evidence.series.get(ERRORS, ())
-        for at, ratio in series.points[-1:]
-        if "pod" in series.labels and is_in_namespace(series, scope.namespace) and at >= since and ratio >= 0
-    }
+    ratios = _measure_ratios(scope, since)
+    rates = {pod: ErrorRate(f"{r:.0%} of requests fail", r >= _MIN_FAILING_RATIO) for pod, r in ratios.items()}
 
     async def count_responses(pod: Object) -> None:
         statuses = []
@@ -55,3 +60,21 @@ async def measure_error_rates(scope: Scope, listed: Sequence[Object]) -> dict[st
     with suppress(TimeoutError):
         await asyncio.wait_for(asyncio.gather(*map(count_responses, unmeasured[:_MAX_PODS])), _TIMEOUT_SECONDS)
     return rates
+
+
+def _measure_ratios(scope: Scope, since: float) -> dict[str, float]:
+    """Return the error ratios by pod. In an outage, a five-minute ratio is diluted and misses requests that hang."""
+    ratios = {
+        series.labels["pod"]: ratio
+        for series in scope.case.evidence.series.get(ERRORS, ())
+        for at, ratio in series.points[-1:]
+        if "pod" in series.labels and is_in_namespace(series, scope.namespace) and at >= since and ratio >= 0
+    }
+    for outage in (o for o in find_request_failures(scope).values() if o.symptom.quantity is Quantity.ERROR_RATIO):
+        splits = (r for r in iter_replicas(outage, outage.workload) if r.symptom.quantity is Quantity.ERROR_RATIO)
+        measured = next((replicas.by_pod for replicas in splits if not replicas.symptom.estimate), {})
+        for name in map(fields.name, outage.workload.pods):
+            ratios.pop(name, None)
+            if (points := measured.get(name)) and points[-1][0] >= since:
+                ratios[name] = points[-1][1]
+    return ratios
