@@ -21,7 +21,7 @@ from incident_commander.bundles.capture_time import (
     find_newest_timestamp,
     validate_capture_time,
 )
-from incident_commander.bundles.comparison import read_baseline_logs, read_spans
+from incident_commander.bundles.comparison import read_baseline_logs, read_spans, search_baseline_logs
 from incident_commander.bundles.folder import Bounds, BundleFileError, Folder
 from incident_commander.bundles.layout import (
     ALERTS,
@@ -273,6 +273,10 @@ class Bundle:
     def baseline_logs(self) -> Sequence[Log]:
         """The log windows from before the onset."""
         return tuple(read_baseline_logs(self._folder, self._findings))
+
+    def search_baselines(self, tails: Sequence[Log]) -> Sequence[Log]:
+        """Return the errors of the tails that follow the windows of ``baseline_logs``."""
+        return tuple(search_baseline_logs(self._folder, tails)) if self.baseline_logs else ()
 
     def notes(self) -> Mapping[str, str]:
         """Return the saved output of other tools by name, keeping only the tail of large files."""

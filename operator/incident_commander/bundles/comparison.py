@@ -1,20 +1,25 @@
-"""Read the parts of a bundle that only localisation uses: traces, and log windows from before the onset."""
+"""Read the parts of a bundle that serve for comparison: traces, and log windows from before the onset."""
 
 from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from incident_commander.bundles._encoding import decode_text
 from incident_commander.bundles.folder import BundleFileError, Folder
 from incident_commander.bundles.layout import BASELINE, TRACES
+from incident_commander.evidence.collect._baselines import search_window
 from incident_commander.evidence.collect.log_reader import parse_log
 from incident_commander.evidence.collect.scope import RECORDED_LIMITS
 from incident_commander.evidence.evidence import Log
+from incident_commander.evidence.logs._search import list_error_phrases
 from incident_commander.evidence.spans import MAX_SPANS, parse_otlp, redact_spans
 from incident_commander.ports import LogRef, Span
 from incident_commander.ports.garbage import pause_collection
+
+_MAX_WINDOW_LENGTH = RECORDED_LIMITS.log_bytes // 2
+"""The rest of a longer baseline is only searched."""
 
 
 @pause_collection()
@@ -51,11 +56,23 @@ def _iter_documents(text: str) -> Iterator[object]:
 
 def read_baseline_logs(folder: Folder, findings: list[str]) -> Iterator[Log]:
     """Yield the logs in ``baseline/NAMESPACE/POD/CONTAINER.log``, and add their problems to ``findings``."""
+    for ref, text in _iter_baselines(folder, findings):
+        window = text[:_MAX_WINDOW_LENGTH].rpartition("\n")[0] if len(text) > _MAX_WINDOW_LENGTH else text
+        yield parse_log(ref, window, RECORDED_LIMITS.log_lines)
+
+
+def search_baseline_logs(folder: Folder, tails: Sequence[Log]) -> Iterator[Log]:
+    """Yield the errors of the tails from the parts that ``read_baseline_logs`` leaves out."""
+    for ref, text in _iter_baselines(folder, []):
+        if len(text) > _MAX_WINDOW_LENGTH:
+            own = (log for log in tails if (log.namespace, log.container) == (ref.namespace, ref.container))
+            yield from search_window(ref, text, _MAX_WINDOW_LENGTH, list_error_phrases(own))
+
+
+def _iter_baselines(folder: Folder, findings: list[str]) -> Iterator[tuple[LogRef, str]]:
     for path in folder.files(BASELINE, depth=3):
         _, namespace, pod, container = re.sub(r"(?i)\.log$", "", path).split("/")
         try:
-            yield parse_log(
-                LogRef(namespace, pod, container), decode_text(folder.read(path)), RECORDED_LIMITS.log_lines
-            )
+            yield LogRef(namespace, pod, container), decode_text(folder.read(path))
         except BundleFileError as error:
             findings.append(str(error))

@@ -72,7 +72,10 @@ class RecordingCluster(ReadOnly):
             text = await self._cluster.logs(
                 namespace, pod, container, previous=previous, tail_lines=tail_lines, limit_bytes=limit_bytes
             )
-        (self.logs_read if since is None else self.baselines_read)[ref] = text
+        if since is None:
+            self.logs_read[ref] = text
+        else:
+            self.baselines_read[ref] = max(self.baselines_read.get(ref, ""), text, key=len)
         return text
 
     async def offers(self, kind: Kind, subresource: str | None = None, *, fresh: bool = False) -> bool:

@@ -48,7 +48,8 @@ def read_evidence(
         )
         partial = tuple(dict.fromkeys((*evidence.partial, *bundle.incomplete_kinds)))
         spans = [span for span in bundle.spans if namespace is None or span.namespace in ("", namespace)]
-        evidence = replace(evidence, coverage=bundle.coverage, spans=spans, baseline_logs=bundle.baseline_logs)
+        baselines = (*bundle.search_baselines(evidence.logs), *bundle.baseline_logs)
+        evidence = replace(evidence, coverage=bundle.coverage, spans=spans, baseline_logs=baselines)
         results.append(replace(evidence, partial=partial, namespace=namespace or _get_sole_namespace(bundle, evidence)))
 
     # ``asyncio.run`` builds a repr of the result when it restores the signal handler. Returning the evidence that way

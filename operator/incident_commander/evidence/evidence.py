@@ -38,6 +38,8 @@ class Log:
     """True for one error sample from a log summary; the volume and timing of other lines are unknown."""
     times: tuple[float, ...] = ()
     """The Unix time at which the kubelet or a log store received each line. Empty if unknown."""
+    phrases: tuple[str, ...] = ()
+    """If set, the log is a search result. It shows the rate only of lines that have one of these phrases."""
 
     def select(self, keep: Sequence[bool]) -> Log:
         """Return the log with only the lines whose flag is set."""
@@ -115,7 +117,7 @@ class Evidence:
     has_unread_logs: bool = False
     """True if a request for a log in the namespace was forbidden, failed or timed out."""
     baseline_logs: Sequence[Log] = ()
-    """Contiguous log windows from before the onset, possibly of deleted pods. They are only used for comparison."""
+    """Log windows from before the onset, possibly of deleted pods. They are only used for comparison."""
     spans: Sequence[Span] = ()
     """The spans of sampled traces from before and after the onset."""
     symptoms: Sequence[Symptom] = ()

@@ -32,7 +32,8 @@ _MAX_TEMPLATES, _MAX_PARSED_TIMESTAMPS, _MAX_QUOTE_LENGTH = 200, 400, 160
 def iter_log_signals(case: Case) -> Iterator[Signal]:
     """Yield signals for the templates of each container, pooled over the workload's current and former pods."""
     resolve = get_subject_resolver(case).resolve_workload
-    logs = (log for log in (*case.evidence.baseline_logs, *case.evidence.logs) if log.lines and not log.sampled)
+    windows = (log for log in case.evidence.baseline_logs if not log.phrases)
+    logs = (log for log in (*windows, *case.evidence.logs) if log.lines and not log.sampled)
     for (subject, _), group in group_by(logs, lambda log: (resolve(log.namespace, log.pod), log.container)).items():
         if subject:
             yield from _count_templates(case, subject, group)

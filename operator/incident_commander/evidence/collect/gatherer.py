@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Mapping, Sequence
 from dataclasses import replace
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 from functools import partial
 
 from incident_commander.api import kinds
@@ -15,10 +15,11 @@ from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
 from incident_commander.evidence._symptoms.recording import decode_symptoms
 from incident_commander.evidence._workloads.dependents import list_foreign_dependencies
 from incident_commander.evidence.collect import ingress_controllers
+from incident_commander.evidence.collect._baselines import read_baselines
 from incident_commander.evidence.collect._metric_reader import MetricReader
 from incident_commander.evidence.collect._object_reader import ObjectReader
 from incident_commander.evidence.collect.gaps import JOURNAL, Gaps
-from incident_commander.evidence.collect.log_reader import live_logs, read_log_baselines, recorded_logs
+from incident_commander.evidence.collect.log_reader import live_logs, recorded_logs
 from incident_commander.evidence.collect.log_selection import find_called_pods, select_logs
 from incident_commander.evidence.collect.request_budget import RequestBudget
 from incident_commander.evidence.collect.scope import (
@@ -53,6 +54,7 @@ from incident_commander.ports._revision_records import RevisionRecords, read_rev
 from incident_commander.ports.change_history import read_matching_versions, read_versions_except
 from incident_commander.ports.log_store import LogStore
 
+_MEASURED_LEAD = timedelta(minutes=5)
 _JOURNAL_LOOKBACK = timedelta(hours=24)
 
 
@@ -107,8 +109,10 @@ async def gather(
     if recording is None and scope.cluster_context and not measured_alerts:
         await gathering.metrics.read_unalerted_symptoms()
     evidence = gathering.evidence()
-    if recording is not None or not scope.custom or evidence.omitted_hosts:
+    if recording is not None or not (scope.custom or evidence.logs):
         return evidence
+    if not scope.custom or evidence.omitted_hosts:
+        traces, log_store = None, None
     starts = (alert.starts_at for alert in alerts if alert.labels.get("namespace") == namespace)
     onset = alerted_at or min(starts, default=evidence.captured_at)
     return await _add_baselines(evidence, onset, cluster, traces, log_store, clock, limits)
@@ -132,9 +136,8 @@ async def _add_baselines(
     """Add traces and earlier log windows. They have their own budget, so a slow store costs no other evidence."""
     gaps, namespace = Gaps(), evidence.namespace
     calls = RequestBudget(clock, replace(limits, seconds=limits.baseline_seconds), gaps)
-    covered = {(log.pod, log.container) for log in evidence.baseline_logs}
-    tails = [log for log in evidence.logs if log.namespace == namespace and (log.pod, log.container) not in covered]
-    logs = await read_log_baselines(tails, onset - BASELINE_LEAD, cluster=cluster, calls=calls, limits=limits)
+    since = _date_baseline(evidence, onset)
+    logs = await read_baselines(evidence, since, cluster=cluster, calls=calls, limits=limits)
     spans: list[Span] = []
     if traces is not None and namespace is not None:
         target = evidence.target.name if evidence.target is not None else ""
@@ -142,12 +145,19 @@ async def _add_baselines(
             traces, namespace, evidence.objects, target=target, onset=onset, calls=calls, limits=limits, gaps=gaps
         )
     if log_store is not None:
-        known = replace(evidence, baseline_logs=(*evidence.baseline_logs, *logs))
+        known = replace(evidence, baseline_logs=tuple(logs))
         logs += await read_stored_logs(
-            log_store, known, onset - BASELINE_LEAD, cluster=cluster, calls=calls, max_lines=limits.log_lines
+            log_store, known, since, cluster=cluster, calls=calls, max_lines=limits.log_lines
         )
     all_gaps = (*evidence.gaps, *gaps.format_messages(limits.gaps))
-    return replace(evidence, baseline_logs=(*evidence.baseline_logs, *logs), spans=tuple(spans), gaps=all_gaps)
+    return replace(evidence, baseline_logs=tuple(logs), spans=tuple(spans), gaps=all_gaps)
+
+
+def _date_baseline(evidence: Evidence, reported_at: datetime) -> datetime:
+    """Return a time before the failure, which may have begun long before it was reported."""
+    failing = (s for s in evidence.symptoms if s.quantity.is_service_level and s.is_ongoing(evidence.captured_at))
+    measured = (datetime.fromtimestamp(s.onset[0], UTC) - _MEASURED_LEAD for s in failing if s.onset)
+    return min([reported_at - BASELINE_LEAD, *measured])
 
 
 class _Gathering:

@@ -67,19 +67,22 @@ async def read_log_baselines(
     tails: Sequence[Log], since: datetime, *, cluster: Cluster, calls: RequestBudget, limits: Limits
 ) -> list[Log]:
     """Fetch a window from ``since`` on for each log whose truncated tail begins later."""
+    truncated = (log for log in tails if not log.previous and not log.numbers and log.times)
+    refs = (LogRef(log.namespace, log.pod, log.container) for log in truncated if log.times[0] > since.timestamp())
+    reads = (read_log_window(ref, since, cluster=cluster, calls=calls, limits=limits) for ref in refs)
+    return [log for log in await asyncio.gather(*reads) if log.times]
 
-    async def read(tail: Log) -> Log:
-        ref = LogRef(tail.namespace, tail.pod, tail.container)
-        text = await calls.run(
-            f"earlier {format_log_name(ref)}",
-            lambda: read_timed_log(cluster, ref, limit_bytes=limits.log_bytes // 2, since=since),
-        )
-        log = parse_log(ref, (text or "").rpartition("\n")[0], limits.log_lines)  # the byte limit cuts the last line
-        return replace(log, numbers=())
 
-    truncated = (log for log in tails if not log.previous and not log.numbers)
-    logs = await asyncio.gather(*(read(log) for log in truncated if log.times and log.times[0] > since.timestamp()))
-    return [log for log in logs if log.times]
+async def read_log_window(
+    ref: LogRef, since: datetime, *, cluster: Cluster, calls: RequestBudget, limits: Limits
+) -> Log:
+    """Fetch half a tail's bytes from ``since`` on. The log is empty if they are unavailable."""
+    text = await calls.run(
+        f"earlier {format_log_name(ref)}",
+        lambda: read_timed_log(cluster, ref, limit_bytes=limits.log_bytes // 2, since=since),
+    )
+    log = parse_log(ref, (text or "").rpartition("\n")[0], limits.log_lines)  # the byte limit cuts the last line
+    return replace(log, numbers=())
 
 
 _KUBELET_ERROR = re.compile(

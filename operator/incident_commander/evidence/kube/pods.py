@@ -250,3 +250,9 @@ def _read_list(obj: Object, *path: str) -> list[Any]:
 def is_marked_do_not_disrupt(pod: Object) -> bool:
     """Return True if a pod or pod template has an annotation that forbids voluntary eviction."""
     return bool(_DO_NOT_DISRUPT.items() & fields.strings(pod, "metadata", "annotations").items())
+
+
+def get_revision_hash(pod: Object) -> str:
+    """Return the hash of the template that the pod was created from, or an empty string."""
+    labels = ("pod-template-hash", "controller-revision-hash", "rollouts-pod-template-hash")
+    return next(filter(None, (fields.text(pod, "metadata", "labels", label) for label in labels)), "")

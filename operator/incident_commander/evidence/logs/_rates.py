@@ -141,11 +141,21 @@ class MessageHistory:
     def count_lines(self, lines: Collection[tuple[IndexedLog, LineGroup]]) -> Occurrences:
         """Return the occurrences of these line groups."""
         times: list[float] = []
+        windows = []
         for log, offset, start, end in self._sources:
+            if start >= end or not _would_show(log, (group for _, group in lines)):
+                continue
+            windows.append((start, end))
             indexes = (n for source, group in lines if source is log for n in group.indexes)
             stamps = (at.timestamp() - offset for at in map(log.get_timestamp, indexes) if at)
             times += (at for at in stamps if start <= at < end)
-        return Occurrences(sorted(times), self._windows)
+        return Occurrences(sorted(times), windows)
+
+
+def _would_show(log: IndexedLog, groups: Iterable[LineGroup]) -> bool:
+    """Return False if the log is the result of a search for other messages."""
+    phrases = log.log.phrases
+    return not phrases or all(any(phrase in group.line for phrase in phrases) for group in groups)
 
 
 class RecentHistory(MessageHistory):
