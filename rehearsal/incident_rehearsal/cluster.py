@@ -15,6 +15,8 @@ from incident_rehearsal.apiserver import ApiServer
 from incident_rehearsal.eviction import evict
 from incident_rehearsal.faults import Call, Faults
 from incident_rehearsal.identities import admit, authorize
+from incident_rehearsal.kubelet._log import LogQuery
+from incident_rehearsal.kubelet.kubelet import Kubelet
 from incident_rehearsal.managed_fields import changes_only_ownership
 from incident_rehearsal.objects import dig
 
@@ -194,10 +196,19 @@ class RehearsedCluster:
         previous: bool = False,
         tail_lines: int = 200,
         limit_bytes: int = 262_144,
+        timestamps: bool = False,
+        since: datetime | None = None,
     ) -> str:
-        """See ``ports.Cluster``."""
-        call = Call(self.user, "logs", "pods", namespace, pod, "log")
-        lines = self._send_request(call, lambda: self._logs.read(namespace, pod, container, previous=previous))
+        """See ``ports.TimedLogs``. In a world without noise, lines have no times, so ``since`` selects nothing."""
+        call, source = Call(self.user, "logs", "pods", namespace, pod, "log"), self._logs
+        if isinstance(source, Kubelet) and source.noise_seed is not None:
+            query = LogQuery(tail_lines, limit_bytes, timestamps, since)
+            return self._send_request(
+                call, lambda: source.read_timed(namespace, pod, container, query, previous=previous)
+            )
+        if since is not None:
+            return ""
+        lines = self._send_request(call, lambda: source.read(namespace, pod, container, previous=previous))
         text = "".join(f"{line}\n" for line in lines[-tail_lines:])
         return text.encode()[-limit_bytes:].decode("utf-8", "replace")
 

@@ -43,11 +43,18 @@ ADMIN = "system:admin"
 class World:
     """The external systems of one simulation. The same seed reproduces the same run.
 
-    With ``target_labels``, Prometheus scrapes as it does in kube-prometheus-stack.
+    With ``target_labels``, Prometheus scrapes as it does in kube-prometheus-stack. With ``noise``, applications have
+    chronic errors, a usual error ratio and old warning Events, and their logs have timestamps.
     """
 
     def __init__(
-        self, seed: int, *, rules: Sequence[Rule] = DEFAULT_RULES, start: datetime = EPOCH, target_labels: bool = False
+        self,
+        seed: int,
+        *,
+        rules: Sequence[Rule] = DEFAULT_RULES,
+        start: datetime = EPOCH,
+        target_labels: bool = False,
+        noise: bool = False,
     ) -> None:
         self.seed = seed
         self.clock = VirtualClock(start)
@@ -74,7 +81,7 @@ class World:
             NamespaceController(self.api),
         ):
             self.controllers.add(controller)
-        self.kubelet = Kubelet(self.api, self.registry)
+        self.kubelet = Kubelet(self.api, self.registry, noise_seed=seed if noise else None)
         self.alertmanager = Alertmanager(self.clock)
         self.prometheus = Prometheus(
             self.clock,

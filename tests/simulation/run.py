@@ -64,10 +64,11 @@ async def rehearse(
     disabled_actions: frozenset[ActionName] = frozenset(),
     paging: bool = False,
     disruptions: tuple[Disruption, ...] = (),
+    noise: bool = False,
     **spec: Any,
 ) -> Run:
     """Run a scenario until all of its Incidents have ended (and then five minutes more, for late surprises)."""
-    world, pager = World(seed), Pager()
+    world, pager = World(seed, noise=noise), Pager()
     system = RehearsedSystem(
         world,
         policies=[build_policy(mode, **{"release_grace_seconds": 0} | spec)],

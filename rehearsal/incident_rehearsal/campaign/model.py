@@ -24,6 +24,8 @@ class Inputs:
     operator_faults: bool = True
     proposers: bool = False
     """Whether each trial has a careless or a hostile author of FixProposals."""
+    noise: bool = False
+    """Whether applications have chronic errors and busy logs. This does not change which trial a seed generates."""
 
 
 @dataclass(frozen=True, slots=True)

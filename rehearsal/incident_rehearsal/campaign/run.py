@@ -94,6 +94,7 @@ class Simulation:
             alert_delays=delays,
             stock_monitoring=trial.stock_monitoring,
             with_repository=any(p.spec.git_ops in (GitOps.PULL_REQUEST, GitOps.MITIGATE) for p in policies),
+            noise=inputs.noise,
         )
         if _proposes_errors(trial) or any(family.has_request_alerts for family in families.values()):
             monitoring = RequestMonitoring.generate(random.Random(f"monitoring/{trial.seed}"))

@@ -35,10 +35,12 @@ class Databases:
                 self._leak(client, server, usage.leaked_per_second * seconds)
         refused = set()
         for client, usage, server in connections:
-            if error := self._connect(client, server, usage.sessions, timestamp):
+            if error := self._connect(client, server, usage.sessions, timestamp, seconds):
                 refused.add(client)
                 message = f'connection to server at "{usage.service}", port 5432 failed: {error}'
-                client.container.write_log(f"{timestamp} ERROR psycopg.OperationalError: {message}")
+                client.container.write_log(
+                    f"{timestamp} ERROR psycopg.OperationalError: {message}", lasts_seconds=seconds
+                )
         return refused
 
     def scrape(self) -> Iterator[Scraped]:
@@ -56,12 +58,12 @@ class Databases:
         total = self._leaked[client, server] = self._leaked.get((client, server), 0.0) + min(sessions, free)
         self._sessions[server][client.container.name, "idle in transaction"] += int(total)
 
-    def _connect(self, client: Process, server: Process | None, sessions: int, timestamp: str) -> str:
+    def _connect(self, client: Process, server: Process | None, sessions: int, timestamp: str, seconds: float) -> str:
         """Open sessions and return the error, or an empty string on success."""
         if server is None or server not in self._sessions:
             return "Connection refused"
         if self._sessions[server].total() + sessions > server.container.behaviour.max_connections:
-            server.container.write_log(f"{timestamp} {_TOO_MANY_CLIENTS}")
+            server.container.write_log(f"{timestamp} {_TOO_MANY_CLIENTS}", lasts_seconds=seconds)
             return _TOO_MANY_CLIENTS
         self._sessions[server][client.container.name, "active"] += sessions
         return ""

@@ -55,7 +55,7 @@ class Traffic:
         """Requests per second in the current interval, by server and client."""
         self._success_ratios: dict[Process, float] = {}
         self.flows: defaultdict[str, list[_Flow]] = defaultdict(list)
-        """The true results of the last interval, by the Service's ``namespace/name``."""
+        """The true results of the last interval, by the Service's ``namespace/name``, without noise."""
         world.prometheus.exporters |= {"http": self._scrape, "postgres": self._databases.scrape}
         world.clock.every(_INTERVAL_SECONDS, self._advance)
 
@@ -106,7 +106,8 @@ class Traffic:
             ratio = fmean(ratios or [0.0])
             if ratio < 1:
                 error = "503 Service Unavailable" if ratios else self._network.describe_failure(server, upstream)
-                container.write_log(f"{kube_time(self._clock.now())} ERROR GET http://{upstream}/api failed: {error}")
+                line = f"{kube_time(self._clock.now())} ERROR GET http://{upstream}/api failed: {error}"
+                container.write_log(line, lasts_seconds=_INTERVAL_SECONDS)
             self._success_ratios[server] *= ratio
         return self._success_ratios[server]
 
@@ -130,6 +131,8 @@ class Traffic:
         }
         service = server.metric_labels["namespace"], self._services[server]
         self.flows["/".join(service)] += [_Flow(c, rates[c], ratios[path], latency) for c, path in paths.items()]
+        if noise := server.container.noise:
+            ratios = {path: ratio * (1 - noise.error_ratio) for path, ratio in ratios.items()}
         proxied = self._proxied[service]
         for counters in (self._counters.setdefault(server, RequestCounters()), proxied):
             for client, path in paths.items():

@@ -40,7 +40,10 @@ class Volumes:
                 if needed > _get_capacity(claim):
                     container.is_disk_full = True
                     now = kube_time(self._world.clock.now())
-                    container.write_log(f"{now} ERROR write {path}/segment.log: no space left on device")
+                    container.write_log(
+                        f"{now} ERROR write {path}/segment.log: no space left on device",
+                        lasts_seconds=_INTERVAL_SECONDS,
+                    )
 
     def _provision(self, claim: Object) -> None:
         """Bind a claim at its requested size, or resize a bound one if its StorageClass allows expansion."""

@@ -8,7 +8,9 @@ from datetime import datetime
 from typing import Any
 
 from incident_commander.api.quantity import parse_quantity
+from incident_rehearsal._noise import Noise
 from incident_rehearsal.behaviour import Behaviour, Context, Exit, Image, PullFailure
+from incident_rehearsal.kubelet._log import RunLog
 from incident_rehearsal.kubelet.host import ConfigMissing, Host
 from incident_rehearsal.kubelet.usage import Usage, memory_at, time_of_exhaustion
 from incident_rehearsal.objects import dig, kube_time, name_of, namespace_of, uid_of
@@ -53,6 +55,10 @@ class Container:
     build: int = 0
     settings: dict[str, str] = field(default_factory=dict)
     """The variables and mounted files with which the current run started."""
+    noise: Noise | None = None
+    timed_log: RunLog | None = None
+    """``log`` with times and noise, if the world has noise."""
+    previous_timed_log: RunLog | None = None
 
     @property
     def name(self) -> str:
@@ -116,7 +122,11 @@ class Container:
         self.host.event("Normal", "Created", f"Container created: {self.name}", self.name)
         self.started_at, self.settings = now, files | env
         self.counted, self.counted_at = Usage(), 0.0
-        self.log = list(self.behaviour.start_lines)
+        self.log = []
+        if self.noise is not None:
+            noise = Noise() if self.behaviour.start_error else self.noise
+            self.timed_log = RunLog(noise, f"{name_of(self.host.pod)}/{self.restarts}", now)
+        self.write_log(*self.behaviour.start_lines)
         if self.behaviour.start_error:
             self._fail_to_start(now)
             return
@@ -171,8 +181,13 @@ class Container:
             self.write_log(self.behaviour.periodic_log)
             self._schedule(self.behaviour.periodic_log_seconds, self._log_periodically)
 
-    def write_log(self, *lines: str) -> None:
-        """Append lines to the log and drop the oldest beyond its size limit."""
+    def write_log(self, *lines: str, lasts_seconds: float = 0.0) -> None:
+        """Append lines to the log and drop the oldest beyond its size limit.
+
+        ``lasts_seconds`` is the interval whose failed requests the lines stand for.
+        """
+        if self.timed_log:
+            self.timed_log.write(self.host.clock.now(), lines, lasts_seconds)
         self.log += lines
         del self.log[:-_MAX_LOG_LINES]
 
@@ -183,7 +198,7 @@ class Container:
 
     def exit(self, end: Exit) -> None:
         """Log the final lines and terminate with the exit code."""
-        self.log += end.lines
+        self.write_log(*end.lines)
         self.terminate(end.code, "Completed" if end.code == 0 else "Error")
 
     def terminate(self, code: int, reason: str) -> None:
@@ -200,6 +215,8 @@ class Container:
         started = self.started_at or now
         self.run += 1
         self.ready = False
+        if self.timed_log:
+            self.timed_log.close(now)
         terminated: dict[str, Any] = {"exitCode": code, "reason": reason}
         if message:
             terminated["message"] = message
@@ -237,7 +254,7 @@ class Container:
         if "terminated" in self.state:
             self.last_state = self.state
         self.restarts += 1
-        self.previous_log = self.log
+        self.previous_log, self.previous_timed_log = self.log, self.timed_log
         text = f'Container image "{self.spec["image"]}" already present on machine'
         self.host.event("Normal", "Pulled", text, self.name)
         self._create()

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 
 from incident_commander import errors
 from incident_commander.api.kinds import POD
 from incident_commander.ports import Object
+from incident_rehearsal._noise import generate_noise, name_application
 from incident_rehearsal.apiserver import ApiServer
 from incident_rehearsal.behaviour import Registry
 from incident_rehearsal.controllers.events import EventRecorder
+from incident_rehearsal.kubelet._log import LogQuery
 from incident_rehearsal.kubelet.container import Container
 from incident_rehearsal.kubelet.pod import PodWorker
 from incident_rehearsal.objects import dig, name_of, namespace_of, uid_of
@@ -17,9 +20,11 @@ from incident_rehearsal.store import WatchEvent, WatchType
 
 
 class Kubelet:
-    """Runs scheduled pods and serves their logs."""
+    """Runs scheduled pods and serves their logs. With a ``noise_seed``, every application has noise."""
 
-    def __init__(self, api: ApiServer, registry: Registry) -> None:
+    def __init__(self, api: ApiServer, registry: Registry, *, noise_seed: int | None = None) -> None:
+        self.noise_seed = noise_seed
+        self._started_applications: set[tuple[str, str]] = set()
         self._api = api
         self._registry = registry
         self._events = EventRecorder(api, "kubelet")
@@ -44,6 +49,19 @@ class Kubelet:
             worker = PodWorker(self._api, self._registry, self._events, pod, address)
             worker.connected = dig(pod, "spec", "nodeName") not in self._lost_nodes
             self._workers[uid_of(pod)] = worker
+            if self.noise_seed is not None:
+                self._add_noise(worker, self.noise_seed)
+
+    def _add_noise(self, worker: PodWorker, seed: int) -> None:
+        namespace = namespace_of(worker.pod) or ""
+        for container in worker.containers:
+            application = namespace, name_application(container.spec["image"])
+            container.noise = noise = generate_noise(seed, *application)
+            old_events = () if application in self._started_applications else noise.old_events
+            self._started_applications.add(application)
+            for reason, message in (*old_events, *noise.chronic_events):
+                subject = container.name if reason == "Unhealthy" else ""
+                self._api.clock.after(0.0, partial(worker.event, "Warning", reason, message, subject))
 
     def lose(self, node: str) -> None:
         """Disconnect a node's kubelet from the API server, which stops its status updates."""
@@ -75,11 +93,26 @@ class Kubelet:
 
     def read(self, namespace: str, pod: str, container: str, *, previous: bool) -> list[str]:
         """Return a container's log lines. Raises ``NotFound`` or ``LogsUnavailable``."""
+        run = self._find_logged_container(namespace, pod, container, previous=previous)
+        if run is None:
+            return []
+        return list((run.previous_log or []) if previous and not _is_in_backoff(run) else run.log)
+
+    def read_timed(self, namespace: str, pod: str, container: str, query: LogQuery, *, previous: bool) -> str:
+        """Return a part of a container's log with its noise. Raises like ``read``."""
+        run = self._find_logged_container(namespace, pod, container, previous=previous)
+        if run is None:
+            return ""
+        log = run.previous_timed_log if previous and not _is_in_backoff(run) else run.timed_log
+        return log.read(self._api.clock.now(), query) if log else ""
+
+    def _find_logged_container(self, namespace: str, pod: str, container: str, *, previous: bool) -> Container | None:
+        """Return a container that has the requested log, or None if its pod is not scheduled."""
         stored = self._api.store.get(POD, namespace, pod)
         if stored is None:
             raise errors.NotFound(f'pods "{pod}" not found')
         if not dig(stored, "spec", "nodeName"):
-            return []
+            return None
         worker = self._workers.get(uid_of(stored))
         run = next((c for c in worker.containers if c.name == container), None) if worker is not None else None
         if run is None or run.started_at is None:
@@ -88,12 +121,13 @@ class Kubelet:
                 f'no log of {namespace}/{pod}/{container}: container "{container}" in pod "{pod}" is waiting to start: '
                 f"{waiting}"
             )
-        if not previous:
-            return list(run.log)
-        if not run.last_state:
+        if previous and not run.last_state:
             raise errors.LogsUnavailable(
                 f'no previous log of {namespace}/{pod}/{container}: previous terminated container "{container}" '
                 f'in pod "{pod}" not found'
             )
-        is_in_backoff = "waiting" in run.state
-        return list(run.log if is_in_backoff else run.previous_log or [])
+        return run
+
+
+def _is_in_backoff(container: Container) -> bool:
+    return "waiting" in container.state

@@ -207,6 +207,9 @@ class PodWorker:
 
     def changed(self) -> None:
         """Update the pod's status, if the API server is reachable."""
+        for container in self.containers:
+            if container.timed_log:
+                container.timed_log.set_ready(self.clock.now(), is_ready=container.ready)
         pod = self._api.store.get(POD, *self._key)
         if pod is None or uid_of(pod) != self._uid or not self.connected:
             return
