@@ -16,6 +16,9 @@ from e2e.harness.waiting import Failure, NotYet, wait_for
 from e2e.trial import images
 from e2e.trial.installation import SHOP
 from e2e.trial.progress import Progress, format_duration
+from incident_commander.api._certainty import (
+    describe_certainty,
+)
 from incident_commander.api.incident import CheckResult, Incident, Outcome, Phase, StepOutcome
 from incident_commander.api.statement import Decision
 from incident_commander.cli.render.demo import Mood, Section
@@ -109,7 +112,7 @@ def _iter_stages(incident: Incident) -> Iterator[Section]:
         verdict = f"{alert.labels['alertname']} opened Incident {incident.metadata.name}"
         yield Section("Alert", verdict, Text(alert.annotations.get("summary", "")), Mood.BAD)
     for best in status.hypotheses[:1]:
-        yield Section("Diagnosis", f"{best.cause}, {best.confidence}% confidence", Text(best.summary))
+        yield Section("Diagnosis", f"{best.cause}, {describe_certainty(best)}", Text(best.summary))
     if status.plan is not None:
         yield Section("Plan", next((text for _, text in plan_rows(status.plan)), "escalate to on-call"))
     if status.consensus.certificate is not None:

@@ -22,6 +22,9 @@ from incident_agents.investigation.prompt import INVESTIGATE, INVESTIGATE_AND_FI
 from incident_agents.investigation.scope import Scope, format_moment
 from incident_agents.investigation.tools import TOOLS
 from incident_agents.investigation.tools.tool import describe_invalid
+from incident_commander.api._certainty import (
+    describe_certainty,
+)
 from incident_commander.api.investigation import (
     MAX_FIX_STEPS,
     MAX_STEPS,
@@ -325,4 +328,4 @@ def _describe_verdict(scope: Scope) -> str:
     if scope.workup.verdict is not Verdict.CAUSE_FOUND:
         return scope.workup.verdict.value
     top = scope.workup.diagnosis.hypotheses[0]
-    return scope.scrubber.scrub(f"{top.cause}{f' in {top.object}' if top.object else ''}, confidence {top.confidence}%")
+    return scope.scrubber.scrub(f"{top.cause}{f' in {top.object}' if top.object else ''}, {describe_certainty(top)}")

@@ -1646,6 +1646,10 @@ spec:
                             description: For the cause Unknown, the advice on a quoted error.
                             type: string
                             maxLength: 256
+                          command:
+                            description: The command in the fact remedy.
+                            type: string
+                            maxLength: 1024
                       explanation:
                         description: The result of comparing a hypothesis with the failure.
                         type: object

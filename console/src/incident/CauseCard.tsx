@@ -17,7 +17,7 @@ export function CauseCard({ incident: { hypotheses, ruleMatches, summary } }: { 
         summary.correction ? (
           <Badge tone="warn">Marked wrong</Badge>
         ) : (
-          leading && <Badge tone="info">{leading.confidence}% confidence</Badge>
+          leading?.certainty && <Badge tone="info">{humanize(leading.certainty)}</Badge>
         )
       }
     >
@@ -30,7 +30,16 @@ export function CauseCard({ incident: { hypotheses, ruleMatches, summary } }: { 
       {leading ? (
         <>
           <p>{capitalize(leading.summary)}</p>
-          <Facts items={{ Object: leading.object, Advice: leading.remedy }} />
+          <Facts
+            items={{
+              Object: leading.object,
+              Scope: leading.scope,
+              Error: leading.error?.value,
+              Why: leading.link,
+              "Check with": leading.confirmingCommand && <code>{leading.confirmingCommand}</code>,
+              Advice: leading.remedy,
+            }}
+          />
         </>
       ) : (
         <p className="muted">No cause has been identified.</p>
@@ -47,8 +56,8 @@ export function CauseCard({ incident: { hypotheses, ruleMatches, summary } }: { 
           <summary>Other hypotheses ({others.length})</summary>
           <ul className="divided">
             {others.map((other, index) => (
-              <StatusItem key={index} name={humanize(other.cause)} status={`${other.confidence}%`}>
-                {other.summary}
+              <StatusItem key={index} name={humanize(other.cause)} status={humanize(other.certainty ?? "")}>
+                {[other.summary, other.link].filter(Boolean).join("; ")}
               </StatusItem>
             ))}
           </ul>

@@ -17,6 +17,7 @@ export function AttentionItem({ incident, isRemoved }: HeldRow) {
           <strong>{title}</strong>
           <span className="muted">{incident.namespace}</span>
           <SeverityBadge incident={incident} />
+          {incident.isOngoing && <Badge tone="bad">Ongoing</Badge>}
           {claimedBy && <span className="muted small">Claimed by {claimedBy}</span>}
         </div>
         <p className="muted">{incident.headline}</p>

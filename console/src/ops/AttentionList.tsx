@@ -1,4 +1,5 @@
 import { Link } from "wouter";
+import type { Schemas } from "../api/client";
 import { useIncidents } from "../api/queries";
 import { Async } from "../design/Async";
 import { formatNumber } from "../design/format";
@@ -7,14 +8,24 @@ import { useHeldOrder } from "./useHeldOrder";
 
 const MAX_ITEMS = 6;
 const MAX_PAGE_SIZE = 500;
+const SEVERITIES = ["Critical", "Warning", "Info"];
 
-/** The approvals that expire first, followed by the newest escalations. */
+type Summary = Schemas["IncidentSummary"];
+
+/** Ongoing outages by severity come first, then other approvals, then the rest by severity. */
+function rankUrgency({ isOngoing, severity, approveBy }: Summary): number {
+  if (isOngoing) return SEVERITIES.indexOf(severity);
+  return SEVERITIES.length + (approveBy ? 0 : 1 + SEVERITIES.indexOf(severity));
+}
+
+/** The most urgent Incidents. Among equals, the approvals that expire first precede the newest escalations. */
 export function AttentionList() {
-  const attention = useIncidents({ state: "attention", limit: MAX_ITEMS });
+  const attention = useIncidents({ state: "attention", limit: MAX_PAGE_SIZE });
   const approvals = useIncidents({ phase: "AwaitingApproval", limit: MAX_PAGE_SIZE }).data?.items ?? [];
   const byDeadline = approvals.toSorted((a, b) => (a.approveBy ?? "").localeCompare(b.approveBy ?? ""));
   const others = attention.data?.items.filter(({ uid }) => !approvals.some((approval) => approval.uid === uid)) ?? [];
-  const { rows, handlers } = useHeldOrder([...byDeadline, ...others].slice(0, MAX_ITEMS));
+  const byUrgency = [...byDeadline, ...others].toSorted((a, b) => rankUrgency(a) - rankUrgency(b));
+  const { rows, handlers } = useHeldOrder(byUrgency.slice(0, MAX_ITEMS));
   return (
     <Async query={attention}>
       {({ total }) => (

@@ -7,7 +7,7 @@ import { Ago } from "../live/Ago";
 import type { HeldRow } from "./useHeldOrder";
 
 export function IncidentRow({ incident, isRemoved, root }: HeldRow & { root?: HeldRow["incident"] }) {
-  const { confidence, rootIncident, openedAt } = incident;
+  const { certainty, rootIncident, openedAt } = incident;
   return (
     <tr className={root && "effect"}>
       <td>
@@ -20,7 +20,7 @@ export function IncidentRow({ incident, isRemoved, root }: HeldRow & { root?: He
       <td>{isRemoved ? <Badge>No longer in this list</Badge> : <PhaseBadge incident={incident} />}</td>
       <td data-label="Cause">
         {incident.correction ? <s>{humanize(incident.cause)}</s> : humanize(incident.cause)}
-        {confidence !== null && <p className="muted small">{incident.correction ?? `${confidence}% confidence`}</p>}
+        {certainty && <p className="muted small">{incident.correction ?? humanize(certainty)}</p>}
       </td>
       <td data-label="Fix">
         {incident.fix}

@@ -5,7 +5,7 @@ export function Confidence({ percent }: { percent: number }) {
     <div>
       <p className="row spread small">
         <span className="muted">Confidence</span>
-        <strong>{percent}%</strong>
+        <strong>{percent} of 100</strong>
       </p>
       <Meter label="Confidence" value={percent} />
     </div>

@@ -14,7 +14,9 @@ export function Hypotheses({ incident: { hypotheses, gaps } }: { incident: Schem
             <li key={rank} className="stack tight">
               <div>
                 <h3>{humanize(hypothesis.cause)}</h3>
-                <p className="muted small">{hypothesis.object}</p>
+                <p className="muted small">
+                  {[humanize(hypothesis.certainty ?? ""), hypothesis.object].filter(Boolean).join(" · ")}
+                </p>
               </div>
               <Confidence percent={hypothesis.confidence} />
               {hypothesis.remedy && <p className="small">{hypothesis.remedy}</p>}

@@ -13,11 +13,13 @@ MUTABLE_IMAGE = "which has no digest"
 DATA_ON_VOLUME = "the data on its volume"
 DELETES_LOCAL_DATA = "deletes emptyDir data"
 MIN_HEALTHY_SETTING = "spec.limits.minHealthyPercent"
+MAY_BE_DELIBERATE = "may be deliberate"
 
 
 def format_approval_reason(*reasons: str | None) -> str | None:
-    """Join the non-empty reasons, or return None if there are none."""
-    return "; ".join(filter(None, reasons))[:1024] or None
+    """Join the distinct reasons, or return None if there are none. Only one says that an edit may be deliberate."""
+    first, doubt, rest = "; ".join(dict.fromkeys(filter(None, reasons))).partition(MAY_BE_DELIBERATE)
+    return (first + doubt + rest.replace(f", which {MAY_BE_DELIBERATE}", ""))[:1024] or None
 
 
 def parse_approval_markers(text: str) -> set[str]:

@@ -108,6 +108,8 @@ class Brief(Model):
     """For the cause Unknown, the object to inspect first."""
     advice: ShortText = ""
     """For the cause Unknown, the advice on a quoted error."""
+    command: Text | None = None
+    """The command in the fact remedy."""
 
 
 class Certainty(enum.StrEnum):

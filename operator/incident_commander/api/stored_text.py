@@ -172,6 +172,11 @@ def read_brief(hypothesis: Hypothesis) -> Brief:
     return Brief(symptom=symptom[:256], cause=cause[:1024], suspect=hypothesis.object)
 
 
+def parse_changed_object(hypothesis: Hypothesis) -> str:
+    """Return the ``Kind/name`` with which the signed fact ``suspectedChange`` begins, or an empty string."""
+    return hypothesis.facts.get("suspectedChange", "").partition(" ")[0]
+
+
 def strip_shared_cause_advice(message: str) -> str:
     """Remove the advice that earlier releases appended to the Planned condition with the reason SharedCause."""
     return message.partition(" No fix was applied, and ")[0]

@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from incident_commander.api._certainty import (
+    state_cause,
+)
 from incident_commander.api.feedback import FeedbackVerdict
 from incident_commander.api.incident import Attempt, CheckResult, Incident, Phase, StepOutcome
 from incident_commander.api.plan import MANUAL_UNDO_NOTE, Verb
@@ -75,4 +78,4 @@ def warn_about_fault(incident: Incident, attempt: Attempt) -> Iterator[str]:
         return
     cause = status.plan.cause if status.plan is not None and status.plan.digest == attempt.plan_digest else None
     hypothesis = next((candidate for candidate in status.hypotheses if candidate.cause is cause), status.hypotheses[0])
-    yield f"this reintroduces the original fault: {hypothesis.summary} ({hypothesis.cause}, {hypothesis.confidence}%)"
+    yield f"this reintroduces the original fault: {state_cause(hypothesis)}"

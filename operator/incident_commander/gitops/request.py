@@ -6,9 +6,16 @@ import re
 from collections.abc import Iterator
 from urllib.parse import quote
 
+from incident_commander.api._certainty import (
+    describe_certainty,
+    list_quotable_evidence,
+    read_confirming_command,
+    read_summary,
+)
 from incident_commander.api.gitops import PlannedChange, SourceCommit
 from incident_commander.api.incident import Attempt, Incident, StepOutcome
 from incident_commander.api.plan import Plan
+from incident_commander.api.statement import Hypothesis
 from incident_commander.evidence.citing import redact_and_truncate
 from incident_commander.gitops._wording import describe_patch
 from incident_commander.gitops.change import RepositoryChange
@@ -62,10 +69,18 @@ def describe_request(
     if proposed := plan.fix_proposal:
         parts += ["### Author's reason (not checked)", f"{_quote(proposed.author)} wrote: {_escape(proposed.reason)}"]
     else:
-        parts += ["### Cause", plan.cause + (f": {_escape(hypothesis.summary)}" if hypothesis else "")]
-    if hypothesis and (cited := hypothesis.evidence[:_MAX_CITATIONS]):
+        parts += ["### Cause", *(_describe_cause(hypothesis) if hypothesis else [plan.cause])]
+    if hypothesis and (cited := list_quotable_evidence(hypothesis)[:_MAX_CITATIONS]):
         parts += ["### Evidence", "\n".join(f"- {_quote(f'{c.ref} {c.path}')}: {_quote(c.value)}" for c in cited)]
     return title, "\n\n".join([*parts, f"Plan {_quote(plan.digest[:19])}"])
+
+
+def _describe_cause(hypothesis: Hypothesis) -> Iterator[str]:
+    yield f"{hypothesis.cause} ({describe_certainty(hypothesis)}): {_escape(read_summary(hypothesis))}"
+    if hypothesis.explanation and hypothesis.explanation.scope not in hypothesis.summary:
+        yield f"Scope: {_escape(hypothesis.explanation.scope)}"
+    if command := read_confirming_command(hypothesis):
+        yield f"To confirm the cause, run {_quote(command)}"
 
 
 def _describe_state(incident: Incident, change: PlannedChange, attempt: Attempt | None) -> Iterator[str]:

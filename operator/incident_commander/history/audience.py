@@ -49,6 +49,8 @@ def _list_involved_objects(incident: Incident) -> set[tuple[str, str]]:
     for hypothesis in status.hypotheses:
         refs += [str(hypothesis.object), hypothesis.summary, *(citation.ref for citation in hypothesis.evidence)]
         refs += [brief.symptom, brief.cause, str(brief.suspect)] if (brief := hypothesis.brief) else []
+        if explanation := hypothesis.explanation:
+            refs += [explanation.link, explanation.scope, explanation.error.ref if explanation.error else ""]
     return set(_OBJECT_REF.findall(" ".join(refs)))
 
 

@@ -8,6 +8,9 @@ from collections.abc import Iterator, Sequence
 from itertools import chain, islice
 from math import log
 
+from incident_commander.api._certainty import (
+    list_quotable_evidence,
+)
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Attempt, CheckResult, Incident, StepOutcome, StepRecord
 from incident_commander.api.pattern import MAX_PATTERN_NAMES, MAX_TRIALS, Pattern, Trial
@@ -42,7 +45,7 @@ def build_pattern(incident: Incident, *, followed: bool | None = None) -> Patter
     if began is None:
         return None
     top = status.hypotheses[0] if status.hypotheses else None
-    citations = top.evidence if top is not None else []
+    citations = list_quotable_evidence(top) if top is not None else []
     log_summary = next(
         (extract_message(citation.value) for citation in citations if citation.kind is CitationKind.LOG), ""
     )

@@ -5,6 +5,9 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Sequence
 
+from incident_commander.api._certainty import (
+    describe_certainty,
+)
 from incident_commander.api.explanation import Claim
 from incident_commander.api.incident import Incident
 from incident_commander.api.statement import Citation, CitationKind
@@ -85,7 +88,7 @@ def format_evidence(incident: Incident, facts: Sequence[Citation]) -> str:
         {
             "about": sanitise_text(incident.spec.target_identity),
             "rules": [
-                sanitise_text(f"{hypothesis.confidence}% {hypothesis.cause}: {hypothesis.summary}")
+                sanitise_text(f"{hypothesis.cause} ({describe_certainty(hypothesis)}): {hypothesis.summary}")
                 for hypothesis in incident.status.hypotheses
             ],
             "facts": [

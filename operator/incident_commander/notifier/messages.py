@@ -11,6 +11,12 @@ from dataclasses import replace
 from datetime import datetime
 from types import MappingProxyType
 
+from incident_commander.api._certainty import (
+    describe_certainty,
+    list_quotable_evidence,
+    read_summary,
+    state_cause,
+)
 from incident_commander.api.causes import Cause
 from incident_commander.api.impact import Impact
 from incident_commander.api.incident import Incident, Outcome, Phase, TimelineEntry
@@ -20,7 +26,7 @@ from incident_commander.api.outcomes import OUTCOMES
 from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import Citation, CitationKind, Severity
+from incident_commander.api.statement import Citation, CitationKind, Hypothesis, Severity
 from incident_commander.api.stored_text import strip_rejected_plans
 from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
 from incident_commander.evidence.kube.fields import parse_moment
@@ -31,7 +37,7 @@ from incident_commander.history.attention import find_waiting_page, needs_attent
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.reports.verdicts import get_closure, is_mitigated
 from incident_commander.history.words.blast_radius import describe_blast_radius
-from incident_commander.history.words.citations import describe_source
+from incident_commander.history.words.citations import describe_source, find_error
 from incident_commander.history.words.differences import list_changes
 from incident_commander.history.words.git import (
     describe_commit,
@@ -110,7 +116,9 @@ def build_notice(
         and (status.phase in (Phase.RESOLVED, Phase.CLOSED) or is_mitigated(incident))
         and _has_written(incident)
     ):
-        cause = "".join(f"Cause: {top.summary}" for top in status.hypotheses[:1] if not describe_correction(incident))
+        cause = "".join(
+            f"Cause: {state_cause(top)}" for top in status.hypotheses[:1] if not describe_correction(incident)
+        )
         message = f"{build_headline(incident)} {message if entry.phase is Phase.ESCALATED else cause}".rstrip()
     problem, at = status.problem or Problem(), entry.at
     if event == RECOVERED:
@@ -248,9 +256,10 @@ def _build_message(incident: Incident, entry: TimelineEntry, message: str) -> st
             (annotations[key] for annotations in alerts for key in ("summary", "description") if annotations.get(key)),
             message,
         )
-    cause = incident.status.hypotheses[0].summary if incident.status.hypotheses else ""
+    top = next(iter(incident.status.hypotheses), None)
     if entry.phase is Phase.ESCALATED:
-        return message if incident.status.related else _describe_escalation(entry, cause, message)
+        return message if incident.status.related else _describe_escalation(entry, top, message)
+    cause = state_cause(top) if top else ""
     if entry.outcome is Outcome.INCONCLUSIVE or entry.reason == Reason.SHARED_FIX:
         return message
     if entry.outcome is not None and entry.outcome not in (Outcome.RECOMMENDED, Outcome.ESCALATED):
@@ -261,15 +270,16 @@ def _build_message(incident: Incident, entry: TimelineEntry, message: str) -> st
     return message if entry.phase is None else cause or message
 
 
-def _describe_escalation(entry: TimelineEntry, cause: str, message: str) -> str:
+def _describe_escalation(entry: TimelineEntry, top: Hypothesis | None, message: str) -> str:
     """Put the cause before the advice. Rejected Runbooks are left to the detail view."""
     if entry.reason == Reason.NO_PLAN:
         message = "No Runbook could be applied."
-    if cause in message:
+    if top is None or top.summary in message:
         return message
     if message.partition(" ")[0].isalpha():  # Capitalise a word, but not an object name.
         message = message[0].upper() + message[1:]
-    return f"Cause: {textwrap.shorten(cause, _MAX_CAUSE_LENGTH, placeholder='…').rstrip('.')}. {message}"
+    cause = textwrap.shorten(read_summary(top), _MAX_CAUSE_LENGTH, placeholder="…").rstrip(".")
+    return f"Cause: {cause} ({describe_certainty(top)}). {message}"
 
 
 def _has_written(incident: Incident) -> bool:
@@ -314,18 +324,20 @@ def _describe_readiness(incident: Incident) -> str:
         return ""
     facts = incident.status.hypotheses[0].facts
     ready, desired = facts.get("readyReplicas"), facts.get("desiredReplicas")
-    return f"{ready} of {desired} pods were ready" if ready and desired else ""
+    return f"{ready} of {desired} pods were ready" if ready and desired and desired != "0" else ""
 
 
 def _select_evidence(incident: Incident, message: str, *, cites: bool) -> Iterator[str]:
     """Yield evidence for the top hypothesis that the message does not already contain."""
     best = incident.status.hypotheses[0] if incident.status.hypotheses else None
-    citations: Sequence[Citation] = best.evidence if best is not None and cites else ()
+    citations: Sequence[Citation] = list_quotable_evidence(best) if best is not None and cites else ()
     changes = [entry for entry in incident.status.timeline if entry.reason == Reason.FAILURE_CHANGED]
     if changes and best is not None and best.cause is Cause.UNKNOWN and changes[-1].message not in message:
         yield f"At {changes[-1].at:%H:%M} UTC: {changes[-1].message}"
     if best is not None and (users := best.facts.get("usedBy")):
         yield f"Used by {users}"
+    if best is not None and best.explanation and find_error(best, message) is None:
+        citations = [citation for citation in citations if citation != best.explanation.error]
     new = {
         item.value: item
         for item in citations

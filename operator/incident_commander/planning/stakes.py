@@ -99,9 +99,8 @@ def require_confidence(
         )
         raise Refusal(
             "NotSureEnough",
-            f"confidence in {hypothesis.cause} is {hypothesis.confidence}%, but "
-            f"{max(stake.min_confidence, policy_minimum)}% "
-            f"is required ({source})",
+            f"the cause is not certain enough for {source} "
+            f"(confidence {hypothesis.confidence}, minimum {max(stake.min_confidence, policy_minimum)})",
         )
 
 
@@ -112,7 +111,7 @@ def explain_low_confidence(plan: Plan, hypothesis: Hypothesis, situations: Mappi
     """
     if plan.cause is Cause.HARMFUL_CHANGE and not plan.only_asks:
         needed = classify_plan_risk(plan, hypothesis, situations).min_confidence
-        message = f"confidence in {hypothesis.cause} is {hypothesis.confidence}%, and an automatic fix needs {needed}%"
+        message = "the cause is not certain enough for an automatic fix"
         return message if hypothesis.confidence < needed else None
     if not OTHER.min_confidence <= hypothesis.confidence < STATE.min_confidence:
         return None
@@ -120,10 +119,7 @@ def explain_low_confidence(plan: Plan, hypothesis: Hypothesis, situations: Mappi
     never_ready = any(_is_stateful(s.target) and s.revision_history.is_unused for _, s in rollbacks)
     if not never_ready or any(explain_downgrade(step, situation) for step, situation in rollbacks):
         return None
-    return (
-        f"confidence in {hypothesis.cause} is {hypothesis.confidence}%, and an automatic rollback of a stateful "
-        f"workload needs {STATE.min_confidence}%"
-    )
+    return "the cause is not certain enough for an automatic rollback of a stateful workload"
 
 
 def _is_low_impact(step: Step) -> bool:

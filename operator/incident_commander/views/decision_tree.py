@@ -5,6 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Literal, NamedTuple
 
+from incident_commander.api._certainty import (
+    describe_certainty,
+)
 from incident_commander.api.incident import CheckResult, Incident, Phase, RoundDecision, StepOutcome
 from incident_commander.api.outcomes import Tone
 from incident_commander.api.statement import Decision
@@ -66,7 +69,7 @@ def _iter_planning(incident: Incident) -> Iterator[_Option]:
     causes = [hypothesis.cause for hypothesis in status.hypotheses]
     chosen_index = causes.index(plan.cause) if plan is not None and plan.cause in causes else 0
     for index, hypothesis in enumerate(status.hypotheses):
-        label = f"{hypothesis.cause} ({hypothesis.confidence}%)"
+        label = f"{hypothesis.cause} ({describe_certainty(hypothesis)})"
         yield _Option("hypothesis", label, hypothesis.summary, chosen=index == chosen_index)
     if plan is not None:
         yield _Option("plan", describe_origin(plan), "; ".join(step.summary for step in plan.steps))

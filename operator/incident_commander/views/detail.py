@@ -4,6 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from incident_commander.api._certainty import (
+    read_certainty,
+    read_confirming_command,
+    read_summary,
+)
 from incident_commander.api._jobs import JobRun
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.impact import Impact
@@ -20,10 +25,11 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.meta import Condition, Model, Timestamp
 from incident_commander.api.notes import Closure, Note
-from incident_commander.api.statement import Citation, Forecast, Hypothesis, RejectedPlan, RuleMatch
+from incident_commander.api.statement import Certainty, Citation, Forecast, Hypothesis, RejectedPlan, RuleMatch
 from incident_commander.history._current import get_remaining_advice
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.reports.verdicts import get_closure, get_onset, get_outage_end, is_recovery_confirmed
+from incident_commander.history.words.citations import find_error
 from incident_commander.history.words.git import GitFact, iter_git_facts
 from incident_commander.history.words.links import list_alert_links
 from incident_commander.history.words.plans import undo_rows
@@ -46,6 +52,15 @@ class HypothesisView(Model):
     summary: str
     remedy: str
     evidence: list[Citation]
+    certainty: Certainty | None = None
+    scope: str = ""
+    """What the failing requests or pods have in common."""
+    error: Citation | None = None
+    """The error that belongs to the failure."""
+    link: str = ""
+    """Why the cause explains the failure, or why it does not."""
+    confirming_command: str = ""
+    """A read-only command whose output would confirm the cause."""
 
 
 class AttemptView(Model):
@@ -185,9 +200,14 @@ def _build_hypothesis_view(incident: Incident, hypothesis: Hypothesis) -> Hypoth
         cause=hypothesis.cause,
         confidence=hypothesis.confidence,
         object=str(hypothesis.object or ""),
-        summary=hypothesis.summary,
+        summary=read_summary(hypothesis),
         remedy=get_remaining_advice(incident, hypothesis),
         evidence=hypothesis.evidence,
+        certainty=read_certainty(hypothesis),
+        scope=hypothesis.explanation.scope if hypothesis.explanation else "",
+        error=find_error(hypothesis, ""),
+        link=hypothesis.explanation.link if hypothesis.explanation else "",
+        confirming_command=read_confirming_command(hypothesis),
     )
 
 

@@ -7,6 +7,10 @@ from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 from itertools import groupby
 
+from incident_commander.api._certainty import (
+    describe_certainty,
+    read_summary,
+)
 from incident_commander.api.impact import Impact
 from incident_commander.api.incident import (
     AlertStatus,
@@ -93,6 +97,7 @@ from incident_commander.history.words.text import (
     format_signed_duration,
     format_time_of_day,
     format_time_on_day,
+    join_sentences,
     split_camel_case,
 )
 from incident_commander.ports import Similar
@@ -212,7 +217,7 @@ def _build_summary(incident: Incident, past: Sequence[Similar]) -> Iterator[tupl
     yield "Problem", summary.problem
     yield "Cause", summary.cause
     if status.hypotheses and describe_correction(incident):
-        yield "Original diagnosis", f"{status.hypotheses[0].summary} ({status.hypotheses[0].confidence}% confidence)"
+        yield "Original diagnosis", read_summary(status.hypotheses[0])
     yield from build_forecast_rows(incident)
     if done := [describe_step(step) for step in _list_executed_steps(incident)]:
         is_applied = get_applied_attempt(incident) or get_lift(incident)
@@ -424,7 +429,9 @@ def _build_cause(incident: Incident) -> Iterator[Block]:
     for rank, hypothesis in enumerate(status.hypotheses):
         if rank == 0:
             at = f" in {hypothesis.object}" if hypothesis.object is not None else ""
-            yield Prose(f"{split_camel_case(hypothesis.cause)}{at}, {hypothesis.confidence}% confidence.")
+            yield Prose(f"{split_camel_case(hypothesis.cause)}{at} ({describe_certainty(hypothesis)}).")
+            if hypothesis.explanation and hypothesis.explanation.link:
+                yield Prose(join_sentences([hypothesis.explanation.link]))
             if hypothesis.evidence:
                 yield Table(
                     ("Evidence", "Source"),
@@ -432,10 +439,7 @@ def _build_cause(incident: Incident) -> Iterator[Block]:
                 )
     if others := status.hypotheses[1:]:
         yield Items(
-            [
-                Line(f"Less likely: {split_camel_case(other.cause)} ({other.confidence}%)", other.summary)
-                for other in others
-            ]
+            [Line(f"{split_camel_case(other.cause)} ({describe_certainty(other)})", other.summary) for other in others]
         )
     if status.rule_matches:
         yield Items([Line(*row) for row in format_advice(status.rule_matches)])

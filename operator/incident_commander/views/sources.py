@@ -6,6 +6,9 @@ from collections.abc import Iterator, Sequence
 from itertools import takewhile
 from typing import Literal
 
+from incident_commander.api._certainty import (
+    describe_certainty,
+)
 from incident_commander.api.causes import Cause
 from incident_commander.api.explanation import Explanation
 from incident_commander.api.incident import Incident
@@ -57,7 +60,7 @@ def _iter_rule_sentences(incident: Incident, headline: str) -> _Sentences:
     for hypothesis in status.hypotheses:
         source = f"analyser {hypothesis.analyser}" if hypothesis.analyser else "diagnosis"
         note = ", no analyser found it" if hypothesis.cause is Cause.UNKNOWN else ""
-        author = f"{source}{note}: {hypothesis.cause}, {hypothesis.confidence}% confidence"
+        author = f"{source}{note}: {hypothesis.cause}, {describe_certainty(hypothesis)}"
         yield hypothesis.summary, author, hypothesis.evidence
     if status.forecast is not None and status.forecast.message:
         yield status.forecast.message, "prediction", ()
@@ -89,8 +92,8 @@ def _iter_model_sentences(incident: Incident, explanation: Explanation) -> _Sent
         yield claim.text, _describe_model(explanation, EXPLAIN.name), claim.evidence
     for hypothesis in explanation.hypotheses:
         confidence = get_suggestion_confidence(hypothesis, incident.status.hypotheses)
-        note = "confirmed by the rules" if confidence > hypothesis.confidence else "too low to plan a fix"
-        author = f"{_describe_model(explanation, SUPPOSE.name)}: {hypothesis.cause}, {confidence}%, {note}"
+        note = "supported by the rules" if confidence > hypothesis.confidence else "too uncertain to plan a fix"
+        author = f"{_describe_model(explanation, SUPPOSE.name)}: {hypothesis.cause}, {note}"
         yield hypothesis.text, author, hypothesis.evidence
     if (guess := explanation.guess) is not None:
         support = f"; the rules found: {guess.finding}" if guess.finding else ""

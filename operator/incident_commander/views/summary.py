@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+from incident_commander.api._certainty import (
+    read_certainty,
+)
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.meta import Model, Timestamp
 from incident_commander.api.outcomes import Tone
-from incident_commander.api.statement import Severity
+from incident_commander.api.statement import Certainty, Severity
 from incident_commander.history._current import describe_correction
 from incident_commander.history.attention import label_state, needs_attention
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.reports.verdicts import (
     get_root_incident,
     get_verdict,
+    is_outage_ongoing,
 )
 from incident_commander.history.words.headline import build_headline, describe_fix
 from incident_commander.history.words.story import opened_at
@@ -53,6 +57,10 @@ class IncidentSummary(Model):
     """The applied, undone or proposed change, with its object."""
     correction: str | None = None
     """Set if a user marked the cause as wrong."""
+    certainty: Certainty | None = None
+    """How certain the cause is. Absent before the diagnosis."""
+    is_ongoing: bool = False
+    """Whether an alert about a present failure is firing, and no recovery has been verified."""
 
 
 def build_summary(incident: Incident) -> IncidentSummary:
@@ -86,6 +94,8 @@ def build_summary(incident: Incident) -> IncidentSummary:
         label=label_state(incident),
         correction=describe_correction(incident) or None,
         fix=describe_fix(incident),
+        certainty=next((read_certainty(h) for h in status.hypotheses if h.cause == status.cause), None),
+        is_ongoing=is_outage_ongoing(incident),
     )
     # Clients address the Incident by these fields, so redaction must not alter them.
     identity = summary.model_dump(include={"namespace", "name", "uid"})

@@ -36,7 +36,13 @@ class TestApprove:
 
     def test_shows_cause_change_risk_and_votes_before_it_asks(self) -> None:
         ran = Stage.of(incident()).run("approve", "web-crash", answer="n\n")
-        for part in ("CrashAfterRollout, 90%", "image 2 → 1", "Risk Low", "6 of 6 approve", "signatures are valid"):
+        for part in (
+            "CrashAfterRollout, suspected",
+            "image 2 → 1",
+            "Risk Low",
+            "6 of 6 approve",
+            "signatures are valid",
+        ):
             assert part in words(ran.out)
         assert "Approve this plan for shop/web-crash?" in ran.err
 

@@ -125,7 +125,7 @@ def test_that_it_brings_back_what_was_broken_is_said_unless_that_was_not_the_cau
     measured = Verification(attempt_id=did.attempts[0].id, result=found)
     stage = Stage.of(incident(Phase.RESOLVED, execution=did, verification=measured))
     ran = stage.run("undo", "web-crash", answer="n\n")
-    said = "this reintroduces the original fault: the newest revision exits (CrashAfterRollout, 90%)"
+    said = "this reintroduces the original fault: the newest revision exits (suspected)"
     assert (said in words(ran.out)) is told
 
 

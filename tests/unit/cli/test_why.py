@@ -25,11 +25,11 @@ def said(text: str, sentence: str) -> str:
 
 def test_each_sentence_has_its_source_and_each_model_its_bill() -> None:
     shown = Stage(FakeCluster(analysed().to_json())).run("show", "web-crash", "--why", columns=200).out
-    assert said(shown, "db does not answer") == "analyser dependencies: DependencyDown, 45% confidence"
-    assert said(shown, "no cause is known") == "diagnosis, no analyser found it: Unknown, 45% confidence"
+    assert said(shown, "db does not answer") == "analyser dependencies: DependencyDown, suspected"
+    assert said(shown, "no cause is known") == "diagnosis, no analyser found it: Unknown, not identified"
     assert said(shown, "The upstream closes.") == "model-explain (explain/4)"
     assert said(shown, "Summary: Web was down.") == "model-summary (summary/3)"
-    assert said(shown, "It is away.").endswith("DependencyDown, 45%, confirmed by the rules")
+    assert said(shown, "It is away.").endswith("DependencyDown, supported by the rules")
     assert "explain/4 model-explain 1000 + 100 0.002000 0.5 s 1 of 2" in " ".join(shown.split())
     assert "explain/4 dropped, cites nothing: Mars!" in shown
 

@@ -34,7 +34,7 @@ def told(about: Incident, event: str, place: int = -1, minutes: float = 0) -> No
 def test_a_plan_that_waits_says_the_cause_what_to_decide_until_when_and_who_agreed() -> None:
     board = asked()
     notice = told(board.incident, "ApprovalRequired")
-    assert (notice.message, notice.plan) == ("it hangs", "RestartRollout of web")
+    assert (notice.message, notice.plan) == ("it hangs (suspected)", "RestartRollout of web")
     command = "`kubectl incident approve inc -n shop`"
     assert (
         notice.summary.next
@@ -53,7 +53,10 @@ def test_a_message_that_comes_late_says_what_was_true_then_and_offers_nothing() 
     board.step(now=NOW + timedelta(days=1))
     question, end = told(board.incident, "ApprovalRequired", place), told(board.incident, "Escalated")
     assert (question.phase, question.outcome, question.decisions) == ("AwaitingApproval", "", ())
-    assert (end.outcome, end.message.lower()) == ("Expired", f"Cause: it hangs. {board.status.message}".lower())
+    assert (end.outcome, end.message.lower()) == (
+        "Expired",
+        f"Cause: it hangs (suspected). {board.status.message}".lower(),
+    )
     assert end.decisions == ("Claim", "Snooze")
     assert end.wanted.endswith("`kubectl incident trigger deployment/web -n shop` requests a new plan.")
 
@@ -158,10 +161,14 @@ def test_evidence_that_is_entirely_redacted_is_omitted() -> None:
 @pytest.mark.parametrize(
     ("reason", "message", "expected"),
     [
-        (Reason.ESCALATION_PLANNED, "Restart it. Not proposed: a: NotOptedIn (x)", "Cause: it hangs. Restart it."),
-        (Reason.ESCALATION_PLANNED, "web-1 needs a restart", "Cause: it hangs. web-1 needs a restart"),
+        (
+            Reason.ESCALATION_PLANNED,
+            "Restart it. Not proposed: a: NotOptedIn (x)",
+            "Cause: it hangs (suspected). Restart it.",
+        ),
+        (Reason.ESCALATION_PLANNED, "web-1 needs a restart", "Cause: it hangs (suspected). web-1 needs a restart"),
         (Reason.ESCALATION_PLANNED, "it hangs; restart it", "it hangs; restart it"),
-        (Reason.NO_PLAN, "a: NotOptedIn (x)", "Cause: it hangs. No Runbook could be applied."),
+        (Reason.NO_PLAN, "a: NotOptedIn (x)", "Cause: it hangs (suspected). No Runbook could be applied."),
     ],
 )
 def test_an_escalation_gives_the_cause_first_and_no_details(reason: Reason, message: str, expected: str) -> None:

@@ -85,7 +85,7 @@ def test_a_restore_is_automatic_only_with_the_opt_in_and_measured_harm():
     assert judge(*case, RESTORE) == ""
     assert "restoreLastWorkingState" in judge(*case, policy(userEdits="Override", revertHarmfulEdits=True))
     request = judge(*case, LENIENT, measuredHarm="", doubt="only the timing links them")
-    assert request == "the revert is unproven (80% confidence) and may not help: only the timing links them"
+    assert request == "the revert is unproven and may not help: only the timing links them"
 
 
 def test_a_rollback_that_is_offered_as_the_last_working_state_needs_the_opt_in():

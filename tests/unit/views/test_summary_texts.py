@@ -129,7 +129,7 @@ def test_the_problem_states_what_users_get(cause: Cause, ready: str, impact: str
 def test_the_cause_has_no_routine_line_and_no_command() -> None:
     summary = "it exits (a; b), and last logged: ready to serve; meaning: a bug; to tell them apart: sh -c 'df; id'"
     parts = summarise(vary(summary=summary, evidence=cite_log('level=info msg="ready to serve"')))
-    assert parts.cause == "Likely (88%): it exits (a; b). A bug."
+    assert parts.cause == "Suspected: it exits (a; b). A bug."
     assert "`sh -c 'df; id'`" in parts.next
 
 

@@ -12,6 +12,7 @@ from incident_agents.diagnosis.complaints.signs import extract_features
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.localise.ranking import localise
 from incident_agents.diagnosis.onset import list_preceding_changes
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.failure_rate import find_failure_origin
 from incident_commander.api.statement import LOCALISER, Brief
 from incident_commander.evidence import citing
@@ -33,7 +34,10 @@ _FAILURES = {
 def build_brief(case: Case, finding: Finding) -> Brief | None:
     """Return the parts of a finding with a cause, or None if its summary is all that is known."""
     outage = _find_cited_outage(case, finding)
-    return _assemble(case, outage, finding.explanation) if outage or finding.explanation else None
+    command = citing.redact_and_truncate(Remedy.of(finding.facts.get("remedy", "")).command, 1024)
+    if not (outage or finding.explanation or command):
+        return None
+    return _assemble(case, outage, finding.explanation).model_copy(update={"command": command or None})
 
 
 def build_unknown_brief(case: Case, unknown: Finding, lead: Lead | None, observation: str) -> Brief:

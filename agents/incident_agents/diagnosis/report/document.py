@@ -14,7 +14,7 @@ from incident_agents.diagnosis.report.ruled_out import Examined
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.api.hypothesis_check import HypothesisCheck
 from incident_commander.api.meta import Model, Percent, Timestamp
-from incident_commander.api.statement import Citation, CitationKind, Hypothesis, RuleMatch
+from incident_commander.api.statement import Certainty, Citation, CitationKind, Hypothesis, RuleMatch
 from incident_commander.evidence.series import render_sparkline
 
 API_VERSION: Literal["incidentcommander.io/v1alpha1"] = "incidentcommander.io/v1alpha1"
@@ -63,6 +63,23 @@ class Evidence(_Part):
     """Object: the resourceVersion at which the field had this value, if the value is shown unmodified."""
 
 
+class Explanation(_Part):
+    """The result of comparing a cause with the failure."""
+
+    certainty: Certainty
+    """A `Remark` does not explain the failure. A cause is `Refuted` if its revert changed nothing."""
+    reason: str = ""
+    """The row of the cause table that decided the certainty."""
+    error: Evidence | None = None
+    """The error that belongs to the failure. Absent if none does."""
+    link: str = ""
+    """Why the cause explains the failure, or why it does not."""
+    scope: str = ""
+    """What the failing requests or pods have in common: a route, a revision, a node or a zone."""
+    command: str = ""
+    """A read-only command whose output would confirm a suspected cause."""
+
+
 class Cause(_Part):
     """A possible cause."""
 
@@ -82,6 +99,8 @@ class Cause(_Part):
     """The analyser that found the cause."""
     checks: list[HypothesisCheck] = []
     """The checks that the cause passed or failed. A check that the evidence cannot decide is omitted."""
+    explanation: Explanation | None = None
+    """How well the cause explains the failure."""
 
 
 class Effect(_Part):
@@ -233,17 +252,21 @@ class DiagnosisReport(_Part):
     """The order in which series changed. Empty if all changed together."""
     rule_matches: list[RuleMatch] = []
     """Advice from DiagnosisRules, and samples of the noise that they removed."""
+    explanation: Explanation | None = None
+    """The explanation of the first hypothesis or, for the verdict Unknown, the failure's error and scope."""
 
 
 def build_document(report: Report) -> DiagnosisReport:
     """Convert a report to its JSON model."""
     causes = [_convert_root(r) for r in report.roots]
     lead = report.lead.next_step.text if report.lead is not None else ""
+    first = report.roots[0].cause if report.roots else report.unexplained
     return DiagnosisReport(
         subject=report.subject,
         captured_at=report.captured_at,
         verdict=report.verdict,
         headline=report.headline,
+        explanation=_convert_cause(first).explanation if first else None,
         hypotheses=causes,
         suspicions=[_convert_cause(h) for h in report.suspicions],
         clues=_convert_citations(report.clues),

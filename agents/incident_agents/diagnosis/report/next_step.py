@@ -7,6 +7,9 @@ from dataclasses import dataclass, field
 from incident_agents.diagnosis.complaints.lead import quote_message
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.remedy import Remedy
+from incident_commander.api._certainty import (
+    list_quotable_evidence,
+)
 from incident_commander.api.statement import CitationKind, Hypothesis
 from incident_commander.planning._advice import select_advice
 from incident_commander.planning.template import (
@@ -35,7 +38,7 @@ def next_step(hypothesis: Hypothesis, finding: Finding | None = None) -> NextSte
         if remedy is not None and remedy.command and text.endswith(remedy.command):
             return NextStep(text.removesuffix(f": {remedy.command}"), remedy.command, remedy)
         return NextStep(text, advice.command, remedy)
-    messages = (c.value for c in hypothesis.evidence if c.kind in (CitationKind.EVENT, CitationKind.LOG))
+    messages = (c.value for c in list_quotable_evidence(hypothesis) if c.kind in (CitationKind.EVENT, CitationKind.LOG))
     return next((NextStep(quote_message(message), remedy=Remedy("")) for message in messages), None)
 
 

@@ -15,9 +15,12 @@ from incident_agents.diagnosis.report.people import get_avoid_advice, get_respon
 from incident_agents.diagnosis.report.ruled_out import Examined, filter_inconclusive, list_empty_checks
 from incident_agents.diagnosis.report.to_change import ToChange, add_location, to_change
 from incident_agents.diagnosis.verdict import Verdict
+from incident_commander.api._certainty import (
+    read_certainty,
+)
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.statement import Citation, Hypothesis, RuleMatch
+from incident_commander.api.statement import Certainty, Citation, Hypothesis, RuleMatch
 from incident_commander.evidence.changes import Change, build_timeline
 from incident_commander.evidence.evidence import Evidence
 
@@ -80,6 +83,8 @@ class Report:
     affected: frozenset[str] = frozenset()
     """The objects of the first cause and its effects, as ``Kind/namespace/name``."""
     rule_matches: Sequence[RuleMatch] = ()
+    unexplained: Hypothesis | None = None
+    """The hypothesis that describes a failure whose cause was not identified."""
 
 
 def report_of(subject: str, workup: Workup) -> Report:
@@ -111,6 +116,7 @@ def report_of(subject: str, workup: Workup) -> Report:
         series=find_cited_series(evidence, hypotheses[0]) if hypotheses else (),
         order=order_by_change_point(evidence),
         lead=_build_lead(unknown) if unknown is not None and not roots else None,
+        unexplained=unknown if workup.verdict is Verdict.UNKNOWN else None,
         clues=[] if unknown is None or workup.verdict is Verdict.HEALTHY else unknown.evidence,
     )
 
@@ -128,7 +134,8 @@ def _split_roots(workup: Workup) -> tuple[list[Root], list[Hypothesis]]:
     roots: list[Root] = []
     reported: set[int] = set()
     for n in indices:
-        if hypotheses[n].confidence >= CONFIDENCE_THRESHOLD and n not in reported:
+        is_refuted = read_certainty(hypotheses[n]) is Certainty.REFUTED
+        if hypotheses[n].confidence >= CONFIDENCE_THRESHOLD and n not in reported and not is_refuted:
             effects = sorted(workup.effects[n] - reported)
             reported |= {n, *effects}
             cause = hypotheses[n]

@@ -13,6 +13,9 @@ from incident_agents.investigation.scope import Scope, format_moment
 from incident_agents.investigation.tools._support.changes import describe_entry, find_installation_end, list_entries
 from incident_agents.investigation.tools.tool import Moment, Name, Rows, has_name, list_source_gaps, list_unread
 from incident_commander.api import kinds
+from incident_commander.api._certainty import (
+    describe_certainty,
+)
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import AlertStatus, Incident, IncidentSpec, IncidentStatus
 from incident_commander.api.meta import Model, ObjectMeta
@@ -125,7 +128,7 @@ async def rank_suspects(scope: Scope) -> Rows[SuspectRow]:
     rows = [
         SuspectRow(
             object=str(hypothesis.object or ""),
-            source=f"rules: {hypothesis.cause}, confidence {hypothesis.confidence}",
+            source=f"rules: {hypothesis.cause}, {describe_certainty(hypothesis)}",
             summary=hypothesis.summary,
             evidence=[f"{c.ref} {c.path}{seen.get((c.ref, c.value), '')}: {c.value}" for c in hypothesis.evidence[:3]],
         )

@@ -5,9 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.report.report import Report
+from incident_commander.api._certainty import (
+    describe_certainty,
+    read_confirming_command,
+    read_summary,
+)
+from incident_commander.api.statement import Hypothesis
 from incident_commander.cli.diagnose.sections import iter_sections
-from incident_commander.cli.diagnose.words import VERDICTS, format_consequences
+from incident_commander.cli.diagnose.words import NOT_IDENTIFIED, VERDICTS, format_consequences
 from incident_commander.cli.render.text import format_datetime, to_printable
+from incident_commander.history.words._explanation import list_explanation_rows
 from incident_commander.history.words.markdown import escape_markdown, format_code
 
 
@@ -16,11 +23,23 @@ def report_markdown(report: Report) -> str:
     return "\n".join(_render_lines(report)) + "\n"
 
 
+def _render_explanation(hypothesis: Hypothesis) -> Iterator[str]:
+    for label, text in list_explanation_rows(hypothesis, hypothesis.summary):
+        yield from (f"{label}: {escape_markdown(text)}", "")
+    if command := read_confirming_command(hypothesis):
+        yield from (f"Check with: {format_code(command, len(command))}", "")
+
+
 def _render_lines(report: Report) -> Iterator[str]:
     yield from (f"## {VERDICTS[report.verdict]}: {escape_markdown(report.headline)}", "")
+    if report.unexplained is not None:
+        yield from (NOT_IDENTIFIED, "")
+        yield from _render_explanation(report.unexplained)
     if report.roots:
         first, step = report.roots[0], report.roots[0].next_step
-        yield from (f"{escape_markdown(first.cause.summary, 1100)} ({first.cause.confidence}% confidence)", "")
+        certainty = describe_certainty(first.cause).capitalize()
+        yield from (f"{certainty}: {escape_markdown(read_summary(first.cause), 1100)}", "")
+        yield from _render_explanation(first.cause)
         if first.effects:
             yield from (f"Explains: {escape_markdown(format_consequences(first.effects), 1100)}.", "")
         if first.to_change is not None:

@@ -9,6 +9,9 @@ from datetime import datetime
 from incident_agents.diagnosis.report.alerts import format_remainder
 from incident_agents.diagnosis.report.report import Report
 from incident_agents.diagnosis.verdict import Verdict
+from incident_commander.api._certainty import (
+    describe_certainty,
+)
 from incident_commander.api.statement import Citation, Hypothesis
 from incident_commander.cli.diagnose.choosing import select_changes, without_alerts
 from incident_commander.cli.diagnose.words import format_consequences, format_counts
@@ -49,9 +52,9 @@ def iter_sections(report: Report) -> Iterator[Section]:
 
 
 def format_hypothesis(hypothesis: Hypothesis) -> str:
-    """Format a hypothesis, as in ``CrashLoop in Deployment/shop/web (66%)``."""
+    """Format a hypothesis, as in ``CrashLoop in Deployment/shop/web (suspected)``."""
     at = f" in {hypothesis.object}" if hypothesis.object is not None else ""
-    return f"{hypothesis.cause}{at} ({hypothesis.confidence}%)"
+    return f"{hypothesis.cause}{at} ({describe_certainty(hypothesis)})"
 
 
 def _build_sections(report: Report) -> Iterator[tuple[str, Iterable[Line]]]:
@@ -69,6 +72,7 @@ def _build_sections(report: Report) -> Iterator[tuple[str, Iterable[Line]]]:
     title = "Less likely" if report.roots else "Remarks" if report.verdict is Verdict.HEALTHY else "Possible causes"
     yield title, (Line(f"{format_hypothesis(hypothesis)}: {hypothesis.summary}") for hypothesis in report.suspicions)
     checked = (*(root.cause for root in report.roots[:_MAX_CAUSES]), *report.suspicions)
+    yield "Confidence (a score from 0 to 100)", map(_format_confidence, checked)
     yield (
         "Checks",
         (Line(f"{format_hypothesis(h)}: {check}: {check.message}") for h in checked for check in h.checks or ()),
@@ -90,6 +94,11 @@ def _build_sections(report: Report) -> Iterator[tuple[str, Iterable[Line]]]:
     missing = (e for e in report.ruled_out if not e.is_conclusive)
     yield "Not checked", (Line(f"{e.question} (missing: {', '.join(e.missing)})") for e in missing)
     yield "Missing evidence", map(Line, report.gaps)
+
+
+def _format_confidence(hypothesis: Hypothesis) -> Line:
+    link = hypothesis.explanation.link if hypothesis.explanation else ""
+    return Line(f"{format_hypothesis(hypothesis)}: {hypothesis.confidence}{link and f'; {link}'}")
 
 
 def _format_citations(citations: Iterable[Citation]) -> Iterator[Line]:

@@ -14,18 +14,26 @@ from incident_agents.diagnosis.metrics.movements import DETAIL_SEPARATOR
 from incident_agents.diagnosis.report.report import Report
 from incident_agents.diagnosis.report.ruled_out import METRICS_PREFIX
 from incident_agents.diagnosis.verdict import Verdict
-from incident_commander.api.statement import Citation, CitationKind, Hypothesis
+from incident_commander.api._certainty import (
+    describe_certainty,
+    list_quotable_evidence,
+    read_confirming_command,
+    read_summary,
+)
+from incident_commander.api.statement import Certainty, Citation, CitationKind, Hypothesis
 from incident_commander.api.stored_text import parse_series_ref
 from incident_commander.cli.diagnose.requested_target import NOT_PASTED
-from incident_commander.cli.diagnose.sections import Line, format_hypothesis, format_time, iter_sections
-from incident_commander.cli.diagnose.words import VERDICTS, format_consequences
+from incident_commander.cli.diagnose.sections import Line, format_time, iter_sections
+from incident_commander.cli.diagnose.words import NOT_IDENTIFIED, VERDICTS, format_consequences
 from incident_commander.cli.render.text import format_datetime, styled, to_printable
 from incident_commander.evidence.changes import Change
 from incident_commander.evidence.collect.gaps import Gap, format_names, shorten_gap
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.structured import truncate_middle
+from incident_commander.history.words._explanation import list_explanation_rows
 from incident_commander.history.words.advice import format_advice
-from incident_commander.history.words.citations import describe_source
+from incident_commander.history.words.citations import describe_source, find_error, quote_error
+from incident_commander.history.words.text import shorten_clauses
 
 _STYLE = {
     Verdict.CAUSE_FOUND: "bold red",
@@ -37,12 +45,10 @@ _PASTE_MORE_HINT = "Paste more: kubectl describe and logs of the failing object,
 _MAX_WIDE_LENGTH = 20_000
 """Long enough that a gap with all its names is not truncated."""
 _MAX_CITATIONS, _MAX_LISTED = 3, 3
-_MAX_SENTENCE_LENGTH, _MAX_VALUE_LENGTH = 300, 140
+_MAX_SUMMARY_LENGTH, _MAX_SENTENCE_LENGTH, _MAX_VALUE_LENGTH = 500, 300, 140
 """Length limits in the summary view; ``-o wide`` shows the full text."""
 _QUOTE_PREFIX_LENGTH = 60
 """The prefix length used to recognise a quoted line, since summaries may truncate it."""
-_SUCCESSFUL_REQUEST = re.compile(r'HTTP/\d(\.\d)?" [23]\d\d\b')
-"""A successful request in an access log, which does not indicate a cause."""
 _STATUS = re.compile(r"status\.containerStatuses\[\d+\]\.(?:state\.|lastState\.)?")
 
 
@@ -90,41 +96,51 @@ def _render_row(mark: str, text: Text) -> Table:
 
 def _render_verdict(report: Report, *, wide: bool = False) -> Iterator[RenderableType]:
     yield Text.assemble((f"{VERDICTS[report.verdict]}: ", _STYLE[report.verdict]), styled(report.headline, "bold"))
+    if report.unexplained is not None:
+        yield Text(NOT_IDENTIFIED)
+        yield from _render_explanation(report.unexplained, report.headline)
     if report.lead is not None:
         yield Text.assemble(("Next: ", "bold yellow"), styled(report.lead.next_step.text))
     if not report.roots:
         return
     first, limit = report.roots[0], _MAX_WIDE_LENGTH if wide else _MAX_SENTENCE_LENGTH
-    summary, effects = first.cause.summary, format_consequences(first.effects)
+    summary, effects = read_summary(first.cause), format_consequences(first.effects)
     if not wide:
         summary, effects = _strip_namespace(summary, report), _strip_namespace(effects, report)
-    yield Text.assemble(
-        styled(truncate_middle(summary, limit), limit=limit), f" ({first.cause.confidence}% confidence)"
-    )
-    if log_line := find_log_quote(first.cause):
-        yield Text.assemble(("Log: ", "bold"), styled(log_line, limit=2 * _MAX_VALUE_LENGTH))
+    summary = summary if wide else shorten_clauses(summary, _MAX_SUMMARY_LENGTH)
+    yield Text.assemble((f"{describe_certainty(first.cause).capitalize()}: ", "bold"), styled(summary))
+    yield from _render_explanation(first.cause, summary)
     if effects:
         yield Text.assemble(("Explains: ", "bold"), styled(effects, limit=limit))
     if first.to_change is not None:
         yield Text.assemble(("Change: ", "bold yellow"), styled(str(first.to_change)))
     if (step := first.next_step) is not None:
         yield Text.assemble(("Next: ", "bold yellow"), styled(step.text))
-        if step.command:  # on a line of its own, to be pasted however narrow the terminal is
-            yield Text.assemble("  ", styled(step.command), no_wrap=True, overflow="ignore")
+        if step.command:
+            yield _render_command(step.command)
     if first.avoid:
         yield Text.assemble(("Avoid: ", "bold yellow"), styled(_strip_namespace(first.avoid, report)))
     if wide and first.owner:
         yield Text.assemble(("Owner: ", "bold yellow"), styled(first.owner))
 
 
+def _render_explanation(hypothesis: Hypothesis, shown: str) -> Iterator[Text]:
+    for label, text in list_explanation_rows(hypothesis, shown):
+        yield Text.assemble((f"{label}: ", "bold"), styled(text))
+    if command := read_confirming_command(hypothesis):
+        yield Text("Check with:", style="bold yellow")
+        yield _render_command(command)
+
+
+def _render_command(command: str) -> Text:
+    """Put a command on a line of its own, to be pasted however narrow the terminal is."""
+    return Text.assemble("  ", styled(command), no_wrap=True, overflow="ignore")
+
+
 def find_log_quote(cause: Hypothesis) -> str:
-    """Return the first cited log line of the failing workload, unless the summary already quotes it."""
-    if cause.object is None:
-        return ""
-    logs = (c for c in cause.evidence if c.kind is CitationKind.LOG and c.source.namespace == cause.object.namespace)
-    line = next((c.value for c in logs if c.source.name.startswith(cause.object.name)), "")
-    message = extract_message(line)
-    return "" if message[:_QUOTE_PREFIX_LENGTH] in cause.summary or _SUCCESSFUL_REQUEST.search(line) else message
+    """Return the failure's error if it is a log line, unless the summary already quotes it."""
+    error = find_error(cause, cause.summary)
+    return extract_message(error.value) if error and error.kind is CitationKind.LOG else ""
 
 
 def _strip_namespace(text: str, report: Report) -> str:
@@ -137,10 +153,10 @@ def _strip_namespace(text: str, report: Report) -> str:
 
 def _render_evidence(report: Report) -> Iterator[Text]:
     """Yield the main citations, showing each log and value once."""
-    citations = report.roots[0].cause.evidence if report.roots else report.clues
-    shown_text = (
-        " ".join((report.roots[0].cause.summary, find_log_quote(report.roots[0].cause))) if report.roots else ""
-    )
+    first = report.roots[0].cause if report.roots else report.unexplained
+    citations = list_quotable_evidence(first) if first else report.clues
+    error = find_error(first, "") if first else None
+    shown_text = f"{first.summary if first else ''} {quote_error(error) if error else ''}"
     distinct: dict[str, Citation] = {}
     for citation in citations:
         distinct.setdefault(citation.ref if citation.kind is CitationKind.LOG else citation.value, citation)
@@ -178,10 +194,15 @@ def _find_last_rollout(report: Report) -> Change | None:
 def _render_other_causes(report: Report) -> Iterator[RenderableType]:
     """Yield additional root causes, or possible causes if none was found."""
     others = [root.cause for root in report.roots[1:]] or ([] if report.roots else report.suspicions)
-    label = "Also" if report.roots else "Remark" if report.verdict is Verdict.HEALTHY else "Possible cause"
     for other in others[:_MAX_LISTED]:
-        text = styled(_strip_namespace(f"{format_hypothesis(other)}: {other.summary}", report), limit=_MAX_VALUE_LENGTH)
-        yield Text.assemble((f"{label}: ", "bold yellow"), text)
+        is_remark = report.verdict is Verdict.HEALTHY
+        label = "Remark" if is_remark else describe_certainty(other).capitalize()
+        location = f" in {other.object}" if other.object else ""
+        text = _strip_namespace(f"{other.cause}{location}: {read_summary(other)}", report)
+        label = f"Also {label.lower()}" if report.roots else label
+        yield Text.assemble((f"{label}: ", "bold yellow"), styled(text, limit=_MAX_VALUE_LENGTH))
+        if other.explanation and other.explanation.certainty is Certainty.REFUTED:
+            yield styled(f"  {other.explanation.link}", "dim")
         yield from (styled(f"  {check}: {check.message}", "dim") for check in other.checks or () if not check.passed)
 
 

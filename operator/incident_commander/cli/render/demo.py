@@ -13,6 +13,9 @@ from rich.table import Table
 from rich.text import Text
 
 from incident_commander.adapters.destinations.content import build_content
+from incident_commander.api._certainty import (
+    list_quotable_evidence,
+)
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Attempt, Certificate, CheckResult, Consensus, Incident, Phase, StepOutcome
 from incident_commander.api.kinds import AGENT
@@ -127,7 +130,7 @@ def _render_alert(recording: Recording) -> Section:
 
 
 def _render_evidence(incident: Incident) -> Section:
-    facts = [fact for hypothesis in incident.status.hypotheses[:1] for fact in hypothesis.evidence]
+    facts = [fact for hypothesis in incident.status.hypotheses[:1] for fact in list_quotable_evidence(hypothesis)]
     if not facts and incident.status.assessment is not None:
         facts = incident.status.assessment.evidence
     gaps = incident.status.gaps

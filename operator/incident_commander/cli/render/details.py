@@ -9,6 +9,9 @@ from rich.padding import Padding
 from rich.table import Table
 from rich.text import Text
 
+from incident_commander.api._certainty import (
+    describe_certainty,
+)
 from incident_commander.api.explanation import Explanation
 from incident_commander.api.incident import (
     CheckResult,
@@ -97,9 +100,10 @@ def _render_evidence(incident: Incident) -> Iterator[RenderableType]:
     status = incident.status
     for rank, hypothesis in enumerate(status.hypotheses):
         at = f" in {hypothesis.object}" if hypothesis.object is not None else ""
-        yield _build_table(
-            [(f"{hypothesis.confidence:3d}%", _join_parts(f"{hypothesis.cause}{at}", hypothesis.summary))]
-        )
+        name = f"{hypothesis.cause}{at} ({describe_certainty(hypothesis)})"
+        yield _build_table([(f"{hypothesis.confidence:3d}%", _join_parts(name, hypothesis.summary))])
+        if hypothesis.explanation and hypothesis.explanation.link:
+            yield _build_table([("    ", hypothesis.explanation.link)])
         checks = (check for check in hypothesis.checks or () if rank == 0 or not check.passed)
         yield from (_build_table([("    ", f"{check}: {check.message}")]) for check in checks)
         if rank == 0:

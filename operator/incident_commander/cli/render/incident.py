@@ -11,6 +11,11 @@ from rich.console import Console, ConsoleOptions, Group, RenderableType, RenderR
 from rich.table import Table
 from rich.text import Text
 
+from incident_commander.api._certainty import (
+    describe_certainty,
+    find_suspect,
+    read_summary,
+)
 from incident_commander.api.causes import Cause
 from incident_commander.api.detection import is_regression
 from incident_commander.api.explanation import Explanation, Part
@@ -27,7 +32,7 @@ from incident_commander.api.incident import (
 from incident_commander.api.investigation import Investigation
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import CitationKind, Hypothesis
+from incident_commander.api.statement import Hypothesis
 from incident_commander.api.stored_text import strip_check_names, strip_rejected_plans
 from incident_commander.cli.render.changes import summarize_edit
 from incident_commander.cli.render.details import iter_details
@@ -35,9 +40,9 @@ from incident_commander.cli.render.listing import SEVERITY_STYLE, render_phase_t
 from incident_commander.cli.render.plan import render_plan_diff
 from incident_commander.cli.render.text import Statement, format_age, format_datetime, styled, to_printable
 from incident_commander.evidence.edited import ObjectChange
-from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.history._attempts import AttemptState, get_attempt_state
 from incident_commander.history.reports.verdicts import get_closure
+from incident_commander.history.words._explanation import list_explanation_rows
 from incident_commander.history.words.advice import format_advice
 from incident_commander.history.words.forecast import build_forecast_rows
 from incident_commander.history.words.git import iter_git_facts
@@ -156,19 +161,17 @@ def _build_investigation_rows(investigation: Investigation | None, wide: bool) -
 
 
 def cause_rows(hypotheses: Sequence[Hypothesis], message: str = "", plan: Plan | None = None) -> Iterator[Row]:
-    """Yield the top cause and its log line, unless the summary or ``message`` already quotes that line."""
+    """Yield the top cause, and the parts of its explanation that neither its summary nor ``message`` has."""
     if plan is not None and plan.fix_proposal and all(top.cause is Cause.UNKNOWN for top in hypotheses[:1]):
         return
     if not hypotheses:
         yield "Cause", "not identified"
         return
-    first = hypotheses[0]
+    first = find_suspect(hypotheses) or hypotheses[0]
     shown_with_plan = plan is not None and any(first.summary in text for _, text in plan_rows(plan))
-    summary = "" if shown_with_plan else first.summary
-    yield "Cause", f"{summary} ({first.cause}, {first.confidence}%)".strip()
-    log_line = next((extract_message(c.value) for c in first.evidence if c.kind is CitationKind.LOG), "")
-    if log_line and log_line not in f"{first.summary} {message}":
-        yield "Log", log_line
+    summary = "" if shown_with_plan else read_summary(first)
+    yield "Cause", f"{summary} ({first.cause}, {describe_certainty(first)})".strip()
+    yield from list_explanation_rows(first, f"{first.summary} {message}")
 
 
 def _build_model_rows(explanation: Explanation | None, program: str) -> Iterator[Row]:
@@ -182,7 +185,7 @@ def _build_model_rows(explanation: Explanation | None, program: str) -> Iterator
     for index, claim in enumerate(explanation.claims or summary):
         yield "" if index else "Model summary", claim.text
     for index, hypothesis in enumerate(explanation.hypotheses):
-        yield "" if index else "Model guess", f"{hypothesis.text} ({hypothesis.cause}, {hypothesis.confidence}%)"
+        yield "" if index else "Model guess", f"{hypothesis.text} ({hypothesis.cause})"
     knowledge = [*iter_knowledge(explanation)]
     for insight in knowledge:
         yield insight.label, insight.text

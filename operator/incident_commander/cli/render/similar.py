@@ -49,7 +49,7 @@ class SimilarView:
 
 def _build_rows(match: Similar) -> Iterator[Row]:
     past = match.pattern
-    cause = f"{past.cause}, {past.confidence}%" if past.confidence else past.cause
+    cause = past.cause
     summary = past.says if not past.title else ""
     if past.title:
         yield "Title", past.title

@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from datetime import datetime, timedelta
 
+from incident_commander.api._certainty import (
+    describe_certainty,
+)
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.evaluation import is_measured
@@ -140,7 +143,7 @@ def diagnose(view: View) -> Transition:
         )
         draft.condition(ConditionType.DIAGNOSED, None, Reason.CAUSE_UNKNOWN, message)
         return apply_hold(view, draft) or escalate(draft, Reason.CAUSE_UNKNOWN, message)
-    message = f"{best.cause} ({best.confidence}%): {best.summary}"
+    message = f"{best.cause} ({describe_certainty(best)}): {best.summary}"
     draft.condition(ConditionType.DIAGNOSED, True, Reason.DIAGNOSED, message)
     draft.record(Reason.DIAGNOSED, message)
     return start_rollback_wait(view, draft) or apply_hold(view, draft) or _handle_proposal(view, draft, proposal)

@@ -374,7 +374,7 @@ def _find_policy_conflict(view: View) -> tuple[str, int | None] | None:
         return None
     minimum, history = policy.spec.min_confidence, view.incident.status.consensus.history
     if confidence is not None and confidence < minimum and not (plan.is_symptom_only or plan.fix_proposal):
-        message = f"{name} now requires {minimum}% confidence, but the diagnosis has {confidence}%"
+        message = f"{name} now has minConfidence {minimum}, but the diagnosis has {confidence}"
         # The planner enforces the minimum, so one new plan suffices. Older releases stored only the message.
         if not any(past.unmet_confidence == minimum or past.message == message for past in history):
             return message, minimum

@@ -17,7 +17,9 @@ MIN_QUOTE_LENGTH = 20
 
 def confine_to_namespaces(diagnosis: Diagnosis, namespaces: Collection[str | None]) -> Diagnosis:
     """Hide content cited from outside ``namespaces``, including where a summary or a fact quotes it."""
-    foreign = [c for hypothesis in diagnosis.hypotheses for c in hypothesis.evidence if _is_foreign(c, namespaces)]
+    cited = [citation for hypothesis in diagnosis.hypotheses for citation in hypothesis.evidence]
+    cited += [h.explanation.error for h in diagnosis.hypotheses if h.explanation and h.explanation.error]
+    foreign = [citation for citation in dict.fromkeys(cited) if _is_foreign(citation, namespaces)]
     if not foreign:
         return diagnosis
     # Events are Kubernetes' own wording and mostly names, which summaries and facts need.
@@ -28,6 +30,10 @@ def confine_to_namespaces(diagnosis: Diagnosis, namespaces: Collection[str | Non
         texts = {"summary": hypothesis.summary, "facts": hypothesis.facts, "brief": hypothesis.brief}
         evidence = [c.model_copy(update=hidden) if c in foreign else c for c in hypothesis.evidence]
         update = {**map_text(texts, lambda text: _hide_quotes(text, quotes)), "evidence": evidence}
+        if explanation := hypothesis.explanation:
+            error = None if explanation.error in foreign else explanation.error
+            link, scope = (_hide_quotes(text, quotes)[:256] for text in (explanation.link, explanation.scope))
+            update["explanation"] = explanation.model_copy(update={"error": error, "link": link, "scope": scope})
         hypotheses.append(hypothesis.model_copy(update=update))
     return diagnosis.model_copy(update={"hypotheses": hypotheses})
 

@@ -19,8 +19,7 @@ def build_model_draft(explanation: Explanation | None) -> Iterator[Block]:
     claims: list[tuple[str, Claim]] = [(passage.part.value, passage) for passage in explanation.summary]
     claims += [("Cause", claim) for claim in explanation.claims]
     claims += [
-        (f"Hypothesis: {split_camel_case(hypothesis.cause)}, {hypothesis.confidence}%", hypothesis)
-        for hypothesis in explanation.hypotheses
+        (f"Hypothesis: {split_camel_case(hypothesis.cause)}", hypothesis) for hypothesis in explanation.hypotheses
     ]
     yield Table(
         ("Part", "Sentence", "Evidence"),

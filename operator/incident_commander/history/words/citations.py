@@ -53,9 +53,16 @@ def quote_error(citation: Citation) -> str:
 
 
 def find_error(hypothesis: Hypothesis, shown: str) -> Citation | None:
-    """Return the first logged error or Event that supports a cause, unless the text ``shown`` already quotes one."""
-    logged = [c for c in hypothesis.evidence if c.kind is CitationKind.LOG and is_error_line(c.value)]
-    errors = logged + [c for c in hypothesis.evidence if c.kind is CitationKind.EVENT]
+    """Return the error that belongs to the failure, unless the text ``shown`` already quotes it."""
+    explanation = hypothesis.explanation
+    errors = list(filter(None, [explanation.error])) if explanation else _list_stored_errors(hypothesis)
     messages = (extract_message(error.value).rstrip(".") for error in errors)
     is_quoted = any(text[:_MIN_OVERLAP] in shown or text[-_MIN_OVERLAP:] in shown for text in messages)
-    return None if is_quoted or hypothesis.cause is Cause.UNKNOWN else next(iter(errors), None)
+    return None if is_quoted else next(iter(errors), None)
+
+
+def _list_stored_errors(hypothesis: Hypothesis) -> list[Citation]:
+    """Return the logged errors and Events of a cause that an earlier release stored without an explanation."""
+    evidence = [] if hypothesis.cause is Cause.UNKNOWN else hypothesis.evidence
+    logged = [c for c in evidence if c.kind is CitationKind.LOG and is_error_line(c.value)]
+    return logged + [c for c in evidence if c.kind is CitationKind.EVENT]

@@ -2,15 +2,22 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 
+from incident_commander.api._certainty import (
+    describe_certainty,
+    find_suspect,
+    is_likely,
+)
 from incident_commander.api._fix_proposal import LABEL_FIX_PROPOSAL
 from incident_commander.api.causes import Cause
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import CheckResult, Incident, Outcome, Phase, StepOutcome, StepRecord
 from incident_commander.api.plan import ACTION_TRAITS, ActionName, Step, Verb
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import MIN_CONFIDENCE
+from incident_commander.api.statement import Hypothesis
+from incident_commander.api.stored_text import parse_changed_object
 from incident_commander.history._attempts import select_written_steps
 from incident_commander.history._current import describe_correction, list_blocking_reasons
 from incident_commander.history.attention import list_follow_ups, needs_attention
@@ -26,11 +33,14 @@ from incident_commander.history.reports.verdicts import (
     has_shared_fix,
     is_mitigated,
 )
+from incident_commander.history.words._explanation import name_cause
 from incident_commander.history.words.differences import list_changes
 from incident_commander.history.words.plans import describe_changes
 from incident_commander.history.words.text import format_count, split_camel_case
 
 _MAX_STEPS = 2
+_SERVICE_ACCOUNT = re.compile(r"^system:serviceaccount:([^:]+):([^:]+)$")
+_DEPENDENCY_CAUSES = (Cause.DEPENDENCY_DOWN, Cause.DEPENDENCY_SLOW)
 _PROGRESS = {
     Phase.PENDING: "diagnosis has not started",
     Phase.DIAGNOSING: "diagnosis is in progress",
@@ -60,9 +70,8 @@ _ENDINGS: dict[str, str] = {
 def build_headline(incident: Incident) -> str:
     """Return the sentence that every output leads with. It is not redacted."""
     target = incident.spec.target_ref.short_ref if incident.spec.target_ref else ""
-    is_remote = any(top.object and top.object.short_ref != target for top in incident.status.hypotheses[:1])
     subject = target or f"namespace {incident.metadata.namespace}"
-    problem = f"{_name_problem(incident)}{', affecting' if is_remote else ' in'} {subject}"
+    problem = _describe_problem(incident, subject)
     if correction := describe_correction(incident):
         problem = f"{_name_symptom(incident)} in {subject} ({correction})"
     return f"{problem}: {'; '.join(describe_state(incident, target))}."
@@ -74,9 +83,10 @@ def describe_state(incident: Incident, target: str, *, with_fields: bool = False
     plan = f"a plan to {_describe_steps(steps, target)}" if steps else "a plan"
     change = describe_operator_change(incident, target, with_fields=with_fields)
     if steps and status.plan is not None and (fix := status.plan.fix_proposal):
-        plan = f"a plan by {fix.author} to {_describe_steps(steps, target)}"
+        author = _SERVICE_ACCOUNT.sub(r"ServiceAccount \1/\2", fix.author)
+        plan = f"a plan by {author} to {_describe_steps(steps, target)}"
         if status.phase is Phase.AWAITING_APPROVAL:
-            return [f"{fix.author} proposes to {_describe_steps(steps, target)}, which needs approval"]
+            return [f"a plan to {_describe_steps(steps, target)}, proposed by {author}, needs approval"]
     if not status.phase.terminal:
         return [change or "nothing has been changed", _describe_progress(incident, plan)]
     if has_shared_fix(incident):
@@ -104,13 +114,23 @@ def describe_fix(incident: Incident) -> str:
     return f"{label}: {_describe_steps(steps)}" if steps else ""
 
 
-def _name_problem(incident: Incident) -> str:
+def _describe_problem(incident: Incident, subject: str) -> str:
+    """Name the cause with its location and certainty, or else the symptom."""
     status, prediction = incident.status, incident.spec.prediction
     if prediction is not None and status.cause in ("", Cause.UNKNOWN, Cause.EXHAUSTION_PREDICTED):
-        return f"Predicted {prediction.resource} exhaustion"
-    if status.cause not in ("", Cause.UNKNOWN) and (status.confidence or 0) >= MIN_CONFIDENCE:
-        return split_camel_case(status.cause)
-    return _name_symptom(incident)
+        return f"Predicted {prediction.resource} exhaustion in {subject}"
+    suspect = find_suspect(status.hypotheses)
+    if suspect is None or not is_likely(suspect):
+        return f"{_name_symptom(incident)} in {subject}"
+    return f"{split_camel_case(name_cause(suspect))}{_locate(suspect, subject)} ({describe_certainty(suspect)})"
+
+
+def _locate(suspect: Hypothesis, subject: str) -> str:
+    """Say whether the cause is in ``subject`` or only affects it. A change is in the object that was changed."""
+    if changed := parse_changed_object(suspect):
+        return f" in {subject}" if changed == subject else f" in {changed}, affecting {subject}"
+    is_remote = suspect.cause in _DEPENDENCY_CAUSES or (suspect.object and suspect.object.short_ref != subject)
+    return f"{', affecting' if is_remote else ' in'} {subject}"
 
 
 def _name_symptom(incident: Incident) -> str:
@@ -142,6 +162,9 @@ def _describe_steps(
     for step in steps[:_MAX_STEPS]:
         traits = ACTION_TRAITS[step.action]
         name = "it" if step.target.short_ref == subject and not phrases else step.target.short_ref
+        if step.action is ActionName.REVERT_CHANGE and (scaling := _describe_scaling(step)):
+            phrases.append(f"{'scaled' if is_past else 'scale'} {name} back {scaling}")
+            continue
         has_detail = traits.is_sizing or (with_fields and step.action is ActionName.PATCH_OBJECT)
         sizes = list_changes(step.operations, step.pre_image) if has_detail else []
         detail = f" ({describe_changes(sizes).replace(';', ',')})" if sizes else ""
@@ -151,6 +174,14 @@ def _describe_steps(
         phrases.append(f"{traits.past if is_past else traits.infinitive} {changed}{detail}")
     more = f", with {format_count(len(steps) - _MAX_STEPS, 'more step')}" if len(steps) > _MAX_STEPS else ""
     return " and ".join(phrases) + more
+
+
+def _describe_scaling(step: Step | StepRecord) -> str:
+    """Return the replica counts of a step that changes nothing else, or an empty string."""
+    match list_changes(step.operations, step.pre_image):
+        case [change] if change.path == "spec.replicas" and change.before and change.after:
+            return f"from {change.before} to {change.after} {'replica' if change.after == '1' else 'replicas'}"
+    return ""
 
 
 def describe_operator_change(incident: Incident, target: str, *, with_fields: bool = False) -> str:

@@ -10,6 +10,7 @@ from incident_commander.actions._restore.last_scaling import SCALED
 from incident_commander.actions._restore.span import needs_approver
 from incident_commander.actions.action import Situation
 from incident_commander.api import kinds
+from incident_commander.api._approval_reason import MAY_BE_DELIBERATE
 from incident_commander.api.plan import ActionName
 from incident_commander.evidence.config_state import relies_on_edit
 from incident_commander.evidence.dependants import find_dependants
@@ -41,7 +42,7 @@ def explain_sensitive_edit(write: Write) -> str | None:
     edits = [(write.after, write.before), *_list_crossed_edits(write)]
     categories = (find_sensitive_edit(*_read_both_settings(old, new, situation), services) for old, new in edits)
     if category := _find_sensitive_target(write) or next(filter(None, categories), None):
-        return f"the plan reverts an edit of {write.step.target} that involves {category}, which may be deliberate"
+        return f"the plan reverts an edit of {write.step.target} that involves {category}, which {MAY_BE_DELIBERATE}"
     if deleted := _list_deleted_config(write.after, situation) - _list_deleted_config(write.before, situation):
         return f"{min(deleted)} was deleted, so its settings cannot be compared with those that replaced them"
     return None
@@ -54,7 +55,7 @@ def explain_valid_edit(write: Write) -> str | None:
     edits = [(write.after, write.before), *_list_crossed_edits(write)]
     if write.step.changes_pod_template and all(_list_programs(old) != _list_programs(new) for old, new in edits):
         return None
-    reason = f"the plan reverts an edit of {write.step.target}, which may be deliberate"
+    reason = f"the plan reverts an edit of {write.step.target}, which {MAY_BE_DELIBERATE}"
     waiver = "spec.revertHarmfulEdits in the policy allows that when the harm was measured"
     return reason if write.plan.fix_proposal else f"{reason} ({waiver})"
 

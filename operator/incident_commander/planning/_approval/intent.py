@@ -7,6 +7,7 @@ from datetime import datetime
 
 from incident_commander.actions.action import Situation
 from incident_commander.api import kinds
+from incident_commander.api._approval_reason import MAY_BE_DELIBERATE
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.statement import Diagnosis, Hypothesis
 from incident_commander.errors import Refusal
@@ -31,7 +32,7 @@ def explain_overridden_edit(step: Step, situation: Situation, now: datetime) -> 
     if find_source(step) in (Source.LAST_EDIT, Source.JOURNAL):
         return None if may_be_invalid(step, situation) else _describe_revert(step, situation)
     edit = find_counteracted_edit(step, situation, now)
-    return f"the plan counteracts {edit} of {step.target}, which may be deliberate" if edit else None
+    return f"the plan counteracts {edit} of {step.target}, which {MAY_BE_DELIBERATE}" if edit else None
 
 
 def explain_accepted_edit(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
@@ -87,7 +88,7 @@ def add_reported_config_error(hypothesis: Hypothesis, reported: Diagnosis | None
 
 
 def _describe_revert(step: Step, situation: Situation) -> str:
-    message = f"the plan reverts an edit of {step.target}, which may be deliberate"
+    message = f"the plan reverts an edit of {step.target}, which {MAY_BE_DELIBERATE}"
     if release := find_helm_release(step, situation):
         message += f" (to undo the whole upgrade: {format_rollback_command(release, step.target.namespace or '')})"
     return message

@@ -9,6 +9,7 @@ from __future__ import annotations
 from incident_commander.actions._patch.effects import is_low_risk, starts_workload, stops_workload
 from incident_commander.actions._restore.span import get_span, needs_approver
 from incident_commander.api import kinds
+from incident_commander.api._approval_reason import MAY_BE_DELIBERATE
 from incident_commander.api.incident import Approval, Permission
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.errors import Refusal
@@ -55,8 +56,11 @@ def list_required_permissions(plan: Plan, approver: str | None = None) -> list[P
 def explain_required_approver(step: Step, plan: Plan) -> str | None:
     """Name the permission that the step's approver needs."""
     needed = find_required_permission(step, plan)
-    reason = "the proposed change is not low-risk" if plan.is_proposed_fix else "the change may be deliberate"
-    return f"{reason}, so the approver must have permission to {needed}" if needed else None
+    if needed is None:
+        return None
+    if plan.is_proposed_fix:
+        return f"the proposed change is not low-risk, so the approver must have permission to {needed}"
+    return f"the approver must have permission to {needed} to revert the change, which {MAY_BE_DELIBERATE}"
 
 
 def explain_unchecked_permission(plan: Plan, approval: Approval) -> str | None:

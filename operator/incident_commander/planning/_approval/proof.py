@@ -22,18 +22,18 @@ def has_measured_harm(hypothesis: Hypothesis) -> bool:
 
 
 def explain_missing_proof(plan: Plan, hypothesis: Hypothesis) -> str | None:
-    """State how strong the evidence for an unproven fix is, and what speaks for and against it."""
-    facts, strength = hypothesis.facts, f"unproven ({hypothesis.confidence}% confidence)"
+    """State that a fix is unproven, and what speaks for and against it."""
+    facts = hypothesis.facts
     if plan.only_asks or plan.fix_proposal:
         return None
     if "unproven" in facts:
-        return f"the fix is {strength}: {facts['unproven']}"
+        return f"the fix is unproven: {facts['unproven']}"
     blames_change = plan.cause is Cause.HARMFUL_CHANGE or Source.JOURNAL in map(find_source, plan.steps)
     if not blames_change or has_measured_harm(hypothesis):
         return None
     evidence = ", but ".join(filter(None, (facts.get("failureLink"), facts.get("doubt"))))
     evidence = evidence or "the measurements cannot tell whether this change is at fault"
-    return f"the revert is {strength} and may not help: {evidence}"
+    return f"the revert is unproven and may not help: {evidence}"
 
 
 def explain_weak_diagnosis(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
@@ -52,7 +52,7 @@ def explain_unusual_edit(plan: Plan, hypothesis: Hypothesis) -> str | None:
     """State that no opt-in covers the reverted edit."""
     if plan.only_asks or UNUSUAL_EDIT not in hypothesis.facts:
         return None
-    return "the edit may be deliberate, and an edit of this kind, or a repeated one, is never reverted automatically"
+    return "an edit of this kind, or a repeated one, is never reverted automatically"
 
 
 def explain_recorded_version(write: Write) -> str | None:

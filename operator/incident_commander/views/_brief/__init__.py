@@ -9,11 +9,13 @@ from typing import Any
 
 from incident_commander.api.incident import CheckResult
 from incident_commander.api.reasons import Reason
-from incident_commander.views.detail import IncidentDetail
+from incident_commander.history.words.citations import quote_error
+from incident_commander.views.detail import HypothesisView, IncidentDetail
 
 MAX_BRIEF_BYTES = 4500
 _LIMITS = ((8, 600), (5, 400), (4, 300), (3, 300), (3, 200), (2, 200), (2, 120), (1, 120))
 """Items per list and characters per string, tried in order."""
+_COMMAND_KEY = "confirmingCommand"
 _DIAGNOSES = (Reason.DIAGNOSED, Reason.CAUSE_UNKNOWN)
 _USER_REASONS = (Reason.APPROVED, Reason.REJECTED, Reason.UNDO_REQUESTED, "NoteAdded")
 
@@ -26,12 +28,7 @@ def build_brief(detail: IncidentDetail) -> dict[str, Any]:
     overview = detail.overview
     is_unresolved = summary.phase.terminal and summary.needs_attention
     brief = {
-        "hypotheses": [
-            hypothesis.to_json() | {"evidence": [f"{c.ref} {c.path}: {c.value}" for c in hypothesis.evidence]}
-            if rank == 0
-            else hypothesis.to_json() | {"evidence": []}
-            for rank, hypothesis in enumerate(detail.hypotheses)
-        ],
+        "hypotheses": [_abridge(hypothesis, is_first=rank == 0) for rank, hypothesis in enumerate(detail.hypotheses)],
         "diagnosedAt": next((entry["at"] for entry in timeline if entry["reason"] in _DIAGNOSES), None),
         "openedAt": summary.to_json().get("openedAt"),
         "target": summary.target,
@@ -61,10 +58,22 @@ def build_brief(detail: IncidentDetail) -> dict[str, Any]:
     return result
 
 
+def _abridge(hypothesis: HypothesisView, *, is_first: bool) -> dict[str, Any]:
+    """Keep the evidence, the failure and the confirming command only in the first hypothesis."""
+    if not is_first:
+        return hypothesis.to_json() | dict.fromkeys(("evidence", "error", "scope", _COMMAND_KEY))
+    evidence = [f"{c.ref} {c.path}: {c.value}" for c in hypothesis.evidence]
+    return hypothesis.to_json() | {"evidence": evidence, "error": hypothesis.error and quote_error(hypothesis.error)}
+
+
 def _shorten(value: Any, max_items: int, max_length: int) -> Any:
-    """Drop empty fields, and mark where a list or a string was cut."""
+    """Drop empty fields, and mark where a list or a string was cut. A command is never cut."""
     if isinstance(value, dict):
-        return {key: _shorten(child, max_items, max_length) for key, child in value.items() if child}
+        return {
+            key: child if key == _COMMAND_KEY else _shorten(child, max_items, max_length)
+            for key, child in value.items()
+            if child
+        }
     if isinstance(value, list):
         omitted = [f"and {len(value) - max_items} more"] if value[max_items:] else []
         return [_shorten(child, max_items, max_length) for child in value[:max_items]] + omitted

@@ -4,6 +4,10 @@ from __future__ import annotations
 
 import shlex
 
+from incident_commander.api._certainty import (
+    read_certainty,
+    read_confirming_command,
+)
 from incident_commander.api._failure import OutageMode
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType, find_condition
@@ -11,8 +15,8 @@ from incident_commander.api.incident import Incident, StepRecord
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import CitationKind, Hypothesis
-from incident_commander.api.stored_text import mentions_command, strip_readiness_note, strip_rejected_plans
+from incident_commander.api.statement import Certainty, CitationKind, Hypothesis
+from incident_commander.api.stored_text import mentions_command, read_brief, strip_readiness_note, strip_rejected_plans
 from incident_commander.history.attention import list_follow_ups, list_revert_commands
 from incident_commander.history.reports.verdicts import get_applied_attempt
 from incident_commander.history.words.git import describe_git_follow_up
@@ -113,8 +117,16 @@ def advise_on(subject: Subject, hypothesis: Hypothesis) -> list[str]:
     if ref is None or "remedy" in hypothesis.facts or is_specific or mentions_command(text):
         revert = hypothesis.facts.get("revertCommand")
         effects = hypothesis.facts.get("revertEffects") if revert and revert in text else ""
-        return [mark_commands(text), f"that {effects}" if effects else ""]
+        return [mark_commands(text, read_brief(hypothesis).command), f"that {effects}" if effects else ""]
     return [text, f"start with {format_kubectl('describe', ref)}"]
+
+
+def suggest_confirmation(subject: Subject) -> str:
+    """Return the sentence with the command that would confirm the suspected cause, or an empty string."""
+    if subject.suspect is None or not (command := read_confirming_command(subject.suspect)):
+        return ""
+    is_confirmed = read_certainty(subject.suspect) is Certainty.CONFIRMED
+    return f"to {'narrow down' if is_confirmed else 'confirm'} the cause, run `{command}`"
 
 
 def suggest_inspection(subject: Subject, ref: TargetRef | None) -> str:

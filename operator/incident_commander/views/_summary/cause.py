@@ -4,15 +4,19 @@ from __future__ import annotations
 
 import re
 
+from incident_commander.api._certainty import (
+    describe_certainty,
+)
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.evaluation import is_measured
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import CitationKind, Hypothesis
+from incident_commander.api.statement import Certainty, CitationKind, Hypothesis
 from incident_commander.api.stored_text import read_brief, strip_shared_cause_advice
 from incident_commander.history._current import describe_correction
 from incident_commander.history.reports.verdicts import get_root_incident
+from incident_commander.history.words._explanation import describe_revert_result, name_cause
 from incident_commander.history.words.citations import find_error, quote_error
 from incident_commander.views._summary.clauses import read_cause, split_clauses
 from incident_commander.views._summary.subject import Subject
@@ -28,7 +32,7 @@ def select_subject(subject: Subject) -> str:
     if suspect is None or is_overruled:
         return status.alert
     is_refined = suspect.cause in _BROAD_CAUSES and "remedy" in suspect.facts
-    return status.alert if is_refined or not subject.is_cause_likely else suspect.cause.value
+    return status.alert if is_refined or not subject.is_cause_likely else name_cause(suspect)
 
 
 def describe_cause(subject: Subject) -> list[str]:
@@ -56,32 +60,49 @@ def _describe_diagnosis(subject: Subject) -> list[str]:
     if alerts and incident.spec.target_ref is None and not any(map(is_measured, alerts)):
         return ["the alert's query failed or returned no data, so its data source may be down"]
     if suspect is not None:
-        certainty = "likely" if subject.is_cause_likely else "possible"
-        return [*_explain(incident, suspect, f"{certainty} ({suspect.confidence}%)"), _describe_trigger(subject)]
+        cause = _explain(incident, suspect, describe_certainty(suspect).capitalize())
+        return [*cause, describe_revert_result(suspect), *_describe_refuted(incident), _describe_trigger(subject)]
     if root := get_root_incident(incident):
         return [f"probably the outage of Incident {root}"]
-    unknown = (read_brief(hypothesis) for hypothesis in status.hypotheses if hypothesis.cause is Cause.UNKNOWN)
     verdict = "not identified yet" if status.phase in (Phase.PENDING, Phase.DIAGNOSING) else "not identified"
-    return [verdict, *(lead for brief in unknown for lead in split_clauses(brief.cause))]
+    leads = split_clauses(read_brief(subject.lead).cause) if subject.lead else []
+    sentences = [verdict, *_describe_refuted(incident), *leads]
+    source = subject.lead or next((h for h in status.hypotheses if h.explanation), None)
+    return [*sentences, _describe_error(source, sentences) if source else ""]
+
+
+def _describe_refuted(incident: Incident) -> list[str]:
+    """Name the best cause that was refuted, and the reason."""
+    for hypothesis in incident.status.hypotheses:
+        if hypothesis.explanation and hypothesis.explanation.certainty is Certainty.REFUTED:
+            return [f"Refuted: {read_cause(hypothesis)[0]}", hypothesis.explanation.link]
+    return []
+
+
+def _describe_error(hypothesis: Hypothesis, sentences: list[str]) -> str:
+    """Quote the failure's error, unless one of the sentences does."""
+    if (error := find_error(hypothesis, " ".join(sentences))) is None:
+        return ""
+    return f"{'the log shows' if error.kind is CitationKind.LOG else 'Kubernetes reports'} {quote_error(error)}"
 
 
 def _describe_trigger(subject: Subject) -> str:
     """Name the suspected change behind another cause, because the plan or an option reverts it."""
     if (change := subject.other_change) is None:
         return ""
-    return f"possible trigger: {read_cause(change)[0][0]}"
+    return f"possible trigger: {read_cause(change)[0]}"
 
 
 def _explain(incident: Incident, hypothesis: Hypothesis, label: str) -> list[str]:
     """Return the cause, with its object and its error unless the text or the Incident's target names them."""
-    (first, *rest), _ = read_cause(hypothesis)
-    if error := find_error(hypothesis, " ".join([first, *rest])):
-        rest.append(f"{'the log shows' if error.kind is CitationKind.LOG else 'an Event reports'} {quote_error(error)}")
+    first, *rest = read_cause(hypothesis)
+    rest.append(_describe_error(hypothesis, [first, *rest]))
     ref = hypothesis.object
     if ref is None or ref.short_ref == incident.status.target or _names_object(first, ref.name):
         return [f"{label}: {first}", *rest]
     is_named = any(clause.startswith((f"{ref} ", f"{ref.short_ref} ")) for clause in rest)
-    return [f"{label}: {first}", "" if is_named else f"the fault is in {ref}", *rest]
+    relation = "that affects" if hypothesis.cause is Cause.HARMFUL_CHANGE else "the fault is in"
+    return [f"{label}: {first}", "" if is_named else f"{relation} {ref}", *rest]
 
 
 def _names_object(text: str, name: str) -> bool:

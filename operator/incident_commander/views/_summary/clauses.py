@@ -39,9 +39,9 @@ def split_clauses(text: str, quoted: str = "") -> list[str]:
     return [re.sub("^impact: ", "as a result, ", clause.removeprefix("meaning: ")) for clause in clauses]
 
 
-def read_cause(hypothesis: Hypothesis) -> tuple[list[str], str]:
-    """Return the sentences of the cause without routine log lines, and the command that confirms it, if any."""
-    text, check = split_confirming_command(read_brief(hypothesis).cause or hypothesis.summary)
+def read_cause(hypothesis: Hypothesis) -> list[str]:
+    """Return the sentences of the cause, without routine log lines and the confirming command."""
+    text, _ = split_confirming_command(read_brief(hypothesis).cause or hypothesis.summary)
     if workload := parse_workload_failing_after_job(text):
         text = text.replace(f"; {workload} ", f"; possibly as a result, {workload} ")
     lines = [citation.value for citation in hypothesis.evidence if citation.kind is CitationKind.LOG]
@@ -51,7 +51,7 @@ def read_cause(hypothesis: Hypothesis) -> tuple[list[str], str]:
         if not has_error_wording(message):
             text = text.replace(f"; it logs: {message}", "")
             text = text if is_error_line(line) else text.replace(f", and last logged: {message}", "")
-    return split_clauses(text, " ".join([*lines, *map(extract_message, lines)])), check
+    return split_clauses(text, " ".join([*lines, *map(extract_message, lines)]))
 
 
 def read_status(subject: Subject) -> list[str]:
@@ -64,8 +64,13 @@ def read_status(subject: Subject) -> list[str]:
     return split_clauses(parse_conclusion(text, details, incident.undo_command))
 
 
-def mark_commands(advice: str) -> str:
-    """Format the commands in signed advice as code, so that no output wraps them."""
+def mark_commands(advice: str, command: str | None = None) -> str:
+    """Format the advice's ``command`` as code, so that no output wraps it.
+
+    Without one, as in a Runbook's message or a stored Incident, commands are found by pattern.
+    """
+    if command and command in advice:
+        return advice.replace(command, f"`{command}`")
     return _COMMAND.sub(r"`\g<0>`", advice)
 
 

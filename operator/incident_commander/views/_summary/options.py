@@ -18,6 +18,7 @@ from incident_commander.views._summary.advice import (
     format_reverts,
     list_open_reverts,
     list_tasks,
+    suggest_confirmation,
 )
 from incident_commander.views._summary.facts import Facts, Stage
 from incident_commander.views._summary.subject import Subject
@@ -29,12 +30,26 @@ _TRIGGER_KINDS = frozenset(
     | {"PersistentVolumeClaim", "HorizontalPodAutoscaler"}
 )
 _UNFIXED = Stage.MANUAL | Stage.SHARED_CAUSE | Stage.UNAPPLIED | Stage.DECLINED
+_STEPS_ON_SUSPECT = (
+    NextStep.DECIDE,
+    NextStep.FULFIL_REQUEST,
+    NextStep.APPLY_PLAN,
+    NextStep.FIX_OTHERWISE,
+    NextStep.FOLLOW_RUNBOOK,
+    NextStep.REVERT_CAUSE,
+    NextStep.REVERT_NEXT_SUSPECT,
+    NextStep.EXAMINE_HARM,
+    NextStep.LOOK_FURTHER,
+)
+"""Steps that depend on the suspected cause, and do not themselves say how to confirm it."""
 _REPLANNED = (Outcome.EXPIRED, Outcome.REJECTED, Outcome.ROLLED_BACK)
 
 
 def iter_options(step: NextStep, facts: Facts, subject: Subject) -> Iterator[str]:
     """Yield one sentence for each option, most urgent first. Some may be empty."""
     incident = subject.incident
+    if step in _STEPS_ON_SUSPECT:
+        yield suggest_confirmation(subject)
     if facts.stage is not Stage.CLOSED:
         yield from list_tasks(incident)[step is NextStep.FOLLOW_UP :]
     if facts.stage in Stage.MANUAL | Stage.SHARED_CAUSE | Stage.UNAPPLIED:

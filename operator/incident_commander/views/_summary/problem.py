@@ -5,13 +5,13 @@ from __future__ import annotations
 import re
 
 from incident_commander.api._attention import FinalCheckResult
+from incident_commander.api._certainty import find_suspect
 from incident_commander.api._failure import OutageMode
 from incident_commander.api.incident import AlertStatus, Incident, Phase
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Hypothesis
 from incident_commander.api.stored_text import read_brief
 from incident_commander.history.reports.verdicts import get_applied_attempt, get_outage_end, has_changes, is_mitigated
-from incident_commander.history.words._suspect import find_suspect
 from incident_commander.views._summary.subject import Subject
 
 _ROUTING_KINDS = frozenset({"Service", "Ingress"})
@@ -27,6 +27,13 @@ _OUTAGES = {
 
 
 def describe_problem(subject: Subject) -> list[str]:
+    """State the symptom, what users get now, and what the failing requests or pods have in common."""
+    sentences = _describe_symptom(subject)
+    scope = subject.lead.explanation.scope if subject.lead and subject.lead.explanation else ""
+    return sentences if scope in sentences[0] else [sentences[0], scope, *sentences[1:]]
+
+
+def _describe_symptom(subject: Subject) -> list[str]:
     """State the measured symptom, or else the alert, and what users get now."""
     incident, status = subject.incident, subject.incident.status
     if subject.reason == Reason.PAUSE_NEEDS_ATTENTION and any(a.active_pause for a in status.execution.attempts):

@@ -6,6 +6,9 @@ from collections.abc import Callable
 
 from incident_commander.actions.helm_drift import describe_outdated_releases
 from incident_commander.api._approval_reason import strip_setting_marker
+from incident_commander.api._certainty import (
+    read_confirming_command,
+)
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Phase
 from incident_commander.api.meta import format_deadline
@@ -27,10 +30,11 @@ from incident_commander.views._summary.advice import (
     get_runbook_advice,
     list_open_reverts,
     list_tasks,
+    suggest_confirmation,
     suggest_inspection,
 )
 from incident_commander.views._summary.cause import describe_cause
-from incident_commander.views._summary.clauses import mark_commands, read_cause, split_clauses
+from incident_commander.views._summary.clauses import mark_commands, split_clauses
 from incident_commander.views._summary.subject import Subject
 from incident_commander.views._summary.table import NextStep
 
@@ -164,13 +168,14 @@ def _fix_cause(subject: Subject) -> list[str]:
         return _inspect(subject)
     target = subject.incident.spec.target_ref
     is_foreign = suspect.object and target and suspect.object.namespace not in (None, target.namespace)
-    _, check = read_cause(suspect)
     affected = parse_workload_failing_after_job(suspect.summary)
     caution = "confirm the cause before you act" if not subject.is_cause_likely else ""
+    advice, confirmation = advise_on(subject, suspect), suggest_confirmation(subject)
+    is_repeated = f"`{read_confirming_command(suspect)}`" in " ".join(advice)
     return [
-        f"first tell the possible causes apart with `{check}`" if check else caution,
+        confirmation if confirmation and not is_repeated else caution,
         affected and f"check {affected} before you fix the Job, whose unfinished run may have broken it",
-        *advise_on(subject, suspect),
+        *advice,
         "skip what the proposed fix already tried" if has_changes(subject.incident) else "",
         "the cause is in another namespace, so involve its owners" if is_foreign else "",
     ]

@@ -5,15 +5,15 @@ from __future__ import annotations
 from dataclasses import dataclass
 from functools import cached_property
 
+from incident_commander.api._certainty import find_suspect, is_likely
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import CheckResult, Incident, Outcome, Phase, TimelineEntry
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis
+from incident_commander.api.statement import Hypothesis
 from incident_commander.api.stored_text import parse_overdue_fix, strip_cause_codes, strip_check_names
 from incident_commander.history._attempts import has_undoable_change
 from incident_commander.history.attention import find_page_entry
 from incident_commander.history.reports.verdicts import get_applied_attempt, is_mitigated
-from incident_commander.history.words._suspect import find_suspect
 from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY
 
 
@@ -74,8 +74,14 @@ class Subject:
 
     @property
     def is_cause_likely(self) -> bool:
-        """Whether the suspect has enough confidence to act on."""
-        return self.suspect is not None and self.suspect.confidence >= MIN_CONFIDENCE
+        """Whether the suspect is confirmed, or has enough confidence to act on."""
+        return self.suspect is not None and is_likely(self.suspect)
+
+    @cached_property
+    def lead(self) -> Hypothesis | None:
+        """The hypothesis whose explanation describes the failure: ``suspect``, or else the one without a cause."""
+        unknown = (h for h in self.incident.status.hypotheses if h.cause is Cause.UNKNOWN)
+        return None if self.is_diagnosis_outdated else self.suspect or next(unknown, None)
 
     @cached_property
     def other_change(self) -> Hypothesis | None:

@@ -75,8 +75,9 @@ def _describe_details(subject: Subject) -> list[str]:
     """Return what the phase alone does not say about an Incident that is not escalated."""
     incident, status, plan = subject.incident, subject.incident.status, subject.incident.status.plan
     if status.phase is Phase.AWAITING_APPROVAL and plan is not None and (author := find_author(plan)):
+        change = "this change" if plan.fix_proposal else f"the change proposed by {author}"
         return [
-            f"the operator has not confirmed that the change proposed by {author} will help",
+            f"the operator has not confirmed that {change} will help",
             describe_blind_spot(plan),
         ]
     is_claimed = incident.spec.claim is not None and status.phase.before_acting

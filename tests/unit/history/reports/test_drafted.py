@@ -13,7 +13,7 @@ def test_each_sentence_stands_beside_what_it_rests_on() -> None:
     assert [tuple(row) for row in table.rows] == [
         ("Summary", "Web was down.", "Incident/shop/web-crash status.timeline, serial 1"),
         ("Cause", "The upstream closes.", "log of Pod/shop/web-1/web, line 7"),
-        ("Hypothesis: Dependency down, 40%", "It is away.", "log of Pod/shop/web-1/web, line 7"),
+        ("Hypothesis: Dependency down", "It is away.", "log of Pod/shop/web-1/web, line 7"),
     ]
 
 
