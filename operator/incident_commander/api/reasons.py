@@ -104,6 +104,7 @@ class Reason(enum.StrEnum):
     COOLDOWN = "Cooldown"
     HOURLY_BUDGET_SPENT = "HourlyBudgetSpent"
     RELEASE_GRACE_PERIOD = "ReleaseGracePeriod"
+    STARTUP_GRACE_PERIOD = "StartupGracePeriod"
     TARGET_LOCKED = "TargetLocked"
     TOO_MANY_AT_ONCE = "TooManyAtOnce"
     OUTSIDE_CATALOGUE = "OutsideCatalogue"

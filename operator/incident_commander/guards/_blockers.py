@@ -38,6 +38,7 @@ SOURCES = {
     "TargetLocked": ("target-lock", ""),
     "Cooldown": ("cooldown", "spec.limits.cooldownSeconds"),
     "ReleaseGracePeriod": ("release-grace", "spec.releaseGraceSeconds"),
+    "StartupGracePeriod": ("release-grace", ""),
     "AttemptsExhausted": ("attempts", "spec.limits.maxAttempts"),
     "TooManyAtOnce": ("concurrency", "spec.limits.maxConcurrent"),
     "HourlyBudgetSpent": ("hourly-budget", "spec.limits.maxPerHour"),

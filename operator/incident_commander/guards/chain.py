@@ -67,6 +67,7 @@ TEMPORARY_REASONS = frozenset(
         Reason.TOO_MANY_AT_ONCE,
         Reason.HOURLY_BUDGET_SPENT,
         Reason.RELEASE_GRACE_PERIOD,
+        Reason.STARTUP_GRACE_PERIOD,
     }
 )
 """Denial reasons that expire with time and do not indicate a problem with the plan."""

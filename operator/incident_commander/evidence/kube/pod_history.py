@@ -15,6 +15,21 @@ _FIRST_STATUS_DELAY = timedelta(seconds=5)
 _MIN_STABLE_UPTIME = timedelta(minutes=1)
 """How long a container must run after a crash to be considered stable."""
 _STARTUP_PERIOD, _MAX_STARTUP_CRASH_RUN = timedelta(minutes=3), timedelta(seconds=10)
+_MAX_FIRST_READY_DELAY = timedelta(minutes=30)
+"""A Ready transition this long after the start is a recovery, not the end of startup."""
+
+
+def find_start(pod: Object) -> datetime | None:
+    """Return when the last of the pod's running containers started."""
+    starts = (fields.moment(container.status, "state", "running", "startedAt") for container in pods.containers(pod))
+    return max(filter(None, starts), default=None)
+
+
+def measure_fastest_start(replicas: Iterable[Object]) -> timedelta:
+    """Return the shortest time that a ready replica took to become ready, or zero if none shows it."""
+    times = ((find_start(pod), readiness_changed_at(pod)) for pod in replicas if pods.is_ready(pod))
+    durations = (ready - started for started, ready in times if started and ready)
+    return min((d for d in durations if timedelta() <= d < _MAX_FIRST_READY_DELAY), default=timedelta())
 
 
 def may_have_served(pod: Object) -> bool:

@@ -48,7 +48,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.pod_history import has_lost_readiness
+from incident_commander.evidence.kube.pod_history import has_lost_readiness, measure_fastest_start
 from incident_commander.ports import Object
 from incident_commander.ports.recording import UNNAMED
 
@@ -65,8 +65,6 @@ _MIN_STARTUP_GRACE = timedelta(seconds=45)
 """A younger container without restarts is treated as starting, however quickly other replicas started."""
 _STARTUP_MARGIN_FACTOR = 1.5
 """Allowed startup time as a multiple of the fastest replica's."""
-_MAX_FIRST_READY_DELAY = timedelta(minutes=30)
-"""A Ready transition this long after the start is a recovery, not the end of startup."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
@@ -159,27 +157,14 @@ def _has_impact(
     if probe != "readiness":
         return container.restarts > 0 and not container.ready and not exited_before_probes(pod, container.name)
     started = fields.moment(container.status, "state", "running", "startedAt")
-    starting = (
-        started is not None
-        and container.restarts == 0
-        and case.now - started < _startup_grace(workload, container.name)
-    )
+    starting = started is not None and container.restarts == 0 and case.now - started < _startup_grace(workload)
     return container.running and not container.ready and not starting
 
 
-def _startup_grace(workload: Workload, name: str) -> timedelta:
-    """Return the time that a container may take to become ready, based on the ready replicas."""
-    durations = []
-    for sibling in workload.ready:
-        container = pods.container(sibling, name)
-        started = fields.moment(container.status, "state", "running", "startedAt") if container is not None else None
-        ready = fields.moment(fields.condition(sibling, "Ready"), "lastTransitionTime")
-        if started is not None and ready is not None and started <= ready < started + _MAX_FIRST_READY_DELAY:
-            durations.append(ready - started)
-    return max(
-        _MIN_STARTUP_GRACE,
-        min(_STARTUP_MARGIN_FACTOR * min(durations, default=timedelta(0)), timedelta(seconds=_MAX_STARTUP_SECONDS)),
-    )
+def _startup_grace(workload: Workload) -> timedelta:
+    """Return the time after which a start is unusually slow. A guard allows longer before the pod is replaced."""
+    usual = _STARTUP_MARGIN_FACTOR * measure_fastest_start(workload.ready)
+    return max(_MIN_STARTUP_GRACE, min(usual, timedelta(seconds=_MAX_STARTUP_SECONDS)))
 
 
 def _build_finding(case: Case, group: list[FailingProbe], verdict: ProbeVerdict) -> Finding:
