@@ -45,7 +45,8 @@ The latest time that applies is the deadline.
 | The Incident is snoozed | The end of the snooze |
 
 A harmful fix has its deadline ten seconds into its undo. Pods that fail after an applied fix have theirs after four
-minutes of alerts. A snooze delays both.
+minutes of alerts. A Critical alert that begins after the fix has its own deadline four minutes later, whatever it
+measures. It does not page while its series improves, as when a queue drains. A snooze delays all of these.
 
 ## Facts
 

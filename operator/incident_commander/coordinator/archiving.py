@@ -10,16 +10,19 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 
 from incident_commander.api import kinds
-from incident_commander.api.incident import Phase, StepOutcome
+from incident_commander.api.incident import AlertStatus, Phase, StepOutcome
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, LABEL_ARCHIVED, LABEL_RESTORED, OPERATOR_NAMESPACE
 from incident_commander.evidence.kube import fields
 from incident_commander.guards.attempt_record import can_be_looked_up, is_relevant_attempt, past_attempts
 from incident_commander.guards.guard import PastAttempt
 from incident_commander.intake.known import summarise_incident
 from incident_commander.ports import Cluster, Object, PatchType
+from incident_commander.verification._symptom import SYMPTOM_RECOVERED
 
 ARCHIVE_DELAY = timedelta(hours=1)
 """Time between the end of an Incident and its alerts, and its archiving."""
+_MAX_LINGERING_TIME = timedelta(hours=24)
+"""How long an alert that still fires after a verdict keeps its Incident measured. Its resolution may never arrive."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,7 +112,14 @@ def _is_idle(incident: Object, now: datetime) -> bool:
     applied = bool(attempts) and fields.text(attempts[-1], "outcome") == StepOutcome.APPLIED
     if applied and fields.mapping(incident, "spec", "undo"):
         return False
-    resolved = (fields.moment(alert, "endsAt") for alert in fields.items(incident, "spec", "alerts"))
+    alerts, checks = (
+        fields.items(incident, "spec", "alerts"),
+        fields.items(incident, "status", "verification", "checks"),
+    )
+    may_be_excused = any(check.get("name") == SYMPTOM_RECOVERED for check in checks)
+    if may_be_excused and any(alert.get("status") == AlertStatus.FIRING for alert in alerts):
+        return now - finished_at >= _MAX_LINGERING_TIME
+    resolved = (fields.moment(alert, "endsAt") for alert in alerts)
     return now - max([finished_at, *(end for end in resolved if end is not None)]) >= ARCHIVE_DELAY
 
 

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from incident_commander.api import kinds
 from incident_commander.evidence._workloads.calls import find_configured_calls
+from incident_commander.evidence._workloads.lost_pods import is_replaced
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import Objects, list_claims
@@ -52,7 +53,7 @@ def _link_pods(objects: Objects, topology: Topology) -> Iterator[Link]:
     for pod in objects.get(kinds.POD.resource, ()):
         top = reference(topology.top(pod))
         node = fields.text(pod, "spec", "nodeName")
-        if node and not pods.is_ready(pod):
+        if node and not pods.is_ready(pod) and not is_replaced(pod, topology):
             # A ready pod is not affected by its node.
             yield Link(top, f"Node/{node}", Relation.RUNS_ON, f"its pod {fields.name(pod)} is not ready on node {node}")
         for claim in list_claims(pod):

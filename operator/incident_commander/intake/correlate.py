@@ -22,7 +22,7 @@ from incident_commander.ports import Object
 AFTERMATH = timedelta(minutes=5)
 """How long a terminal Incident's cause is assumed to explain new alerts without another diagnosis."""
 
-_MAX_ALERT_SPREAD = timedelta(minutes=20)
+MAX_ALERT_SPREAD = timedelta(minutes=20)
 """How far apart the alerts of one fault start. KubeDeploymentRolloutStuck follows TargetDown by 15 minutes."""
 
 RECURRENCE_WINDOW = timedelta(minutes=10)
@@ -185,7 +185,7 @@ def _fires_after_recovery(draft: Draft, alert: Alert) -> bool:
 def _is_same_fault(alert: Alert, known: StoredIncident) -> bool:
     """Return True if the terminal Incident's cause also explains this new alert."""
     is_storm = known.lane == storm_hash(known.namespace)
-    window = AFTERMATH if is_storm or known.reopenable else _MAX_ALERT_SPREAD
+    window = AFTERMATH if is_storm or known.reopenable else MAX_ALERT_SPREAD
     if known.explained_until is None or (alert.starts_at - known.explained_until > window and not known.is_down):
         return False
     return not _is_more_severe(alert, known)

@@ -234,10 +234,9 @@ def _find_recurrence_time(body: Mapping[str, Any]) -> str | None:
 
 
 def _list_failure_inputs(body: Mapping[str, Any]) -> list[list[str]] | None:
-    """Return the alert states of an unfixed Incident whose failure may still change, otherwise None."""
+    """Return the alert states of an Incident whose failure may still change, otherwise None."""
     failure, states = fields.mapping(body, "status", "failure"), _list_alert_states(body)
-    is_over = fields.text(body, "status", "phase") == Phase.RESOLVED or _are_alerts_resolved(body)
-    return states if "suspected" in failure or (failure and states and not is_over) else None
+    return states if "suspected" in failure or (failure and states and not _are_alerts_resolved(body)) else None
 
 
 def _is_claimed(body: Mapping[str, Any]) -> bool:

@@ -8,6 +8,8 @@ from datetime import datetime
 
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_commander.api import kinds
+from incident_commander.api.incident import AlertStatus
+from incident_commander.evidence._workloads.lost_pods import is_replaced
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.ports import Object
@@ -81,7 +83,8 @@ def _has_volume(case: Case, node: Object, volume: str, target_node: str) -> bool
 def find_affected_refs(case: Case, node: Object, ended_at: datetime | None = None) -> frozenset[str]:
     """Return the references affected by a node failure: the node, its failing pods and their workloads.
 
-    A failure that is over does not affect pods that were created after ``ended_at``.
+    A failure that is over does not affect pods that were created after ``ended_at``. A pod that has been replaced
+    explains only the alerts about itself.
     """
     affected = [
         p for p in list_node_pods(case, node) if not pods.is_ready(p) and pods.phase(p) not in ("Succeeded", "")
@@ -90,8 +93,16 @@ def find_affected_refs(case: Case, node: Object, ended_at: datetime | None = Non
     affected += [p for p, _ in find_pods_blocked_on_volumes(case, node)]
     if ended_at is not None:
         affected = [p for p in affected if (fields.created(p) or ended_at) <= ended_at]
+    if _has_other_alert(case, affected):
+        affected = [p for p in affected if not is_replaced(p, case.topology)]
     workloads = {w.ref for p in affected if (w := case.workload_of(p)) is not None}
     return frozenset({reference(node), *(reference(p) for p in affected), *workloads})
+
+
+def _has_other_alert(case: Case, members: list[Object]) -> bool:
+    """Return True if one of the Incident's firing alerts names none of these pods."""
+    names, alerts = set(map(fields.name, members)), case.incident.spec.alerts if case.incident else ()
+    return any(alert.status is AlertStatus.FIRING and names.isdisjoint(alert.labels.values()) for alert in alerts)
 
 
 @cached_per_case

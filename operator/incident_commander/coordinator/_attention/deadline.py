@@ -9,8 +9,11 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.detection import is_detected
 from incident_commander.api.incident import Alert, AlertStatus, Incident, Phase
 from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import Severity
 from incident_commander.coordinator._attention.facts import Fix
+from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.history.words.story import opened_at
+from incident_commander.intake.severity import get_severity
 
 PAGE_DEADLINE = timedelta(minutes=4)
 """Leaves a minute for polling and delivery."""
@@ -29,7 +32,9 @@ def find_deadline(incident: Incident, fix: Fix, relapsed_at: datetime | None) ->
     status, opened, snooze = incident.status, opened_at(incident), incident.current_snooze
     is_forecast = incident.spec.is_forecast_only or status.cause == Cause.EXHAUSTION_PREDICTED
     if fix is Fix.APPLIED:
-        due = relapsed_at and _find_relapse_deadline(incident.spec.alerts, relapsed_at)
+        alerts = list_critical_since(incident, status.verification.started_at if status.verification else None)
+        relapse = relapsed_at and _find_relapse_deadline(incident.spec.alerts, relapsed_at)
+        due = min(filter(None, (relapse, *(alert.starts_at + PAGE_DEADLINE for alert in alerts))), default=None)
     elif opened is None or is_forecast or not status.phase.awaits_fix:
         due = None
     elif fix is Fix.HARMFUL:
@@ -37,6 +42,12 @@ def find_deadline(incident: Incident, fix: Fix, relapsed_at: datetime | None) ->
     else:
         due = _find_fix_deadline(incident, opened) + _ROOT_LEAD * bool(status.cascade or status.root_uid)
     return max(due, snooze.until) if due and snooze else due
+
+
+def list_critical_since(incident: Incident, fixed_at: datetime | None) -> list[Alert]:
+    """Return the firing Critical alerts that began after a fix, which was therefore not made for them."""
+    later = (alert for alert in list_firing(incident) if fixed_at is not None and alert.starts_at > fixed_at)
+    return [alert for alert in later if get_severity(alert.labels) is Severity.CRITICAL]
 
 
 def _find_fix_deadline(incident: Incident, opened: datetime) -> datetime:

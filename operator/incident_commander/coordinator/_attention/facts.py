@@ -65,7 +65,8 @@ class Deadline(Flag):
     """The state of the [page deadline](#when-the-deadline-falls)."""
 
     NONE = auto()
-    """The Incident is only a forecast, or its fix is applied and no pod has failed since with an alert of its own."""
+    """The Incident is only a forecast, or its fix is applied and has been followed neither by a Critical alert nor by
+    a failing pod with an alert of its own."""
     AHEAD = auto()
     """It has not been reached."""
     PASSED = auto()
@@ -85,7 +86,8 @@ class Outage(Flag):
     ALERTED = auto()
     """A Critical alert fires, or a Warning that no request metric can dismiss and for which no Job is running."""
     MEASURED = auto()
-    """The workload has lost pods, or it or its callers have more errors or higher latency than before the alert."""
+    """The workload has lost pods, or it or its callers have more errors or higher latency than before the alert.
+    A Critical alert that began after a fix and has fired for four minutes applies too, unless its series improves."""
     REPORTED = auto()
     """It has already paged, and since then no fix was applied and the failure has not changed."""
 
@@ -96,11 +98,11 @@ class Cover(Flag):
     NONE = auto()
     """It waits for no Incident, or that one has neither paged nor applied a fix."""
     PAGE = auto()
-    """It has paged the same audience, at the same severity or higher."""
+    """It has paged the same audience for this failure, at the same severity or higher."""
     FIX = auto()
     """Its fix was applied less than eight minutes ago, after this Incident's first alert."""
     EARLIER_FIX = auto()
-    """Its fix was applied less than eight minutes ago, but before this Incident's first alert."""
+    """Its fix was applied less than eight minutes ago, but before this Incident's first alert or an overdue one."""
 
 
 @dataclass(frozen=True, slots=True)

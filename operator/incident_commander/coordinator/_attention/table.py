@@ -49,7 +49,7 @@ PAGE_TABLE = (
     _row(
         State.NEEDED,
         Reason.OUTAGE_AFTER_FIX,
-        "Pods that fail after the fix page after four minutes of alerts, without waiting for the verdict.",
+        "A failure that begins after the fix pages after four minutes of alerts, without waiting for the verdict.",
         Fix.APPLIED,
         Deadline.PASSED,
         Outage.ALERTED | Outage.MEASURED | Outage.REPORTED,

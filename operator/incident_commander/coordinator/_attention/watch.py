@@ -11,6 +11,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.coordinator._attention.deadline import MIN_WORKING_TIME
 from incident_commander.coordinator._attention.facts import POLL_INTERVAL, Cover, Outage, OutageReading
 from incident_commander.coordinator._attention.impact import LOOKBACK, assess_outage, measure_impact
+from incident_commander.coordinator._attention.later_alerts import describe_overdue_alert
 from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator._paging.gather import try_read_service
 from incident_commander.coordinator._relations.failure import Failure, notifies_for, summarise_failure
@@ -48,9 +49,15 @@ class OutageWatch:
         context, uid, now = self._context, incident.metadata.uid, view.now
         target, began = incident.spec.target_ref, began_at(incident) or now
         failure = summarise_failure(incident, context.audience)
-        cover = assess_cover(failure, view.hold.awaited if view.hold else (), began, now)
+        awaited = view.hold.awaited if view.hold else []
+        cover = assess_cover(failure, awaited, began, now)
         reading = OutageReading(cover=cover)
-        if cover in Cover.NONE | Cover.EARLIER_FIX:
+        fixed_at = max((peer.fixed_at for peer in (failure, *awaited) if peer.fixed_at), default=None)
+        if cover is not Cover.PAGE and (alert := await describe_overdue_alert(context, view, fixed_at)):
+            reading = OutageReading(Outage.MEASURED, Cover.EARLIER_FIX if cover is Cover.FIX else cover, alert)
+        elif failure.fixed_at and not (view.observation and view.observation.relapsed_at):
+            reading = OutageReading(Outage.ABSENT, cover)  # The verdict judges the failure that the fix was for.
+        elif cover in Cover.NONE | Cover.EARLIER_FIX:
             history = await try_read_service(
                 context.cluster, context.metrics, target, began - LOOKBACK, now, with_callers=True
             )

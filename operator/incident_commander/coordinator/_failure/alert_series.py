@@ -9,7 +9,8 @@ from datetime import datetime, timedelta
 
 from incident_commander.api._failure import CurrentFailure
 from incident_commander.api.incident import Alert
-from incident_commander.coordinator._failure.identity import list_firing
+from incident_commander.coordinator._failure.courses import has_paused, is_about_pods, is_breaching
+from incident_commander.coordinator._failure.identity import has_verdict_of_recovery, list_firing
 from incident_commander.coordinator._failure.rule import MAX_HARM_DELAY
 from incident_commander.coordinator._symptom_check import read_tenant
 from incident_commander.coordinator.view import View
@@ -17,6 +18,8 @@ from incident_commander.errors import ClusterError, MetricsUnavailable
 from incident_commander.evidence._symptoms.gather import measure_symptoms
 from incident_commander.evidence._symptoms.recovery import Course, assess_recovery
 from incident_commander.evidence._symptoms.symptom import Symptom
+from incident_commander.history.words.story import began_at
+from incident_commander.intake.correlate import RECURRENCE_WINDOW
 from incident_commander.intake.naming import short_hash
 from incident_commander.ports import Cluster, Metrics
 
@@ -54,11 +57,40 @@ async def describe_harm_after_recovery(
     return ""
 
 
-async def _read_series(cluster: Cluster, metrics: Metrics, view: View, alerts: Sequence[Alert]) -> list[Symptom]:
-    """Return the alerts' series that show how requests are served, or none if they cannot be read."""
+async def describe_hidden_outage(
+    cluster: Cluster, metrics: Metrics, view: View, failure: CurrentFailure, *, is_released: bool
+) -> str:
+    """Describe a series that had recovered and fails again, or return an empty string.
+
+    An alert with a long range fires throughout, so Alertmanager reports nothing new. Without a verdict or a release,
+    the recovery must have outlasted a flap.
+    """
+    incident, is_excused = view.incident, has_verdict_of_recovery(view.incident)
+    pause = timedelta() if is_excused else _WARM_UP_TIME if is_released else RECURRENCE_WINDOW
+    known_at = failure.changed_at or began_at(incident) or view.now
+    since = {alert.fingerprint: max(known_at, alert.starts_at) for alert in list_firing(incident)}
+    lasting = [alert for alert in list_firing(incident) if view.now - since[alert.fingerprint] > pause]
+    recent = [alert.model_copy(update={"starts_at": view.now}) for alert in lasting]  # This limits the history read.
+    for symptom in await read_alert_series(cluster, metrics, view, recent):
+        had_recovered = is_excused or has_paused(symptom, since[symptom.fingerprint], pause)
+        if had_recovered and symptom.quantity.is_service_level and is_breaching(symptom, view.now):
+            return f"{symptom.noun} had recovered, and is now {symptom.format_value(symptom.points[-1][1])}"
+    return ""
+
+
+async def read_alert_series(cluster: Cluster, metrics: Metrics, view: View, alerts: Sequence[Alert]) -> list[Symptom]:
+    """Return the series behind the alerts about the application, or none if they cannot be read."""
+    if all(map(is_about_pods, alerts)):
+        return []
     with suppress(ClusterError, MetricsUnavailable, TimeoutError):
         async with asyncio.timeout(_TIMEOUT_SECONDS):
             tenant = await read_tenant(cluster, view.incident)
             symptoms, _ = await measure_symptoms(metrics, alerts, tenant, view.now, split=False)
-            return [symptom for symptom in symptoms if symptom.quantity.is_service_level and not symptom.is_refusal]
+            return symptoms
     return []
+
+
+async def _read_series(cluster: Cluster, metrics: Metrics, view: View, alerts: Sequence[Alert]) -> list[Symptom]:
+    """Return the alerts' series that show how requests are served."""
+    symptoms = await read_alert_series(cluster, metrics, view, alerts)
+    return [symptom for symptom in symptoms if symptom.quantity.is_service_level and not symptom.is_refusal]

@@ -12,7 +12,9 @@ from incident_commander.api.paging import Problem
 from incident_commander.coordinator._failure.identity import (
     MIN_RECOVERY_TIME,
     has_outage_ended,
+    has_verdict_of_recovery,
     identify_baseline,
+    is_held,
     list_firing,
     merge_identities,
     observe_symptoms,
@@ -40,7 +42,7 @@ class _PodsUnreadError(Exception):
 
 
 def is_failure_followed(incident: Incident) -> bool:
-    """Return True if the Incident waits while an alert fires, so that it could hide another failure."""
+    """Return True if the Incident waits or has ended while an alert fires, so that it could hide another failure."""
     status = incident.status
     if status.failure is None or LABEL_ARCHIVED in incident.metadata.labels:
         return False
@@ -49,7 +51,8 @@ def is_failure_followed(incident: Incident) -> bool:
     is_waiting = (
         status.phase in _WAITING_PHASES or status.outcome in _UNFIXED_OUTCOMES or bool(find_running_job(incident))
     )
-    return is_waiting and bool(list_firing(incident)) and (status.problem or Problem()).recovered_at is None
+    may_hide = is_waiting or is_held(incident) or has_verdict_of_recovery(incident)
+    return may_hide and bool(list_firing(incident)) and (status.problem or Problem()).recovered_at is None
 
 
 def add_baseline(view: View, step: Transition) -> Transition:

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 
 from incident_commander.api._failure import MAX_ALERT_NAMES, FailureIdentity, OutageMode
-from incident_commander.api.incident import Alert, AlertStatus, Incident
+from incident_commander.api.incident import Alert, AlertStatus, Incident, Outcome, Phase
 from incident_commander.evidence._workloads.rollouts import desired_pods, ready_pods
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.health.crashing import describe_blocked_rollout
@@ -50,11 +50,25 @@ class Symptoms:
     """How requests fare worse than they ever did in the known failure. Empty if they do not or were not measured."""
     ready_since: datetime | None = None
     """When the last pod became ready, if all are."""
+    hidden_outage: str = ""
+    """How a series that had recovered fails again, while its alert has fired throughout."""
 
 
 def list_firing(incident: Incident) -> list[Alert]:
     """Return the Incident's firing alerts."""
     return [alert for alert in incident.spec.alerts if alert.status is AlertStatus.FIRING]
+
+
+def is_held(incident: Incident) -> bool:
+    """Return True if the Incident waits for the one that deals with its cause."""
+    return incident.status.phase is Phase.PENDING and incident.status.cascade is not None
+
+
+def has_verdict_of_recovery(incident: Incident) -> bool:
+    """Return True if verification ended the Incident without a page, which excuses any alert that still fires."""
+    status = incident.status
+    is_uncredited = status.phase is Phase.CLOSED and status.outcome in (Outcome.INCONCLUSIVE, Outcome.SELF_HEALED)
+    return status.verification is not None and (status.phase is Phase.RESOLVED or is_uncredited)
 
 
 def identify_baseline(incident: Incident, target: Object, related: Objects, now: datetime) -> FailureIdentity:

@@ -19,6 +19,8 @@ from incident_commander.api.statement import MIN_CONFIDENCE, Diagnosis, Hypothes
 from incident_commander.coordinator._failure.identity import (
     Symptoms,
     has_new_alert,
+    has_verdict_of_recovery,
+    is_held,
     is_worse,
     list_firing,
     merge_identities,
@@ -31,6 +33,8 @@ from incident_commander.coordinator.phases.execution import find_running_job
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.evidence.health.crashing import FAILURE_GRACE_PERIOD
+from incident_commander.history.words.story import began_at
+from incident_commander.intake.correlate import MAX_ALERT_SPREAD
 from incident_commander.intake.naming import short_hash
 from incident_commander.intake.severity import get_severity
 from incident_commander.verification._symptom import SYMPTOM_RECOVERED
@@ -52,7 +56,13 @@ def follow_failure(view: View) -> Transition | None:
     failure, symptoms = view.incident.status.failure, view.symptoms
     if failure is None or symptoms is None or not list_firing(view.incident):
         return None
-    change, job = _describe_clear_change(view, failure, symptoms), find_running_job(view.incident)
+    if is_held(view.incident) or has_verdict_of_recovery(view.incident):
+        change = symptoms.hidden_outage or _describe_change_while_held(view, failure.identity, symptoms)
+        return restart_diagnosis(view, symptoms.identity, change) if change else None
+    change, job = (
+        symptoms.hidden_outage or _describe_clear_change(view, failure, symptoms),
+        find_running_job(view.incident),
+    )
     if change and job is None:
         return restart_diagnosis(view, symptoms.identity, change)
     if job is not None and failure.suspected is None and (not change or has_deferred_failure(view.incident)):
@@ -108,6 +118,18 @@ def _adopt_alerts(draft: Draft, failure: CurrentFailure, observed: FailureIdenti
         return None
     identity = known.model_copy(update={"alerts": merge_identities(known, observed).alerts})
     return draft.set(failure=failure.model_copy(update={"identity": identity})).build(0.0)
+
+
+def _describe_change_while_held(view: View, known: FailureIdentity, symptoms: Symptoms) -> str:
+    """Describe new symptoms that follow a release, or that are too late to belong to the awaited Incident's outage."""
+    observed = symptoms.identity
+    has_news = symptoms.new_harm or observed.mode.rank > known.mode.rank or not {*observed.alerts} <= {*known.alerts}
+    if not (has_news and is_held(view.incident)) or (known.mode is OutageMode.DOWN and not symptoms.is_ready):
+        return ""
+    if observed.revision != known.revision:
+        return "new symptoms follow a release"
+    is_late = view.now - (began_at(view.incident) or view.now) > MAX_ALERT_SPREAD
+    return "new symptoms began long after the first alert" if is_late else ""
 
 
 def _describe_clear_change(view: View, failure: CurrentFailure, symptoms: Symptoms) -> str:

@@ -10,11 +10,17 @@ from incident_commander.api._failure import CurrentFailure, OutageMode
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.names import LABEL_TARGET_HASH, NOT_ARCHIVED
 from incident_commander.api.paging import Problem
-from incident_commander.coordinator._failure.alert_series import describe_harm_after_recovery, describe_harm_since
+from incident_commander.coordinator._failure.alert_series import (
+    describe_harm_after_recovery,
+    describe_harm_since,
+    describe_hidden_outage,
+)
 from incident_commander.coordinator._failure.baseline import is_failure_followed
 from incident_commander.coordinator._failure.identity import (
     Symptoms,
     has_new_alert,
+    has_verdict_of_recovery,
+    list_firing,
     observe_symptoms,
 )
 from incident_commander.coordinator._failure.request_harm import describe_new_harm
@@ -54,7 +60,11 @@ async def add_symptoms(cluster: Cluster, view: View, metrics: Metrics | None = N
     if is_silenced and not has_new_alert(symptoms.identity, failure.identity):
         return view  # The silence may cover maintenance. An alert that it does not match still arrives.
     may_serve = ready_pods(target) or fields.text(target, "kind") == kinds.SERVICE.kind  # A Service counts no pods.
-    if metrics is not None and (is_released or incident.status.phase is not Phase.VERIFYING) and may_serve:
+    if metrics is not None and incident.status.phase is not Phase.VERIFYING:
+        outage = await describe_hidden_outage(cluster, metrics, view, failure, is_released=is_released)
+        symptoms = replace(symptoms, hidden_outage=outage)
+    may_worsen = may_serve and not has_verdict_of_recovery(incident)
+    if metrics is not None and (is_released or incident.status.phase is not Phase.VERIFYING) and may_worsen:
         harm = await _measure_new_harm(cluster, metrics, view, failure, is_released)
         symptoms = replace(symptoms, new_harm=harm or await _measure_alerts(cluster, metrics, view, failure, symptoms))
     observed = replace(view, symptoms=symptoms)
@@ -103,11 +113,11 @@ async def read_related(cluster: Cluster, target: Object) -> Objects:
 
 
 async def _has_successor(cluster: Cluster, incident: Incident) -> bool:
-    """Return True if a later Incident handles the same target."""
+    """Return True if a later Incident handles the same target, or has taken over its firing alerts."""
     meta = incident.metadata
     if (label := meta.labels.get(LABEL_TARGET_HASH)) is None or (created := meta.creation_timestamp) is None:
         return False
     others = await cluster.list(kinds.INCIDENT, meta.namespace, labels=f"{LABEL_TARGET_HASH}={label},{NOT_ARCHIVED}")
-    return any(
-        (fields.created(other) or created) > created and not summarise_incident(other).recovered for other in others
-    )
+    later = (summarise_incident(other) for other in others if (fields.created(other) or created) > created)
+    excused = {alert.fingerprint for alert in list_firing(incident)} if has_verdict_of_recovery(incident) else set()
+    return any(not other.recovered or (excused and excused <= other.alerts.keys()) for other in later)

@@ -38,7 +38,9 @@ class Peer(Flag):
     FIXING = auto()
     """It is diagnosing or fixing a cause that this Incident shares."""
     COVERING = auto()
-    """Its page reaches the same NotificationPolicies at the same severity or higher, and conveys this failure."""
+    """Its page reaches the same NotificationPolicies at the same severity or higher, and conveys this failure.
+    A page does not cover an Incident that begins over 20 minutes later, or a
+    [new failure](lifecycle.md#new-failures) over five minutes later."""
     ASKING = auto()
     """It awaits approval of the same write."""
     STARTING = auto()

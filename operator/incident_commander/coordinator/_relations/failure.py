@@ -19,8 +19,9 @@ from incident_commander.evidence._service.pods import MEASURED_KINDS
 from incident_commander.evidence._workloads.calls import parse_service_host
 from incident_commander.evidence.addresses import parse_hosts
 from incident_commander.evidence.kube import fields
-from incident_commander.history.attention import find_waiting_page, list_revert_commands
+from incident_commander.history.attention import find_page_entry, find_waiting_page, list_revert_commands
 from incident_commander.history.words.story import began_at
+from incident_commander.intake.correlate import AFTERMATH, MAX_ALERT_SPREAD
 from incident_commander.intake.revision import ANNOTATION_TARGET_REVISION
 
 RECOVERY_GRACE = timedelta(minutes=10)
@@ -84,6 +85,12 @@ class Failure:
     """The log lines that the diagnosis cites, without the words that contain digits."""
     is_offering: bool = False
     """Whether the agents are voting on a fix that a user will be asked about."""
+    paged_at: datetime | None = None
+    """When the Incident last asked for a user."""
+    alerted_at: datetime | None = None
+    """When its first alert started."""
+    changed_at: datetime | None = None
+    """When this failure replaced the one that the Incident began with."""
 
     @property
     def namespace(self) -> str:
@@ -168,6 +175,7 @@ def summarise_failure(incident: Incident, audience: Audience) -> Failure:
     )
     held = status.phase is Phase.PENDING and status.cascade is not None
     escalated = paged or grouped or incident.spec.claim is not None
+    page = find_page_entry(incident) if escalated else find_waiting_page(incident)
     return Failure(
         incident=incident.key,
         workload=str(incident.spec.target_ref),
@@ -185,6 +193,9 @@ def summarise_failure(incident: Incident, audience: Audience) -> Failure:
         is_overdue=find_waiting_page(incident) is not None,
         has_shared_cause=_reports_shared_cause(incident),
         is_offering=status.phase is Phase.VOTING and not is_automatic(status.mode, status.plan),
+        paged_at=page.at if page else None,
+        alerted_at=began_at(incident),
+        changed_at=status.failure.changed_at if status.failure else None,
     )
 
 
@@ -227,12 +238,21 @@ def can_wait_for(peer: Failure, failure: Failure, now: datetime) -> bool:
 
 
 def notifies_for(peer: Failure, failure: Failure, now: datetime) -> bool:
-    """Return True if the peer's page reaches every destination that this failure's would."""
+    """Return True if the peer's page was for this failure, and reaches every destination that its own would."""
     if not failure.audience <= peer.audience or _SEVERITIES.index(peer.severity) < _SEVERITIES.index(failure.severity):
         return False
-    if peer.silenced and not failure.silenced:
+    if (peer.silenced and not failure.silenced) or _began_after_page(failure, peer):
         return False
     return peer.escalated and (peer.recovered_at is None or now - peer.recovered_at < RECOVERY_GRACE)
+
+
+def _began_after_page(failure: Failure, peer: Failure) -> bool:
+    """Return True if the failure is too recent to be the one that the peer paged for."""
+    if peer.paged_at is None or failure.alerted_at is None:
+        return False
+    if failure.changed_at is not None:
+        return failure.changed_at - peer.paged_at > AFTERMATH
+    return failure.alerted_at - peer.paged_at > MAX_ALERT_SPREAD
 
 
 def _reports_shared_cause(incident: Incident) -> bool:
