@@ -75,6 +75,8 @@ def _trim(kind: Kind, obj: Object, services: Collection[str]) -> Object:
     if kind == SERVICE and (ports := fields.items(read_last_applied(obj), "spec", "ports")):
         meta["annotations"] = {**meta["annotations"], LAST_APPLIED: json.dumps({"spec": {"ports": ports}})}
     trimmed: Object = {"apiVersion": kind.api_version, "kind": kind.kind, **obj, "metadata": meta}
+    if kind == EVENT and (message := fields.text(obj, "message")):
+        trimmed["message"] = strip_aggregation_prefix(message)
     if kind == CONFIG_MAP:
         for part in ("data", "binaryData"):
             if part in trimmed:
@@ -83,6 +85,11 @@ def _trim(kind: Kind, obj: Object, services: Collection[str]) -> Object:
             before = {k: _summarise_value(k, v, services) for k, v in applied_data(obj).items()}
             meta["annotations"] = {**meta["annotations"], LAST_APPLIED: json.dumps({"data": before}, sort_keys=True)}
     return trimmed
+
+
+def strip_aggregation_prefix(message: str) -> str:
+    """Remove the prefix that the event recorder puts before the latest of many similar Events' messages."""
+    return message.removeprefix("(combined from similar events): ")
 
 
 def read_last_applied(obj: Object) -> Object:

@@ -4,6 +4,7 @@ import pytest
 
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api import kinds
+from incident_commander.evidence.trim import trim
 from tests.unit.adapters.bundle.pastes import objects, only
 from tests.unit.diagnosis.test_pasted_pods import diagnosed
 
@@ -127,3 +128,33 @@ REFUSED = "ERROR database connection failed: dial tcp 10.1.0.9:5432: connect: co
 def test_all_clear_ends_only_its_own_error(lines, has_cause):
     log = "".join(f"2026-06-23T06:59:0{n}Z {line}\n" for n, line in enumerate(lines))
     assert (diagnosed(log).hypotheses[0].confidence >= CONFIDENCE_THRESHOLD) is has_cause
+
+
+@pytest.mark.parametrize(("other", "is_named"), [("depot-2", True), ("depot-1", False)])
+def test_workloads_that_fail_only_on_one_node_name_it(other, is_named):
+    text = "NAME                    READY   STATUS             RESTARTS   AGE   NODE\n"
+    for name in ("tram", "taxi", "boat"):
+        text += f"{name}-7d9f8c6b5d-x2k4q   0/1     CrashLoopBackOff   5          8m    depot-1\n"
+        text += f"{name}-7d9f8c6b5d-b7n5z   1/1     Running            0          2d    {other}\n"
+    text += f"$ kubectl logs {POD}\nFATAL dial tcp tickets:5432: i/o timeout\n"
+    assert ("on node depot-1" in diagnosed(text).hypotheses[0].summary) is is_named
+
+
+@pytest.mark.parametrize(("age", "is_starting"), [("3h", False), ("20s", True)])
+def test_the_age_of_an_unready_pod_dates_the_paste(age, is_starting):
+    text = (
+        f"NAME                    READY   STATUS    RESTARTS   AGE\n{POD}   0/1     Running   0          {age}\n"
+        f"$ kubectl describe pod {POD}\nName:  {POD}\nNamespace:  default\nStatus:  Running\n"
+        "Start Time:  Mon, 05 Jan 2026 09:00:00 +0000\nControlled By:  ReplicaSet/tram-7d9f8c6b5d\n"
+        "Containers:\n  tram:\n    Image:  tram:1\n    State:  Running\n    Ready:  False\n"
+        "Conditions:\n  Type    Status\n  Ready   False\n"
+    )
+    assert ("are starting" in diagnosed(text).hypotheses[0].summary) is is_starting
+
+
+def test_an_aggregated_event_reads_like_a_single_one():
+    message = f"(combined from similar events): Readiness probe failed: {REASON}"
+    text = "LAST SEEN   TYPE      REASON      OBJECT       MESSAGE\n"
+    text += f"5s          Warning   Unhealthy   pod/tram-0   {message}\n"
+    assert REASON in diagnosed(text).hypotheses[0].summary
+    assert trim(kinds.EVENT, {"message": message}, ())["message"].startswith("Readiness")

@@ -99,7 +99,24 @@ def group_by_node(case: Case) -> Iterator[Symptom]:
             in_scope = any(case.is_in_scope(ref, case.by_ref[ref].namespace) for ref in together)
             yield Symptom(description, together | {str(suspect)}, in_scope, suspect=suspect)
     if case.evidence.pasted and not unready:
-        yield from _group_stuck_pods(case, serving - {""})
+        yield from list(_group_stuck_pods(case, serving - {""})) or _group_by_contrast(case)
+
+
+def _group_by_contrast(case: Case) -> Iterator[Symptom]:
+    """Yield the node on which several workloads fail, while their pods of the same revision are ready elsewhere."""
+    confined: dict[str, list[str]] = {}
+    for workload in case.workloads:
+        failing = [pod for pod in case.list_unhealthy_pods(workload) if not pods.is_ready(pod)]
+        nodes, serving = ({fields.text(p, "spec", "nodeName") for p in group} for group in (failing, workload.ready))
+        has_peers = set(map(pods.get_revision_hash, failing)) <= set(map(pods.get_revision_hash, workload.ready))
+        if len(nodes) == 1 and has_peers and all(nodes | serving) and nodes.isdisjoint(serving):
+            confined.setdefault(min(nodes), []).append(workload.ref)
+    for node, refs in confined.items():
+        if len(refs) >= _MIN_NODE_WORKLOADS:
+            suspect = TargetRef(api_version="v1", kind="Node", name=node)
+            description = f"{len(refs)} workloads fail only on node {node}, and are ready elsewhere"
+            in_scope = any(case.is_in_scope(ref, case.by_ref[ref].namespace) for ref in refs)
+            yield Symptom(description, frozenset({*refs, str(suspect)}), in_scope, suspect=suspect)
 
 
 def _group_stuck_pods(case: Case, serving_nodes: set[str]) -> Iterator[Symptom]:

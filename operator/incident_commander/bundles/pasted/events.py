@@ -9,6 +9,7 @@ from datetime import datetime, timedelta
 from incident_commander.api.kinds import Kind
 from incident_commander.bundles.pasted.containers import parse_number
 from incident_commander.bundles.pasted.times import format_timestamp, parse_age
+from incident_commander.evidence.trim import strip_aggregation_prefix
 from incident_commander.ports import Object
 
 _AGE = re.compile(r"(?P<last>\S+)(?: \(x(?P<count>\d+) over (?P<first>\S+)\))?")
@@ -59,7 +60,7 @@ def build_event(
         "involvedObject": involved,
         "type": type_,
         "reason": reason,
-        "message": message,
+        "message": strip_aggregation_prefix(message),
         "source": {"component": source},
         "count": parse_number(count),
         "firstTimestamp": format_timestamp(since),

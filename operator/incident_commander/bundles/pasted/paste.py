@@ -49,6 +49,7 @@ from incident_commander.evidence.collect.listing import SYSTEM
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.pods import containers as containers_of
+from incident_commander.evidence.kube.pods import is_ready
 from incident_commander.evidence.logs.failures import match_failure
 from incident_commander.ports import LogRef, Object
 from incident_commander.ports.recording import UNNAMED
@@ -344,15 +345,21 @@ def _estimate_from_probes(saved: _ParsedObjects, now: datetime) -> Iterator[date
 def _estimate_from_ages(
     sections: Sequence[Piece], saved: _ParsedObjects, namespace: str, now: datetime
 ) -> Iterator[datetime]:
-    """Yield capture times by adding a pod's age in a table to its creation or restart timestamp."""
+    """Yield capture times by adding a pod's age in a table to its creation, start or restart timestamp."""
     listed = _parse_objects(
         [piece for piece in sections if saved.list_objects(kinds.POD) and piece.form is Form.TABLE], namespace, now
     )
+    # A pod may have waited for a node, so the age of its Scheduled Event dates its start better.
+    events = saved.list_objects(kinds.EVENT)
+    scheduled = {fields.text(event, "involvedObject", "name") for event in events if event.get("reason") == "Scheduled"}
     for pod in saved.list_objects(kinds.POD):
         row = listed.objects.get((kinds.POD, fields.namespace(pod), fields.name(pod)), {})
         get_time = fields.created if fields.text(pod, "metadata", "deletionTimestamp") else _get_last_restart
         if (at := get_time(pod)) is not None and (since := get_time(row)) is not None:
             yield at + (now - since)
+        elif not is_ready(pod) and fields.name(pod) not in scheduled:
+            at, since = fields.created(pod) or fields.moment(pod, "status", "startTime"), fields.created(row)
+            yield from [at + (now - since)] if at and since else []
 
 
 def _get_last_restart(pod: Object) -> datetime | None:

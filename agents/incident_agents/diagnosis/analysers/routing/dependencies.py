@@ -14,6 +14,7 @@ from incident_agents.diagnosis.finding import Finding, Needs, Question
 from incident_agents.diagnosis.symptoms.config_edits import find_stale_config
 from incident_agents.diagnosis.symptoms.health import is_release_starting
 from incident_agents.diagnosis.symptoms.log_highlights import is_fatal_line
+from incident_agents.diagnosis.symptoms.present import group_by_node
 from incident_agents.diagnosis.topology import endpoints
 from incident_agents.diagnosis.topology.callers import find_configured_services, list_failed_calls
 from incident_agents.diagnosis.topology.endpoints import is_api_server
@@ -66,6 +67,8 @@ class _Dependency:
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per workload and unavailable dependency."""
     for workload in case.workloads:
+        if workload.ready and any(workload.ref in event.refs for event in group_by_node(case)):
+            continue  # Its pods on other nodes work with the same dependencies.
         for dependency in _collect_dependencies(case, workload).values():
             if (finding := _build_finding(case, workload, dependency)) is not None:
                 yield finding

@@ -243,11 +243,12 @@ def _classify_connection_failure(case: Case, failing: FailingProbe) -> ProbeVerd
     may_kill = bool(failing.kills) or (failing.event is None and failing.probe != "readiness")
     if may_kill and (confidence := premature_kill_confidence(failing)):
         return ProbeVerdict(confidence, "kills the container before it starts listening", "Timing")
+    confidence, where = estimate(Basis.OBSERVED, alternatives=1), f"port {port}" if port else "its port"
     if (network_error := _UNREACHABLE.search(failing.message)) is not None:
-        return ProbeVerdict(
-            estimate(Basis.OBSERVED, alternatives=1), f"cannot reach port {port or '?'} ({network_error[0]})"
-        )
-    return ProbeVerdict(estimate(Basis.OBSERVED, alternatives=1), f"finds nothing listening on port {port or '?'}")
+        return ProbeVerdict(confidence, f"cannot reach {where} ({network_error[0]})")
+    if failing.event is None:
+        return ProbeVerdict(confidence, "fails, and no Event gives the reason")
+    return ProbeVerdict(confidence, f"finds nothing listening on {where}")
 
 
 _BIND_ADDRESS_ADVICE = (
