@@ -5606,6 +5606,10 @@ spec:
                           bytes:
                             description: Size of the result that was sent to the model.
                             type: integer
+                          refusal:
+                            description: Why the preview of a fix was refused.
+                            type: string
+                            maxLength: 256
                     partial:
                       description: Why the investigation stopped early; empty if it did not.
                       type: string

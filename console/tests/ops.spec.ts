@@ -61,3 +61,18 @@ test("a failed panel can be retried, and an ended session hides all data", async
   await expect(page.getByRole("heading", { name: "Log in" })).toBeVisible();
   await expect(agents).toBeHidden();
 });
+
+test("ongoing outages precede newer Incidents that have recovered", async ({ page }) => {
+  await page.route("**/api/v1/incidents?*state=attention*", async (route) => {
+    const list = (await (await route.fetch()).json()) as { items: object[] };
+    const items = [
+      { target: "recovered", severity: "Critical", isOngoing: false },
+      { target: "degraded", severity: "Warning", isOngoing: true },
+      { target: "offline", severity: "Critical", isOngoing: true },
+    ].map((fields) => ({ ...list.items[0], ...fields, uid: fields.target, name: fields.target, approveBy: null }));
+    await route.fulfill({ json: { ...list, items } });
+  });
+  await page.goto("/ops");
+  const titles = page.getByRole("region", { name: "Needs attention" }).getByText(/^(recovered|degraded|offline)$/);
+  await expect(titles).toHaveText(["offline", "degraded", "recovered"]);
+});

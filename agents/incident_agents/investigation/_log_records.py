@@ -1,4 +1,4 @@
-"""Find the lines that continue a multi-line fatal message. Pure."""
+"""Find the lines that belong to a multi-line message. Pure."""
 
 from __future__ import annotations
 
@@ -7,9 +7,23 @@ from datetime import datetime, timedelta
 
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs._errors import get_severity, is_error, is_success
+from incident_commander.evidence.logs.records import Records
+from incident_commander.evidence.logs.summary import Limits
 
 _MAX_DETAIL_LINES = 10
 _MAX_DETAIL_DELAY = timedelta(seconds=1)
+
+
+def number_records(texts: Iterable[str]) -> list[int]:
+    """Return, for each line of one container's log, the number of the line that opens its record."""
+    records, numbers = Records(Limits()), list[int]()
+    for number, text in enumerate(texts, 1):
+        previous = records.opened
+        opened = records.opened if records.add(text.encode(errors="replace")) else number
+        if opened != previous:  # A Python traceback precedes the line that names its exception.
+            numbers[opened - 1 :] = [opened] * (number - opened)
+        numbers.append(opened)
+    return numbers
 
 
 def mark_fatal_details(lines: Iterable[tuple[datetime | None, str]]) -> Iterator[bool]:

@@ -12,6 +12,7 @@ from incident_commander.api import kinds
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.graph import Relation, build_graph
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.mounts import pod_spec, read_by
 from incident_commander.evidence.kube.owners import find_controller
 from incident_commander.evidence.reachability import find_reachable
 
@@ -46,12 +47,21 @@ def connect_to_symptoms(scope: Scope) -> dict[str, list[str]]:
             parent = f"{owner.kind}/{fields.namespace(obj)}/{owner.name}"
             neighbours[ref].add(parent)
             neighbours[parent].add(ref)
+    # The evidence has no Secrets, and not every ConfigMap.
+    uncollected = {entry.ref for entry in list_entries(scope) if scope.includes(entry.ref)}
+    for workload in (workload for workload in scope.case.workloads if scope.includes(workload.ref)):
+        for kind, name in read_by(pod_spec(workload.object)):
+            ref = f"{kind.kind}/{workload.namespace}/{name}"
+            neighbours[workload.ref].add(ref)
+            uncollected.add(ref)
+    known = dict.fromkeys([*objects, *sorted(uncollected)])
     reach = {
-        row.symptom: find_reachable(row.object, neighbours.__getitem__) | {row.object} if row.object else objects.keys()
+        row.symptom: find_reachable(row.object, neighbours.__getitem__) | {row.object} if row.object else known.keys()
         for row in find_symptoms(scope)
     }
     deleted = (entry.ref for entry in list_entries(scope) if entry.version.is_deletion and scope.includes(entry.ref))
-    return {ref: list(reach) for ref in deleted} | {
-        ref: [symptom for symptom, refs in reach.items() if ref in refs or obj["kind"] in _AFFECTS_ALL]
-        for ref, obj in objects.items()
+    connected = {
+        ref: [symptom for symptom, refs in reach.items() if ref in refs or ref.partition("/")[0] in _AFFECTS_ALL]
+        for ref in known
     }
+    return connected | {ref: list(reach) for ref in deleted if ref not in objects}

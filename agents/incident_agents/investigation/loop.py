@@ -16,6 +16,7 @@ from incident_agents.diagnosis.verdict import Verdict
 from incident_agents.investigation._assessment import assess_row
 from incident_agents.investigation._briefing import build_briefing
 from incident_agents.investigation._context import build_context, list_engine_objects
+from incident_agents.investigation._refresh import refresh_scope
 from incident_agents.investigation.checks import SYMPTOMS_ID, check_answer, complete_transcript, disarm
 from incident_agents.investigation.connections import connect_to_symptoms
 from incident_agents.investigation.prompt import INVESTIGATE, INVESTIGATE_AND_FIX, Answer
@@ -94,6 +95,8 @@ async def investigate(
     except AllModelsFailed as error:
         # A provider's error can repeat the request.
         conversation.partial = disarm(str(error)) or "no model is configured for the task investigate"
+    finally:
+        conversation.close()
     return conversation.build_transcript()
 
 
@@ -141,6 +144,8 @@ class _Conversation:
         self._tools = (*map(_simplify_spec, fixes.specs if fixes else ()), *list_tool_specs())
         self._max_steps = MAX_STEPS + (MAX_FIX_STEPS if fixes else 0)
         self._scope, self._question, self._on_step = scope, question, on_step
+        self._current = scope
+        """The scope that the tools read. The answer still explains the symptoms of the original one."""
         self._models, self._allowance = models, allowance
         self._started = allowance.now()
         self._explains = connect_to_symptoms(scope)
@@ -148,7 +153,7 @@ class _Conversation:
         self._steps: list[ToolStep] = []
         self._results: dict[str, list[dict[str, Any]]] = {}
         self._seen: dict[str, str] = {}
-        self._wasted = self._answers = 0
+        self._wasted = self._answers = self._earlier_reads = 0
         self._answer: Answer | None = None
         self._has_claims = self._is_done = self._are_reads_closed = False
         self._model = self.partial = ""
@@ -172,13 +177,31 @@ class _Conversation:
             last_turns -= bool(self.partial)
             reply = await self._request(json.dumps(opening, ensure_ascii=False), turns)
             self._model = reply.model
+            news = await self._refresh() if any(call.name != _ANSWER for call in reply.calls) else ""
             results = [await self._respond(call) for call in reply.calls] or [self._respond_to_text(reply.text)]
             if not self._is_done:
+                results[-1] += news
                 usage = self._models.measure_usage(self._task, [*turns, Turn(reply, tuple(results))])
                 self.partial = self.partial or self._find_limit(reply, usage)
                 self._are_reads_closed |= self._needs_budget_for_fix(usage)
                 results[-1] += self._get_limit_notice()
                 turns.append(Turn(reply, tuple(results)))
+
+    async def _refresh(self) -> str:
+        """Let the tools see a fix that was applied or undone meanwhile, and return the notice about it, if any."""
+        if (refreshed := await refresh_scope(self._current)) is None:
+            return ""
+        self.close()
+        self._current, notice = refreshed
+        self._context = build_context(self._current, self._explains)
+        self._earlier_reads += len(self._seen)
+        self._seen.clear()
+        return notice
+
+    def close(self) -> None:
+        """Release the evidence that was collected during the conversation."""
+        if self._current is not self._scope:
+            self._current.case.close()
 
     def _get_limit_notice(self) -> str:
         if self.partial:
@@ -230,7 +253,7 @@ class _Conversation:
         if self._fixes and call.name not in TOOLS:
             status, result = await self._fixes.call(call.name, call.arguments)
             return self._record_step(call.name, call.arguments, status, result)
-        if len(self._seen) > MAX_STEPS or self._are_reads_closed:
+        if self._earlier_reads + len(self._seen) > MAX_STEPS or self._are_reads_closed:
             return self._refuse("no more reads are allowed; propose a fix or answer")
         return await self._run_tool(call)
 
@@ -245,6 +268,7 @@ class _Conversation:
             status=status,
             rows=rows,
             bytes=len(text.encode(errors="replace")),
+            refusal=_describe_refusals(result) if tool == "preview_fix" else None,
         )
         self._steps.append(step)
         self._on_step(step)
@@ -266,7 +290,7 @@ class _Conversation:
         if key in self._seen:
             return self._refuse(f"{self._seen[key]} is the result of this call")
         result_id = self._seen[key] = f"R{len(self._steps)}"
-        result = await TOOLS[call.name].call(self._scope, result_id, arguments)
+        result = await TOOLS[call.name].call(self._current, result_id, arguments)
         if result.status is ToolStatus.FAILED and f"{key} failed" not in self._seen:  # A timeout may not recur.
             self._seen[f"{key} failed"] = self._seen.pop(key)
         rows = [{"id": f"{result_id}.{number}", **row.to_json()} for number, row in enumerate(result.rows, 1)]
@@ -310,6 +334,12 @@ class _Conversation:
             engine_objects=list_engine_objects(scope),
         )
         return complete_transcript(transcript, scope.namespace)
+
+
+def _describe_refusals(result: Mapping[str, Any]) -> str | None:
+    """Return the operator's refusals of a preview. Invalid arguments are plain strings, and say nothing of the fix."""
+    messages = (refusal["message"] for refusal in result.get("refusals", ()) if isinstance(refusal, Mapping))
+    return disarm("; ".join(messages))[:256] or None
 
 
 def _describe_incident(scope: Scope) -> str:

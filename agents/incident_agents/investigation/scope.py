@@ -82,6 +82,8 @@ class Scope:
     log_cache: dict[LogRef, tuple[Sequence[Line], bool]] = field(default_factory=dict)
     dns_versions: Sequence[Version] = ()
     """The versions of the cluster's DNS objects as the asker may see them. The evidence never has their content."""
+    clock: Clock | None = None
+    """Set if the evidence is from a live cluster, and can be collected again."""
 
     @property
     def case(self) -> Case:
@@ -140,7 +142,7 @@ async def open_live_scope(
         alerts=incident.spec.alerts if incident else alerts,
         history=history,
     )
-    scope = await build_scope(sources, evidence, namespace, incident)
+    scope = replace(await build_scope(sources, evidence, namespace, incident), clock=clock)
     dns = {(v.kind.resource, v.namespace, v.name) for v in evidence.versions if get_key(v) in CLUSTER_DNS}
     if dns and sources.has_asker:
         with suppress(ClusterError):

@@ -44,6 +44,8 @@ class ToolStep(Model):
     """Number of rows returned."""
     bytes: int | None = None
     """Size of the result that was sent to the model."""
+    refusal: ShortText | None = None
+    """Why the preview of a fix was refused."""
 
 
 class RowState(enum.StrEnum):

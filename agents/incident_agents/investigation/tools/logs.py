@@ -12,7 +12,7 @@ from pydantic import Field
 
 from incident_agents.diagnosis.case import group_by
 from incident_agents.investigation._assessment import list_with_owners
-from incident_agents.investigation._log_records import mark_fatal_details
+from incident_agents.investigation._log_records import mark_fatal_details, number_records
 from incident_agents.investigation.scope import Line, Scope, format_moment
 from incident_agents.investigation.tools.tool import Moment, Rows, Search
 from incident_commander.api import kinds
@@ -178,13 +178,24 @@ async def read_logs(
 ) -> Rows[LineRow]:
     """Read log lines in time order, including those from before a restart and, with a log store, of deleted pods."""
     lines, gaps, was_read = await _collect(scope, pod, container, since, until)
-    matches = (line for line in lines if contains.lower() in line.text.lower())
     unwanted = [text for text in exclude.lower().split("|") if text]
-    matches = (line for line in matches if not any(text in line.text.lower() for text in unwanted))
+    wanted = await asyncio.to_thread(_exclude_records, lines, unwanted) if unwanted else lines
+    matches = (line for line in wanted if contains.lower() in line.text.lower())
     rows = [
         LineRow(time=line.format_time(), source=line.source, text=line.text, part_of=line.part_of) for line in matches
     ]
     return Rows(rows, f"{len(lines)} lines searched", gaps, keep_last=not oldest, is_sample=was_read)
+
+
+def _exclude_records(lines: Sequence[Line], unwanted: Sequence[str]) -> list[Line]:
+    """Omit each line with an unwanted text. A message takes its stack trace with it, but a frame only itself."""
+    omitted: set[int] = set()
+    for indexes in group_by(range(len(lines)), lambda index: lines[index].source).values():
+        records = dict(zip(indexes, number_records(lines[index].text for index in indexes), strict=True))
+        matches = {index for index in indexes if any(text in lines[index].text.lower() for text in unwanted)}
+        excluded = {records[index] for index in matches if not lines[index].text[0].isspace()}
+        omitted |= matches | {index for index in indexes if records[index] in excluded}
+    return [line for index, line in enumerate(lines) if index not in omitted]
 
 
 async def _collect(

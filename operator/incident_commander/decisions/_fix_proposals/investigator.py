@@ -10,7 +10,7 @@ from typing import Annotated, Any
 from pydantic import BeforeValidator, Field, ValidationError
 from pydantic_core import from_json
 
-from incident_agents.investigation._briefing import list_rule_fixes
+from incident_agents.investigation._briefing import list_earlier_fixes
 from incident_agents.investigation._screening import disarm, find_destructive_command
 from incident_agents.investigation.scrubber import Scrubber
 from incident_agents.investigation.tools.tool import describe_invalid
@@ -77,7 +77,7 @@ class InvestigatorFixSession:
         *,
         is_second_opinion: bool = False,
     ) -> None:
-        self._is_second_opinion, self._rule_fixes = is_second_opinion, list_rule_fixes(incident)
+        self._is_second_opinion, self._recorded_fixes = is_second_opinion, list_earlier_fixes(incident)
         self._cluster, self._clock, self._author, self._scrubber = cluster, clock, author, scrubber
         self._namespace, self._incident = incident.metadata.namespace or "", incident.metadata.name
         self._previewed: list[FixStep] = []
@@ -101,7 +101,7 @@ class InvestigatorFixSession:
             for fix in earlier
             if not is_unjudged(fix.status)
         ]
-        briefing: Json = {"earlierFixes": [*self._rule_fixes, *fixes], "runbooks": self._runbooks}
+        briefing: Json = {"earlierFixes": [*self._recorded_fixes, *fixes], "runbooks": self._runbooks}
         if unjudged := [fix.spec.to_json()["steps"] for fix in earlier if is_unjudged(fix.status)]:
             briefing["unjudgedFixes"] = {"steps": unjudged, "note": _UNJUDGED}
         self.briefing = self._scrubber.scrub(briefing)

@@ -36,7 +36,8 @@ _DESCRIPTIVE_NAME = compile_lazily(
     r"(?:host|hostname|addr|address|server|service|endpoint|upstream|backend|port|region|zone|mode|level|format|env"
     r"|environment|profile|type|driver|engine|strategy|policy|protocol|scheme|locale|lang|tz|namespace|topic|queue"
     r"|database|db.?name|schema|table|bucket|feature|version|dir|file|size|byte|limit|count|timeout|worker|currency"
-    r"|signal|on.?(?:error|failure)|(?<!trans)action|behaviou?r|algorithm|encoding|charset|codec|compression)s?$",
+    r"|signal|on.?(?:error|failure)|(?<!trans)action|behaviou?r|algorithm|encoding|charset|codec|compression"
+    r"|(?:queue|topic|table|bucket|schema|database|service|server|host|region|zone|namespace).?name)s?$",
     re.IGNORECASE,
 )
 _IDENTIFIER = compile_lazily(r"[A-Za-z0-9][\w./-]{0,62}")

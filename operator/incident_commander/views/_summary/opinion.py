@@ -14,8 +14,11 @@ def describe_opinion(incident: Incident) -> list[str]:
     if not (plan and opinion and status.phase is Phase.AWAITING_APPROVAL and opinion.plan_digest == plan.digest):
         return []
     if cause := opinion.cause:
-        relation = "changes" if cause.object in (str(step.target) for step in plan.steps) else "does not change"
-        finding = f"suspects {cause.object}, which the plan {relation}: {_quote(cause.text)}"
+        is_planned = cause.object in (str(step.target) for step in plan.steps)
+        relation = f", which the plan {'changes' if is_planned else 'does not change'}"
+        if is_planned and (opinion.held_fix or opinion.advice):
+            relation = ""  # It would read as support for the plan.
+        finding = f"suspects {cause.object}{relation}: {_quote(cause.text)}"
     else:
         finding = "stopped early and established no cause" if opinion.partial else "established no cause"
     sentences = [f"a language model (unchecked) {finding}"]
