@@ -96,6 +96,7 @@ nav:
           - reference/verification.md
           - reference/verdicts.md
           - reference/undo.md
+          - reference/revert-results.md
           - reference/circuit-breaker.md
           - reference/scorecard.md
           - reference/rehearsal.md

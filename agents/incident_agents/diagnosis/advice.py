@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
+from incident_agents.diagnosis._attribution.results import withdraw_failed_revert
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.complaints.generic import add_error_detail
 from incident_agents.diagnosis.complaints.lead import quote_message
@@ -42,6 +43,7 @@ def add_advice(case: Case, finding: Finding) -> Finding:
         add_config_reaction,
         confirm_stale_config,
         flag_migration,
+        withdraw_failed_revert,
         add_possible_causes,
     ):
         finding = add_detail(case, finding)

@@ -38,6 +38,7 @@ from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis, Proposal
 from incident_commander.errors import Unavailable
 from incident_commander.evidence.relevance import assess_relevance
+from incident_commander.planning._failed_reverts import has_last_revert_failed
 from incident_commander.planning._symptoms import list_matching_alerts
 from incident_commander.planning._unusable import list_unusable
 from incident_commander.planning.fact_names import unknown_facts
@@ -136,6 +137,8 @@ class ResolutionAgent:
         Return None if the diagnosis is too uncertain to escalate, or if the same guard still delays the plan. Raise
         ``Unavailable`` to retry if the change history lacks the latest edit.
         """
+        if case.incident.status.phase is Phase.PLANNING and has_last_revert_failed(case.incident):
+            hypotheses = case.incident.status.hypotheses or hypotheses  # The signed ones still advise that revert.
         if case.incident.status.phase is Phase.PLANNING or await self._names_bystander(case, hypotheses[0]):
             # The published diagnosis is wrong or predates the last plan, and voters use current evidence.
             evidence, current = await self._source.diagnosis(case.incident, changes=True)

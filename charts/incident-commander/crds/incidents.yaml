@@ -1465,7 +1465,7 @@ spec:
                             type: string
                             maxLength: 256
                 hypotheses:
-                  description: The diagnosis agent's hypotheses, most likely first.
+                  description: The diagnosis agent's hypotheses, most likely first, updated with the result of a revert.
                   type: array
                   maxItems: 8
                   x-kubernetes-list-type: atomic
@@ -4776,6 +4776,49 @@ spec:
                       description: >-
                         True if the merged pull request is verified because the attempt's patch was not enough.
                       type: boolean
+                failedReverts:
+                  description: >-
+                    The reverts that did not help, including those of earlier Incidents about the same failure.
+                  type: array
+                  maxItems: 4
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    x-kubernetes-map-type: atomic
+                    required: [appliedAt, change, fieldDigests, measuredAt, objects]
+                    properties:
+                      change:
+                        description: Description of the reverted change.
+                        type: string
+                        maxLength: 1024
+                      objects:
+                        description: The reverted objects, as Kind/namespace/name.
+                        type: array
+                        maxItems: 28
+                        x-kubernetes-list-type: atomic
+                        items: {type: string, maxLength: 256}
+                      fieldDigests:
+                        description: A digest of each written field with its old and new value.
+                        type: array
+                        maxItems: 64
+                        x-kubernetes-list-type: atomic
+                        items: {type: string, maxLength: 256}
+                      appliedAt:
+                        description: When the revert began.
+                        type: string
+                        format: date-time
+                      measuredAt:
+                        description: Time of the verdict.
+                        type: string
+                        format: date-time
+                      inheritedAt:
+                        description: >-
+                          For the revert of an earlier Incident, the last time at which that Incident saw the failure.
+                        type: string
+                        format: date-time
+                      isStillSuspected:
+                        description: True if the change may have left lasting damage, such as a migration.
+                        type: boolean
                 timeline:
                   description: Events in chronological order.
                   type: array
@@ -5723,6 +5766,9 @@ spec:
                                 type: integer
                                 minimum: 0
                                 maximum: 100
+                              isConfirmed:
+                                description: True if the cause was confirmed, for example by a verified revert.
+                                type: boolean
                               says:
                                 description: One-sentence summary of the cause, or the application's error message.
                                 type: string

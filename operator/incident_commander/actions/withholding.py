@@ -60,6 +60,15 @@ def has_withheld_values(step: Step) -> bool:
     return any(f'{{"{withheld.KEY}":' in (field.value or "") for field in _list_fields(step))
 
 
+def digest_text(step: Step, text: str) -> withheld.Reference:
+    """Return the reference with which a step on this target withholds the text."""
+    return withheld.build_digest_reference(text, _compute_salt(step))
+
+
+def _compute_salt(step: Step) -> str:
+    return hashlib.sha256((step.target.uid or str(step.target)).encode()).hexdigest()[:8]
+
+
 def _list_fields(step: Step) -> list[FieldValue | Operation]:
     return [*step.operations, *step.pre_image]
 
@@ -71,7 +80,7 @@ def _withhold(step: Step, field: _Field, opposite: dict[str, object]) -> _Field:
     """
     if field.value is None:
         return field
-    salt = hashlib.sha256((step.target.uid or str(step.target)).encode()).hexdigest()[:8]
+    salt = _compute_salt(step)
     other = opposite.get(field.path)
     has_source = not field.path or (field.path.startswith(_TEMPLATE) and step.action is not ActionName.SET_FIELD)
     if step.is_patch and field in step.operations:  # No revision has the new values yet.

@@ -18,6 +18,7 @@ from incident_commander.api._effect import FixEffect, ServiceMeasure, WorkloadSt
 from incident_commander.api._failure import CurrentFailure
 from incident_commander.api._fix_proposal import FixVerdict
 from incident_commander.api._jobs import JobRun, PlannedJob
+from incident_commander.api._reverts import MAX_FAILED_REVERTS, FailedRevert
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.explanation import Explanation
 from incident_commander.api.feedback import Feedback, FollowUp
@@ -862,7 +863,7 @@ class IncidentStatus(Model):
     assessment: Assessment | None = None
     """The detection agent's assessment."""
     hypotheses: Annotated[list[Hypothesis], Field(max_length=8)] = []
-    """The diagnosis agent's hypotheses, most likely first."""
+    """The diagnosis agent's hypotheses, most likely first, updated with the result of a revert."""
     gaps: Annotated[list[Text], Field(max_length=16)] = []
     """Evidence that could not be read."""
     rule_matches: Annotated[list[RuleMatch], Field(max_length=MAX_RULE_MATCHES)] | None = None
@@ -900,6 +901,8 @@ class IncidentStatus(Model):
     approval: ApprovalState | None = None
     execution: Execution = Execution()
     verification: Verification | None = None
+    failed_reverts: Annotated[list[FailedRevert], Field(max_length=MAX_FAILED_REVERTS)] | None = None
+    """The reverts that did not help, including those of earlier Incidents about the same failure."""
     timeline: Annotated[list[TimelineEntry], Field(max_length=64)] = []
     """Events in chronological order."""
     impact: Impact | None = None

@@ -58,6 +58,8 @@ class Pattern(Model):
     """Category of the cause."""
     confidence: Percent = 0
     """Confidence in the cause."""
+    is_confirmed: bool | None = None
+    """True if the cause was confirmed, for example by a verified revert."""
     says: ShortText = ""
     """One-sentence summary of the cause, or the application's error message."""
     tried: Annotated[list[Trial], Field(max_length=MAX_TRIALS)] = []
@@ -79,6 +81,11 @@ class Pattern(Model):
     def title(self) -> str:
         """The title of an imported document. Empty for Incidents, where ``says`` holds the diagnosis."""
         return self.says if self.source not in ("", OTHER_CLUSTERS) else ""
+
+    @property
+    def cause_label(self) -> str:
+        """The cause, marked as confirmed unless a user has corrected it."""
+        return f"{self.cause}, confirmed" if self.is_confirmed and not self.correction else self.cause
 
     @property
     def text(self) -> str:

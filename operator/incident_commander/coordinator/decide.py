@@ -73,6 +73,11 @@ def _find_missing_read(view: View, step: Transition) -> Read | None:
     incident, before, after = view.incident, view.incident.status, step.status
     if view.has_reused_samples and after.phase is not Phase.VERIFYING:
         return Read.FRESH_SERIES
+    if (before.phase, after.phase) == (Phase.PENDING, Phase.DIAGNOSING) and view.predecessors is None:
+        return Read.PREDECESSORS
+    is_judged = before.phase is Phase.VERIFYING and after.phase is not Phase.VERIFYING
+    if is_judged and view.reverted_edits is None and before.hypotheses and before.plan and before.plan.is_proposed_fix:
+        return Read.REVERTED_EDITS
     is_finishing = after.phase.terminal and not before.phase.terminal
     if is_finishing and not view.has_read_reverts and get_applied_attempt(incident):
         return Read.PARTIAL_REVERTS

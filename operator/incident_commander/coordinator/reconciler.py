@@ -21,6 +21,7 @@ from incident_commander.coordinator._partial_reverts import describe_partial_rev
 from incident_commander.coordinator._relations.failure import Audience
 from incident_commander.coordinator._relations.gather import Relations
 from incident_commander.coordinator._relations.topology import Topologies
+from incident_commander.coordinator._results.gather import read_predecessors, read_reverted_edits
 from incident_commander.coordinator._snapshot.objects import snapshot_cluster
 from incident_commander.coordinator._snapshot.reads import Read
 from incident_commander.coordinator._snapshot.series import MAX_STORED_QUERIES, MetricsSnapshot, SeriesStore
@@ -162,14 +163,18 @@ class Coordinator:
     async def _extend(self, view: View, provisional: Transition, locks: AsyncExitStack) -> View:
         """Return the view with the data that a provisional transition lacks. ``locks`` last until it is stored."""
         context, incident = self._context, view.incident
+        history = Memory(context.cluster, context.clock.now, context.settings.operator_namespace)
         match provisional.lacks:
             case Read.FRESH_SERIES:
                 return await self._read_snapshot(incident, may_reuse=False)
             case Read.PARTIAL_REVERTS:
-                history = Memory(context.cluster, context.clock.now, context.settings.operator_namespace)
                 attempt = get_applied_attempt(incident)
                 reverts = await describe_partial_reverts(context.cluster, history, attempt) if attempt else ""
                 return replace(view, partial_reverts=reverts, has_read_reverts=True)
+            case Read.PREDECESSORS:
+                return replace(view, predecessors=tuple(await read_predecessors(context.cluster, incident)))
+            case Read.REVERTED_EDITS:
+                return replace(view, reverted_edits=tuple(await read_reverted_edits(history, incident)))
             case Read.FINAL_CHECK:
                 return await recheck_health(context, view)
             case Read.HOLD:

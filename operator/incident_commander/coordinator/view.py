@@ -18,6 +18,7 @@ from incident_commander.api.statement import MIN_CONFIDENCE, Proposal, Statement
 from incident_commander.coordinator._attention.facts import OutageReading
 from incident_commander.coordinator._failure.identity import Symptoms
 from incident_commander.coordinator._relations.hold import Hold
+from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.kube.owners import Objects
 from incident_commander.forecasting.runway import Runway
 from incident_commander.planning.policy import get_mode
@@ -108,6 +109,10 @@ class View:
     partial_reverts: str = ""
     """The fields that remain changed after a partial revert; read only when the Incident is about to finish."""
     has_read_reverts: bool = False
+    predecessors: tuple[Incident, ...] | None = None
+    """The target's other Incidents in which a revert has failed; read only when the diagnosis begins."""
+    reverted_edits: tuple[ObjectChange, ...] | None = None
+    """The recorded edits that a proposed fix reverted; read only for its verdict."""
     has_reused_samples: bool = False
     """True if series were completed with the samples of earlier polls."""
     target_pods: Objects | None = None

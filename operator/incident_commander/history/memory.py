@@ -10,12 +10,13 @@ from math import log
 
 from incident_commander.api._certainty import (
     list_quotable_evidence,
+    read_certainty,
 )
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Attempt, CheckResult, Incident, StepOutcome, StepRecord
 from incident_commander.api.pattern import MAX_PATTERN_NAMES, MAX_TRIALS, Pattern, Trial
 from incident_commander.api.plan import Step, Verb
-from incident_commander.api.statement import CitationKind
+from incident_commander.api.statement import Certainty, CitationKind
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.history._attempts import EXECUTED_OUTCOMES, is_undone_by_user
@@ -60,6 +61,7 @@ def build_pattern(incident: Incident, *, followed: bool | None = None) -> Patter
         around=list(islice(dict.fromkeys(_iter_related_objects(incident)), MAX_PATTERN_NAMES)),
         cause=status.cause,
         confidence=top.confidence if top is not None else 0,
+        is_confirmed=(top is not None and read_certainty(top) is Certainty.CONFIRMED) or None,
         says=_REDACTOR.text(log_summary or _summarise_cause(incident))[:_MAX_TEXT_LENGTH],
         tried=[*_iter_trials(incident, followed)][-MAX_TRIALS:],
         outcome=status.outcome or "",

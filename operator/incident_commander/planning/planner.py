@@ -47,6 +47,7 @@ from incident_commander.planning._approval.writes import list_writes
 from incident_commander.planning._change_steps import expand_step, find_offer
 from incident_commander.planning._custom_fixes import require_offered
 from incident_commander.planning._custom_resources import require_field_offered, resolve_resource
+from incident_commander.planning._failed_reverts import is_refuted, require_untried
 from incident_commander.planning._fix_proposals.provenance import require_reversible, require_volumes_kept
 from incident_commander.planning._fix_proposals.steps import ProposedFix
 from incident_commander.planning._offer.ranking import insert_offer, mention_offer
@@ -105,6 +106,7 @@ def match_runbooks(
     pairs = [
         (hypothesis, runbook)
         for hypothesis in hypotheses
+        if not is_refuted(hypothesis)
         for runbook in runbooks
         if runbook.metadata.name not in tried and _runbook_matches(incident, hypothesis, runbook)
     ]
@@ -381,6 +383,7 @@ def derive(
         summary=_summarize(steps),
     )
     require_offered(incident, plan, runbook)
+    require_untried(incident, plan, situations)
     for step in (step for step in steps if step.sets_field):
         require_field_offered(incident, runbook, step, situations[str(step.target)].target)
     plan = extend_verification(incident, plan)

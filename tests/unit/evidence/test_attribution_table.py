@@ -23,6 +23,9 @@ BAD_RELEASE = ChangeFacts(Timing.AT_ONSET, Link.PATH)
 CASES = {
     Rule.NEEDLESS: (Decision.IGNORE, Revert.NEEDLESS),
     Rule.WRONG_TIME: (Decision.IGNORE, Timing.LATER, Link.SYMPTOM),
+    Rule.REFUTED: (Decision.LIST, Revert.USELESS),
+    Rule.LASTING: (Decision.NAME, Revert.TOO_LATE),
+    Rule.SAME_INPUT: (Decision.LIST, Revert.KEEPS_SUSPECT),
     Rule.JOB: (Decision.NAME, Content.JOB, Link.NEIGHBOUR),
     Rule.RESTART: (Decision.NAME, Content.RESTART),
     Rule.NO_WAY_BACK: (Decision.IGNORE, Content.RESTART, Alternative.POSSIBLE),
@@ -76,6 +79,7 @@ def test_each_row_decides_a_case_that_no_other_row_would(row):
         (Decision.OFFER, Content.JOB | Content.RESTART),
         (Decision.OFFER, Timing.LATER | Timing.OUTLIVED),
         (Decision.OFFER, Link.NONE, ~Content.STOP),
+        *((decision, ~(Revert.DIRECT | Revert.RESTORE)) for decision in (Decision.OFFER, Decision.APPLY)),
         *((decision, Revert.NEEDLESS) for decision in Decision if decision is not Decision.IGNORE),
     ],
     ids=str,
@@ -94,7 +98,9 @@ def test_changes_rank_by_how_well_they_fit():
         vary(Alternative.POSSIBLE, Content.ADDITION),
         vary(Link.NEIGHBOUR, Content.JOB),
         vary(Timing.DELAYED),
+        vary(Revert.TOO_LATE),
         vary(Timing.EARLIER),
+        vary(Revert.USELESS),
         vary(Timing.LATER),
     ]
     assert all(rank_change(a) > rank_change(b) for a, b in itertools.pairwise(best_first))

@@ -12,6 +12,7 @@ from incident_agents.diagnosis._attribution.commands import (
     list_revert_commands,
 )
 from incident_agents.diagnosis._attribution.effects import list_differences
+from incident_agents.diagnosis._attribution.results import REVERT_RESULT, assess_revert
 from incident_agents.diagnosis._attribution.reversals import plan_revert
 from incident_agents.diagnosis._attribution.ways_back import Way
 from incident_agents.diagnosis.case import Case
@@ -21,6 +22,7 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import MAX_STEPS
 from incident_commander.api.statement import Citation
+from incident_commander.evidence._causes.facts import FixResult
 from incident_commander.evidence._workloads.changes import Change, ChangeKind
 from incident_commander.evidence.kube.mounts import pod_spec
 from incident_commander.evidence.kube.pods import all_containers
@@ -57,7 +59,9 @@ def build_change_finding(
     writes, migrations = encode_reversals(revert.writes), _find_migrations(case, change)
     fits = len(revert.writes) <= MAX_STEPS and all(len(listed) <= MAX_FACT_LENGTH for listed in writes.values())
     commands = () if "migrated" in migrations else list_revert_commands(revert, case.evidence.namespace)
+    result = assess_revert(case, change)
     facts = {
+        REVERT_RESULT: "" if result is FixResult.UNTESTED else str(result.name).title(),
         **dict(zip(COMMAND_FACTS, commands, strict=False)),
         REVERT_EFFECTS: describe_effects(revert) if commands else "",
         UNUSUAL_EDIT: "true" if Way.RESTORE_IF_APPROVED in revert.ways else "",

@@ -57,6 +57,8 @@ _USED_UP = {
     Cause.DATABASE_CONNECTIONS_EXHAUSTED: "their database connections",
     Cause.RESOURCE_LIMIT_REACHED: "a limit of their process",
 }
+CREDENTIALS_REFUSED = "the pods that loaded the Secret cannot authenticate"
+_CREDENTIAL_CAUSES = (Cause.DATABASE_CREDENTIALS_INVALID, Cause.TLS_CERTIFICATE_INVALID)
 _WORD = re.compile(r"\w[\w./-]{2,}\w")
 _IN_QUOTES, _WHOLE_WORD = r"[\"'`]{}[\"'`]", r"(?<![\w.-]){}(?![\w-])"
 _HOST_OPTION = re.compile(r"(?:^|\s)(?:-h|--host)[ =]([a-z0-9-]+)(?!\S)")
@@ -95,7 +97,7 @@ def iter_reports(
 
 
 def iter_logged_links(case: Case, change: Change, path: Set[str], findings: Sequence[Finding]) -> Iterator[Observation]:
-    """Yield a link for an error that quotes an edited value, and for a resource that the new pods have used up."""
+    """Yield a link for an error that quotes an edited value, refused credentials or a resource that is used up."""
     changed = change.workloads & path & case.by_ref.keys()
     own = [finding for finding in findings if str(finding.object) in changed]
     logged = filter(None, (measure_failures(case, case.by_ref[ref]) for ref in sorted(changed)))
@@ -103,6 +105,9 @@ def iter_logged_links(case: Case, change: Change, path: Set[str], findings: Sequ
     text = "\n".join(extract_message(c.value, _MAX_MESSAGE_LENGTH) for c in cited if c.kind is CitationKind.LOG)
     if any(_is_quoted(difference, text) for edit in change.edits for difference in list_differences(edit)):
         yield Link.LOGGED, "the logged errors quote the new value"
+    has_secret = any(edit.kind is ChangeKind.SECRET for edit in change.edits)
+    if has_secret and any(finding.cause in _CREDENTIAL_CAUSES for finding in own):
+        yield Link.LOGGED, CREDENTIALS_REFUSED
     for finding in own if change.kind is ChangeKind.RELEASE and not is_minor(change) else ():
         if finding.cause in _USED_UP:
             yield Link.LOGGED, f"its pods have since used up {_USED_UP[finding.cause]}"

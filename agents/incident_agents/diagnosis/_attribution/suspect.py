@@ -8,13 +8,16 @@ from enum import Flag
 from typing import Any
 
 from incident_agents.diagnosis._attribution.failures import Failure
-from incident_commander.evidence._attribution.facts import Alternative, ChangeFacts, Harm, Link, Reach, Timing
+from incident_commander.evidence._attribution.facts import Alternative, ChangeFacts, Harm, Link, Reach, Revert, Timing
 from incident_commander.evidence._attribution.table import POINTS, Decision, Rule, attribute_change
 from incident_commander.evidence._workloads.changes import Change
 
 Observation = tuple[Flag, str]
 """A fact's value, and a clause that states the evidence for it."""
 _DOUBTS = (
+    Revert.USELESS,
+    Revert.TOO_LATE,
+    Revert.KEEPS_SUSPECT,
     Timing.LATER,
     Reach.MISFITS,
     Alternative.CERTAIN,
@@ -41,7 +44,7 @@ class Suspect:
     facts: ChangeFacts = field(default=ChangeFacts(Timing.OUTLIVED, Link.NONE))
     notes: Mapping[Flag, str] = field(default_factory=dict)
     includes_earlier_setting: bool = False
-    """Whether the change joins a release with a separate ConfigMap edit that its pods were the first to load."""
+    """Whether the change has a ConfigMap or Secret edit that a separate release's pods were the first to load."""
 
     def observe(self, observations: Iterable[Observation]) -> Suspect:
         """Return the suspect with each observed fact replaced. The first observation of a fact wins."""
@@ -71,5 +74,5 @@ class Suspect:
     def doubt(self) -> str:
         """The strongest observation against the change, or an empty string."""
         facts = self.facts
-        observed = {facts.timing, facts.link, facts.reach, facts.alternative, facts.harm}
+        observed = {facts.timing, facts.link, facts.reach, facts.alternative, facts.harm, facts.revert}
         return next(filter(None, (self.notes.get(value) for value in _DOUBTS if value in observed)), "")

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import chain
 
+from incident_agents.diagnosis._attribution.pod_inputs import observe_kept_inputs
 from incident_agents.diagnosis._attribution.alert_facts import observe_alert
 from incident_agents.diagnosis._attribution.candidates import is_bulk_edit, is_undo, list_candidates, merge_changes
 from incident_agents.diagnosis._attribution.effects import classify_content, list_differences
@@ -15,6 +16,7 @@ from incident_agents.diagnosis._attribution.links import iter_logged_links
 from incident_agents.diagnosis._attribution.outages import Outage
 from incident_agents.diagnosis._attribution.pod_facts import is_earlier_restriction, observe_pods
 from incident_agents.diagnosis._attribution.request_facts import observe_logs, observe_requests
+from incident_agents.diagnosis._attribution.results import assess_revert
 from incident_agents.diagnosis._attribution.reversals import plan_revert
 from incident_agents.diagnosis._attribution.suspect import Observation, Suspect
 from incident_agents.diagnosis.case import Case, cached_per_case
@@ -23,11 +25,13 @@ from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.incident import Phase
 from incident_commander.evidence._attribution.facts import Alternative, Content, Harm, Link, Reach, Revert, Timing
 from incident_commander.evidence._attribution.table import Decision, rank_change
+from incident_commander.evidence._causes.facts import FixResult
 from incident_commander.evidence._workloads.changes import Change, ChangeKind
 from incident_commander.evidence.kube.authors import CREATION_WINDOW
 from incident_commander.planning._change_steps import SUSPECTED_CHANGE
 
 _REPORTED = "the agents that read logs suspect it"
+_REVERT_BY_RESULT = {FixResult.UNCHANGED: Revert.USELESS, FixResult.LASTING: Revert.TOO_LATE}
 
 
 def list_suspects(case: Case, findings: Sequence[Finding]) -> list[Suspect]:
@@ -46,7 +50,7 @@ def list_suspects(case: Case, findings: Sequence[Finding]) -> list[Suspect]:
         fitting = list(filter(_fits, recent))
         # Not every voter reads logs, so they never clear a rival or prove a change.
         weighed = (suspect.observe(_iter_rivals(suspect, fitting)) for suspect in recent)
-        suspects += (suspect.observe(_read_logs(case, suspect, confident)) for suspect in weighed)
+        suspects += observe_kept_inputs(case, [s.observe(_read_logs(case, s, confident)) for s in weighed])
     return sorted(suspects, key=_rank, reverse=True)
 
 
@@ -102,6 +106,8 @@ def _describe(case: Case, suspect: Suspect) -> Iterator[Observation]:
     """Yield the facts that do not depend on the failure."""
     change = suspect.change
     yield classify_content(change), ""
+    if not change.is_own and (tried := _REVERT_BY_RESULT.get(assess_revert(case, change))):
+        yield tried, "reverting it did not help"
     yield _classify_revert(case, change), ""
     if change.is_own and suspect.facts.harm in Harm.REQUESTS | Harm.PODS:
         yield Harm.DOUBTFUL, "this operator made the change as a fix"

@@ -235,7 +235,7 @@ async def list_similar_incidents(scope: Scope) -> Rows[PastIncidentRow]:
             name=past.name,
             time=format_moment(past.began),
             target=past.target,
-            cause=f"{past.cause} {past.says}".strip(),
+            cause=f"{past.cause_label} {past.says}".strip(),
             outcome=past.outcome,
             fixes=[describe_trial(trial) for trial in past.tried],
         )

@@ -135,6 +135,7 @@ SHARED_FACTS: Mapping[str, str] = {
     "resource": "the resource that is insufficient or, for RBACForbidden, the API resource that is denied",
     "restartedWorkloads": "the workloads (`Kind/name`) whose pods started with a ConfigMap in `editedObjects`",
     "revertCommand": "the `kubectl incident revert` command that previews and reverts the change",
+    "revertResult": "`Unchanged` or `Lasting` (it may have left damage), if reverting the change did not help",
     "revertEffects": "what `revertCommand` does to each object, as in `creates ConfigMap/a, restores Deployment/b`",
     "route": "the route whose requests go to the wrong backend",
     "rule": "the rule that injects the fault",

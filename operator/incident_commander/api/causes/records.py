@@ -591,6 +591,7 @@ class Cause(enum.StrEnum):
         object="top controller, or the edited Service or route",
         facts=(
             "measuredHarm editedObjects releasedWorkloads restartedWorkloads inexactRevert changedBy remedy doubt "
+            "revertResult "
             "lastWorkingState failureLink suspectedChange revertCommand revertEffects unusualEdit nextRemedy"
         ),
         explains=(

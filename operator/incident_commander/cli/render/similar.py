@@ -49,7 +49,7 @@ class SimilarView:
 
 def _build_rows(match: Similar) -> Iterator[Row]:
     past = match.pattern
-    cause = past.cause
+    cause = past.cause_label
     summary = past.says if not past.title else ""
     if past.title:
         yield "Title", past.title

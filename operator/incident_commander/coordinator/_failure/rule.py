@@ -28,7 +28,7 @@ from incident_commander.coordinator._failure.identity import (
 from incident_commander.coordinator._failure.restart import defer_failure, has_deferred_failure, restart_diagnosis
 from incident_commander.coordinator._relations.writes import LINGERING_CAUSES
 from incident_commander.coordinator.phases.again import blames_own_undo, has_recurred, is_harm_fading
-from incident_commander.coordinator.phases.diagnosis import is_diagnosis_due_again
+from incident_commander.coordinator.phases.diagnosis import is_diagnosis_due_again, is_next_suspect_due
 from incident_commander.coordinator.phases.execution import find_running_job
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
@@ -184,7 +184,7 @@ def _needs_check(view: View, failure: CurrentFailure, symptoms: Symptoms) -> boo
         return True
     if has_recurred(incident) and not _is_acknowledged(view):
         return False  # The recurrence is diagnosed anyway.
-    if is_diagnosis_due_again(view, known.observed_at):
+    if is_diagnosis_due_again(view, known.observed_at) or is_next_suspect_due(view, known.observed_at):
         return True
     if _has_stalled_since(symptoms, known):
         return True  # The pods served in between, so the earlier cause may be gone.
@@ -250,6 +250,8 @@ def _describe_diagnosed_change(
     is_same_cause = is_same_cause or (top is not None and blames_own_undo(view, top))
     is_same_cause = is_same_cause or _keeps_request(view, known, suspected, top)
     is_verifying = status.phase is Phase.VERIFYING
+    if top is not None and not is_same_cause and _names_cause(top) and is_next_suspect_due(view, known.observed_at):
+        return "the revert did not help, and there is another suspect"
     if top is not None and not is_same_cause and _names_cause(top):
         # Verification waits for a dependency to return.
         is_external = top.cause is Cause.DEPENDENCY_DOWN or str(top.object) != str(view.incident.spec.target_ref)

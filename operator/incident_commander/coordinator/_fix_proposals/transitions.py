@@ -22,6 +22,7 @@ from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator._failure.restart import restart_diagnosis
 from incident_commander.coordinator._fix_proposals.limits import GUARD_HOLDS
 from incident_commander.coordinator._fix_proposals.result import find_written_attempt, judge_run
+from incident_commander.coordinator._results.hypotheses import has_lost_suspect
 from incident_commander.coordinator.phases.claim import record_claim
 from incident_commander.coordinator.phases.execution import (
     current_attempt,
@@ -206,7 +207,8 @@ def _resume_incident(view: View, run: FixRun, reason: Reason) -> Transition:
     if consensus.round > run.after_round and not is_round_closed:
         draft.set(consensus=discard_round(view, message), approval=None)
     was_held = earlier is not None and earlier.phase is Phase.PLANNING and earlier.reason in GUARD_HOLDS
-    if was_held or (earlier is not None and earlier.phase is Phase.AWAITING_APPROVAL):
+    had_plan = was_held or (earlier is not None and earlier.phase is Phase.AWAITING_APPROVAL)
+    if had_plan and not (is_written and has_lost_suspect(incident)):
         draft.condition(ConditionType.CONSENSUS_REACHED, False, reason, message)  # Ends the proposed fix's own hold.
         return request_plans(view, draft.record(reason, message, warning=True), reason, message)
     if LABEL_FIX_PROPOSAL in incident.metadata.labels and not list_firing(incident) and not _is_escalation(earlier):

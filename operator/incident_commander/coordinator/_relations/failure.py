@@ -23,6 +23,7 @@ from incident_commander.history.attention import find_page_entry, find_waiting_p
 from incident_commander.history.words.story import began_at
 from incident_commander.intake.correlate import AFTERMATH, MAX_ALERT_SPREAD
 from incident_commander.intake.revision import ANNOTATION_TARGET_REVISION
+from incident_commander.planning._failed_reverts import is_refuted
 
 RECOVERY_GRACE = timedelta(minutes=10)
 """How long a workload may lag behind the escalated one in recovering: twice the longest restart backoff."""
@@ -124,7 +125,7 @@ def get_onset(incident: Incident) -> datetime | None:
 
 def find_specific_cause(incident: Incident) -> Hypothesis | None:
     """Return the best likely hypothesis that names a cause."""
-    likely = (hypothesis for hypothesis in incident.status.hypotheses if hypothesis.confidence >= MIN_CONFIDENCE)
+    likely = (h for h in incident.status.hypotheses if h.confidence >= MIN_CONFIDENCE and not is_refuted(h))
     return next((hypothesis for hypothesis in likely if hypothesis.cause not in NO_SPECIFIC_CAUSE), None)
 
 

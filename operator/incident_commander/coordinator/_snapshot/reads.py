@@ -12,6 +12,10 @@ class Read(Enum):
     """All samples, because no verdict rests on those that were kept from earlier polls."""
     PARTIAL_REVERTS = auto()
     """The fields that remain changed after the fix, for an Incident that is about to finish."""
+    PREDECESSORS = auto()
+    """The target's other Incidents, whose failed reverts a new Incident must not repeat."""
+    REVERTED_EDITS = auto()
+    """The edits that a proposed fix reverted, which its verdict confirms or refutes as the cause."""
     FINAL_CHECK = auto()
     """The target's health and alerts, because an unchanged target may have been fixed externally."""
     HOLD = auto()

@@ -25,6 +25,8 @@ from incident_commander.coordinator._relations.transitions import (
     turn_into_offer,
     wait_for_root,
 )
+from incident_commander.coordinator._results.hypotheses import add_refuted
+from incident_commander.coordinator._results.successors import inherit_failed_reverts
 from incident_commander.coordinator.diagnosis_queue import wait_for_turn
 from incident_commander.coordinator.phases.again import reopen_incident, restore_previous_outcome
 from incident_commander.coordinator.phases.claim import wait_for_release
@@ -41,6 +43,7 @@ from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import TargetState, View
 from incident_commander.evidence.structured import truncate_middle
 from incident_commander.history.words.text import format_count
+from incident_commander.planning._change_steps import NEXT_REMEDY
 from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 from incident_commander.views._summary import suggest_manual_fix
 
@@ -70,6 +73,7 @@ def begin(view: View) -> Transition:
         mode=view.mode.value,
         policy=view.policy.metadata.name[:256] if view.policy else "",
         message="gathering evidence",
+        failed_reverts=inherit_failed_reverts(view),
     )
     stop_waiting(view, draft)
     draft.condition(ConditionType.RESOLVED, False, Reason.RECEIVED, "in progress")
@@ -120,7 +124,7 @@ def diagnose(view: View) -> Transition:
     forecast = view.runway.to_forecast() if view.runway is not None else view.get_statement(Role.PREDICTION, Forecast)
     draft.set(
         assessment=assessment,
-        hypotheses=diagnosis.hypotheses,
+        hypotheses=add_refuted(view.incident, diagnosis.hypotheses),
         gaps=diagnosis.gaps,
         rule_matches=diagnosis.rule_matches,
         forecast=forecast,
@@ -166,6 +170,13 @@ def is_diagnosis_due_again(view: View, diagnosed_at: datetime) -> bool:
         return False
     deadline = status.started_at + timedelta(seconds=view.settings.diagnosis_seconds)
     return max(diagnosed_at, status.finished_at) < deadline <= view.now
+
+
+def is_next_suspect_due(view: View, diagnosed_at: datetime) -> bool:
+    """Return True if a revert has failed since the last diagnosis, which suspected a second change too."""
+    status = view.incident.status
+    has_failed = any(diagnosed_at < revert.measured_at for revert in status.failed_reverts or ())
+    return has_failed and status.phase is Phase.ESCALATED and any(NEXT_REMEDY in h.facts for h in status.hypotheses)
 
 
 def _has_symptom_fix(view: View) -> bool:

@@ -13,12 +13,14 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.coordinator._relations.transitions import apply_hold
+from incident_commander.coordinator._results.hypotheses import has_lost_suspect
 from incident_commander.coordinator.phases.again import reopen_incident
 from incident_commander.coordinator.phases.proposer import find_next_proposer, replace_proposer
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.guards._proposal_incident import MAX_PROPOSAL_ROUND
 from incident_commander.planning._advice import advise_by_default
+from incident_commander.planning._failed_reverts import has_last_revert_failed
 from incident_commander.planning._fix_proposals.steps import RUNBOOK_NAME
 from incident_commander.planning.tried import list_final_rounds, tried_runbooks
 
@@ -96,6 +98,8 @@ def has_pending_request(incident: Incident) -> bool:
 
 def continue_after_failed_fix(view: View, draft: Draft, message: str) -> Transition:
     """Request the next plan, or a new diagnosis if the fix started a revision that has none."""
+    if has_lost_suspect(view.incident):
+        return apply_hold(view, draft) or escalate(draft, Reason.VERIFICATION_FAILED, message)
     if not _unblocks_rollout(view.incident.status.plan):
         return replan_or_escalate(view, draft, Reason.VERIFICATION_FAILED, message)
     if used := _describe_exhausted_limits(view, draft):
@@ -183,7 +187,7 @@ def _find_next_plan(view: View, tried: set[str]) -> Plan | None:
 
     Only an escalation can be used directly. A plan with writes is based on old reads and must be requested again.
     """
-    if view.proposal is None or view.incident.status.plan is None:
+    if view.proposal is None or view.incident.status.plan is None or has_last_revert_failed(view.incident):
         return None
     untried = (p for p in view.proposal.plans if p.runbook not in tried and is_acceptable(p, view.incident))
     return next(untried, None)

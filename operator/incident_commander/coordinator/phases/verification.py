@@ -10,6 +10,7 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.stored_text import format_checks
 from incident_commander.coordinator._failure.rule import diagnose_failing_release
+from incident_commander.coordinator._results.verdict import record_revert_result
 from incident_commander.coordinator._verification.fix import (
     can_recover,
     describe_fix,
@@ -90,6 +91,7 @@ def verify(view: View) -> Transition:
     if row.decision is Decision.PAGE and (restarted := diagnose_failing_release(view, verification)):
         return restarted
     draft.set(verification=verification)
+    record_revert_result(view, draft, verification, state)
     match row.decision:
         case Decision.PASS:
             return _finish_passed(view, draft, plan, state, message)

@@ -111,6 +111,12 @@ class Revert(Flag):
     """It needs an earlier recorded state, a user's command or new pods for failing ones."""
     NEEDLESS = auto()
     """It was already reverted, it is itself an undo by this operator, or it is another team's to revert."""
+    USELESS = auto()
+    """It was reverted during this failure, and that changed nothing."""
+    TOO_LATE = auto()
+    """Its revert did not help, but it may have left lasting damage, such as a migration."""
+    KEEPS_SUSPECT = auto()
+    """The restored pods would load a suspected Secret or setting that no plan can revert."""
 
 
 @dataclass(frozen=True, slots=True)

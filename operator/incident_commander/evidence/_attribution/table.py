@@ -41,6 +41,9 @@ class Rule(Enum):
 
     NEEDLESS = "There is nothing for this team to revert."
     WRONG_TIME = "The failure began before the change took effect, or the service is known to work with it."
+    REFUTED = "The failure continued without the change, so it is not the sole cause."
+    LASTING = "The change may have done damage that its revert did not repair."
+    SAME_INPUT = "A rollback would not return to a state that has worked, so the Secret or setting comes first."
     JOB = "A Job that used the same service or volume began with the failure."
     RESTART = "A restart began the failure, and may have loaded an input that the timeline does not show."
     NO_WAY_BACK = "A restart or a Job that only roughly fits gives on-call nothing to revert."
@@ -73,6 +76,9 @@ POINTS = Link.PROOF | Link.SYMPTOM | Link.LOGGED
 ATTRIBUTION_TABLE: tuple[Row[Rule, Decision], ...] = (
     Row(Rule.NEEDLESS, Decision.IGNORE, Revert.NEEDLESS),
     Row(Rule.WRONG_TIME, Decision.IGNORE, Timing.LATER | Timing.OUTLIVED),
+    Row(Rule.REFUTED, Decision.LIST, Revert.USELESS),
+    Row(Rule.LASTING, Decision.NAME, Revert.TOO_LATE),
+    Row(Rule.SAME_INPUT, Decision.LIST, Revert.KEEPS_SUSPECT),
     Row(
         Rule.JOB,
         Decision.NAME,
@@ -128,6 +134,7 @@ def rank_change(facts: ChangeFacts) -> tuple[bool, ...]:
         decision is Decision.APPLY,
         decision.is_suspected,
         decision is Decision.LIST,
+        facts.revert not in Revert.USELESS | Revert.TOO_LATE,
         facts.link in POINTS,
         facts.timing is Timing.AT_ONSET,
         facts.link is Link.PATH,

@@ -83,12 +83,16 @@ def list_line_changes(
     Old values are masked. Pass the ``live`` object only if the reader may get it: then only its credentials are.
     """
     changes = []
-    for field in _list_unmasked_changes(operations, pre_image):
-        for line in _diff_lines(field):
-            after = _to_json(withheld.mask_references(parse_recorded_value(line.after)))
-            after = _reveal_value(line.path, line.after, live) if masks_new_values else after
-            changes.append(Change(line.path, _reveal_value(line.path, line.before, live), after))
+    for line in list_unmasked_lines(operations, pre_image):
+        after = _to_json(withheld.mask_references(parse_recorded_value(line.after)))
+        after = _reveal_value(line.path, line.after, live) if masks_new_values else after
+        changes.append(Change(line.path, _reveal_value(line.path, line.before, live), after))
     return changes
+
+
+def list_unmasked_lines(operations: Sequence[Operation], pre_image: Sequence[FieldValue]) -> list[Change]:
+    """Return the changed fields and lines as the plan stores them. They are for comparisons, never for display."""
+    return [line for field in _list_unmasked_changes(operations, pre_image) for line in _diff_lines(field)]
 
 
 def _reveal_value(path: str, recorded: str | None, live: object) -> str | None:

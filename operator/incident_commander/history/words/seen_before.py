@@ -20,7 +20,7 @@ def iter_similar_rows(matches: Sequence[Similar]) -> Iterator[Row]:
     nearest = matches[0].pattern
     frequency = "once" if len(matches) == 1 else f"{len(matches)} times, the most similar"
     title = nearest.title or ": ".join(
-        filter(None, (format_pattern_name(nearest), nearest.correction or nearest.cause))
+        filter(None, (format_pattern_name(nearest), nearest.correction or nearest.cause_label))
     )
     yield "Seen before", f"{frequency} {format_pattern_start(nearest)}{': ' if nearest.title else ' as '}{title}"
     if record := summarise_successes(matches):

@@ -16,6 +16,7 @@ from incident_commander.api.statement import Hypothesis
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.migrators import list_migrators
 from incident_commander.planning._change_steps import MEASURED_HARM
+from incident_commander.planning._failed_reverts import is_refuted
 from incident_commander.planning.replacement._gate import StateChange
 from incident_commander.planning.replacement._references import list_missing_references, predict_workload
 from incident_commander.planning.replacement.availability import find_budget_shortfall, find_floor_shortfall
@@ -42,8 +43,9 @@ def describe_failed_state(plan: Plan, before: WorkloadState | None, hypotheses: 
     if invalid := describe_invalid_value(plan):
         return invalid
     is_revert = any(step.action in RESTORING_ACTIONS or step.restores_revision for step in plan.steps)
-    if is_revert and any(h.facts.get(MEASURED_HARM) and str(h.object) == str(plan.object) for h in hypotheses):
-        return "a change that did measured harm"
+    harmful = [h for h in hypotheses if h.facts.get(MEASURED_HARM) and str(h.object) == str(plan.object)]
+    if is_revert and harmful:
+        return f"a change that {'may be a second cause' if is_refuted(harmful[0]) else 'did measured harm'}"
     failure = before.failure if before is not None else plan.cause.value if breaks_pods(plan.cause) else ""
     return f"a revision whose pods were failing ({failure})" if failure and _changes_revision(plan) else ""
 

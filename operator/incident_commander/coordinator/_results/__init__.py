@@ -1,0 +1,1 @@
+"""The result of a revert, as evidence about the cause."""

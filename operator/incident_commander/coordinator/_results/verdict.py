@@ -1,0 +1,78 @@
+"""Record what the verdict on a revert proves. Pure."""
+
+from __future__ import annotations
+
+from incident_commander.actions._restore.span import is_retry
+from incident_commander.api._reverts import MAX_FAILED_REVERTS, FailedRevert
+from incident_commander.api.incident import Attempt, CheckResult, Verification
+from incident_commander.api.plan import Plan
+from incident_commander.coordinator._results.hypotheses import (
+    build_change_hypothesis,
+    describe_change,
+    find_tested,
+    record_confirmed,
+    record_failed,
+)
+from incident_commander.coordinator.transition import Draft
+from incident_commander.coordinator.view import View
+from incident_commander.evidence._causes.facts import FixResult
+from incident_commander.planning._approval.writes import find_source
+from incident_commander.planning._failed_reverts import digest_fields, list_editing_steps
+from incident_commander.planning.replacement.downgrades import MIGRATION_FACTS
+from incident_commander.verification._outage.facts import Attribution, Change, Effect, Evidence, OutageState
+from incident_commander.verification.observation import WORKLOAD_HEALTHY, Observation
+
+
+def record_revert_result(view: View, draft: Draft, verification: Verification, state: OutageState) -> None:
+    """Confirm or refute the reverted change. Any other fix, such as a restart, can hide any cause and proves none."""
+    status = view.incident.status
+    plan, attempt = status.plan, next(reversed(status.execution.attempts), None)
+    if plan is None or attempt is None or not status.hypotheses or not (view.reverted_edits or _is_revert(plan)):
+        return
+    edits = view.reverted_edits or ()
+    result = _assess_result(verification, state, attempt, view.observation or Observation(()))
+    tested = find_tested(status.hypotheses, plan, edits) or build_change_hypothesis(plan, edits)
+    if result is FixResult.RECOVERED and tested is not None:
+        record_confirmed(draft, tested)
+    if result in FixResult.UNTESTED | FixResult.RECOVERED:
+        return
+    objects = [str(step.target) for step in list_editing_steps(plan)]
+    related = (h for h in status.hypotheses if h is tested or str(h.object) in objects)
+    if any(fact in hypothesis.facts for hypothesis in related for fact in MIGRATION_FACTS):
+        result = FixResult.LASTING
+    revert = FailedRevert(
+        change=describe_change(tested, plan),
+        objects=objects,
+        field_digests=digest_fields(plan),
+        applied_at=attempt.started_at,
+        measured_at=view.now,
+        is_still_suspected=result is FixResult.LASTING,
+    )
+    draft.set(failed_reverts=[*(status.failed_reverts or ()), revert][-MAX_FAILED_REVERTS:])
+    record_failed(draft, tested, revert)
+
+
+def _is_revert(plan: Plan) -> bool:
+    steps = [step for step in list_editing_steps(plan) if not is_retry(step)]
+    return bool(steps) and all(map(find_source, steps))
+
+
+def _assess_result(verification: Verification, state: OutageState, attempt: Attempt, seen: Observation) -> FixResult:
+    if state.attribution in Attribution.DOUBTFUL | Attribution.OTHER or state.evidence is Evidence.NOTHING_FAILED:
+        return FixResult.UNTESTED
+    if verification.result is CheckResult.PASS:
+        return FixResult.RECOVERED
+    has_failed = verification.result is CheckResult.FAIL and verification.effect is not None
+    if not (has_failed and state.change is Change.IN_EFFECT and _have_pods_run(attempt, seen)):
+        return FixResult.UNTESTED
+    # If the earlier state now works worse than the changed one, something that it relied on is no longer the same.
+    results = {Effect.UNCHANGED: FixResult.UNCHANGED, Effect.WORSE: FixResult.LASTING}
+    return results.get(state.effect, FixResult.UNTESTED)
+
+
+def _have_pods_run(attempt: Attempt, seen: Observation) -> bool:
+    """Return False if the restored pods have a failure of their own, such as an image that no longer exists."""
+    if seen.result(WORKLOAD_HEALTHY) is not CheckResult.FAIL:
+        return True
+    before, after = attempt.before, seen.state
+    return before is not None and after is not None and bool(before.failure) and before.failure == after.failure
