@@ -98,9 +98,13 @@ class Case:
     """Returns the workloads whose metrics show that they currently serve requests without errors."""
     indexed_logs: Mapping[int, IndexedLog] = field(default_factory=dict)
     """Indexes without the chronic errors, by ``id`` of the log. Empty if no error was excluded."""
+    unfiltered: Case | None = None
+    """The case from which those errors were excluded."""
 
     def close(self) -> None:
         """Release the evidence. Cached lookups form cycles, and an idle process never runs a full collection."""
+        if self.unfiltered is not None:
+            self.unfiltered.close()
         vars(self).clear()
 
     @property

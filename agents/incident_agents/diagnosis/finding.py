@@ -29,7 +29,9 @@ from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.hypothesis_check import HypothesisCheck
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.statement import Citation
+from incident_commander.api.statement import Certainty, Citation
+from incident_commander.evidence._causes.facts import CauseFacts
+from incident_commander.evidence._causes.table import Rule, judge_cause
 from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.storage import has_claims
@@ -123,6 +125,9 @@ class Finding:
     explanation: str = ""
     """The cause alone, if the summary opens with the measured symptom."""
 
+    comparison: CauseFacts | None = field(default=None, compare=False)
+    """The facts for the cause table, once the finding has been compared with the failure."""
+
     def __post_init__(self) -> None:
         if isinstance(self.confidence, Confidence):
             object.__setattr__(self, "support", self.confidence.support)
@@ -130,6 +135,9 @@ class Finding:
     @property
     def refuted(self) -> bool:
         """Whether the evidence contradicts the finding."""
+        if self.comparison is not None:
+            row = judge_cause(self.comparison)
+            return row.decision in (Certainty.REMARK, Certainty.REFUTED) and row.rule is not Rule.OUTRANKED
         return any(not check.passed and check.name != "AdviceSafe" for check in self.checks)
 
     def list_workloads(self, case: Case) -> list[Workload]:

@@ -11,7 +11,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.custom_resources.relations import get_resources
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
@@ -58,10 +57,10 @@ class _Identity:
     terms: frozenset[str] = frozenset()
 
 
-def link_findings(case: Case, findings: Sequence[Finding]) -> list[Finding]:
-    """Record which findings mention each other's objects, and raise the confidence of the mentioned ones."""
+def record_mentions(case: Case, findings: Sequence[Finding]) -> tuple[list[Finding], set[int]]:
+    """Record which findings mention each other's objects. Also return the indices of the mentioned ones."""
     if not 1 < len(findings) <= _MAX_FINDINGS:
-        return list(findings)
+        return list(findings), set()
     identities = [_build_identity(case, finding) for finding in findings]
     quotes = [_collect_quotes(finding) for finding in findings]
     mentions = {
@@ -81,11 +80,10 @@ def link_findings(case: Case, findings: Sequence[Finding]) -> list[Finding]:
     return [
         replace(
             finding,
-            confidence=max(finding.confidence, estimate(Basis.OBSERVED, gaps=1)) if n in causes else finding.confidence,
             suspects=finding.suspects | {str(findings[m].object) for source, m in links if source == n and m in causes},
         )
         for n, finding in enumerate(findings)
-    ]
+    ], causes
 
 
 def _iter_pairs(findings: Sequence[Finding]) -> Iterator[tuple[int, int]]:

@@ -5,7 +5,8 @@ from __future__ import annotations
 import enum
 from collections.abc import Sequence
 
-from incident_agents.diagnosis._visible_failures import find_visible_failure
+from incident_agents.diagnosis._failure.failure import find_failure
+from incident_agents.diagnosis._failure.visible import find_visible_failure
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.complaints.lead import find_lead
 from incident_agents.diagnosis.finding import Finding
@@ -20,7 +21,7 @@ from incident_agents.diagnosis.symptoms.explained_alerts import (
 )
 from incident_agents.diagnosis.symptoms.failure_rate import Failing, measure_failures
 from incident_agents.diagnosis.symptoms.freshness import find_deleted
-from incident_agents.diagnosis.symptoms.present import find_symptoms, group_by_node, is_flat
+from incident_agents.diagnosis.symptoms.present import group_by_node, is_flat
 from incident_agents.diagnosis.symptoms.probe_echoes import find_probe_noise
 from incident_agents.diagnosis.symptoms.restarts import find_reboots
 from incident_agents.diagnosis.workload import Workload
@@ -53,9 +54,10 @@ def decide_fallback_verdict(
     case: Case, state: WorkloadHealth | None, findings: Sequence[Finding] = ()
 ) -> tuple[Verdict, str]:
     """Return the verdict and its summary when no hypothesis is confident. ``state`` is the assessed health."""
+    del findings  # the verdict depends on the failure alone
     is_unassessed = case.evidence.pasted and (state is None or state.healthy is None) and not find_deleted(case)
-    if is_unassessed and (failure := find_visible_failure(case, findings)):
-        known = next((symptom for symptom in find_symptoms(case) if symptom.is_conclusive), failure)
+    if is_unassessed and (failure := find_visible_failure(case)):
+        known = next(iter(find_failure(case).conclusive), failure)
         return Verdict.UNKNOWN, f"{known.description}, but no cause was identified"
     if not case.evidence.was_collected(kinds.POD):
         return Verdict.INCONCLUSIVE, "no pods were read, so neither health nor a cause is known"
@@ -63,7 +65,7 @@ def decide_fallback_verdict(
         return Verdict.HEALTHY, "; ".join(list_explanations(case))
     if (deleted := find_deleted(case)) and all(reference(pod) in deleted for _, pod in case.unhealthy_pods):
         return Verdict.INCONCLUSIVE, f"{min(deleted)} no longer exists (NotFound); list the current objects again"
-    symptom = next((symptom.description for symptom in find_symptoms(case) if symptom.is_conclusive), "")
+    symptom = next((symptom.description for symptom in find_failure(case).conclusive), "")
     symptom = symptom or ("the input contains errors" if case.evidence.pasted and find_lead(case) else "")
     flat = next((alert for alert, workload in find_workload_alerts(case) if is_flat(case, alert, workload.ref)), None)
     if flat is not None and localise(case):  # the changes are too small to be a symptom, but worth showing
@@ -75,7 +77,7 @@ def decide_fallback_verdict(
         return Verdict.INCONCLUSIVE, "; ".join((*appearances.describe_idle_objects(case), gap))
     if not state.healthy and not any(event.is_conclusive for event in group_by_node(case)):
         symptom = f"not healthy ({state.message})"
-    if not symptom and (failure := find_visible_failure(case, findings)):
+    if not symptom and (failure := find_visible_failure(case)):
         symptom = failure.description
     if symptom:
         status = f" ({state.message})" if state.healthy and case.evidence.target is not None else ""

@@ -54,6 +54,15 @@ Made by `make generate`; do not edit. Which analyser finds the first hypothesis 
 """
 
 
+ASKED_ABOUT = {
+    "daemon-kept-away": "DaemonSet/log-agent",
+    "gateway-crossed": "Deployment/edge",
+    "vertical-needs-more": "Deployment/web",
+    "wrong-address": "Deployment/web",
+}
+"""Nothing fails in these recordings, so the user's question is the only symptom."""
+
+
 @functools.cache
 def recorded(name: str) -> Evidence:
     """What a fixture holds: around its target where it was captured for one, else all of its namespace."""
@@ -61,10 +70,9 @@ def recorded(name: str) -> Evidence:
         unpack(name, Path(folder))
         about = json.loads((Path(folder) / "bundle.json").read_text(encoding="utf-8"))
         evidence = read_evidence(Path(folder), namespace=about["namespaces"][0])
-    if name == "gateway-crossed":  # no request fails in this recording, so the user's question is the only symptom
-        return replace(
-            evidence, target=TargetRef(api_version="apps/v1", kind="Deployment", namespace=name, name="edge")
-        )
+    if name in ASKED_ABOUT:
+        kind, target = ASKED_ABOUT[name].split("/")
+        return replace(evidence, target=TargetRef(api_version="apps/v1", kind=kind, namespace=name, name=target))
     return evidence
 
 

@@ -4,9 +4,10 @@ from dataclasses import replace
 
 import pytest
 
+from incident_agents.diagnosis._causes.scores import rank
 from incident_agents.diagnosis.engine import diagnose
 from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, rank
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.evidence import build_target_ref
 from tests.unit.diagnosis.builders import NOW, incident, log, series

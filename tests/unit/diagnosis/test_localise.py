@@ -8,9 +8,9 @@ import pytest
 from bench.properties import check_noise
 from incident_agents.diagnosis.engine import build_case, diagnose
 from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.localise.findings import reconcile
 from incident_agents.diagnosis.localise.ranking import localise
 from incident_commander.api.causes import Cause
+from incident_commander.compat._matching import reconcile
 from incident_commander.evidence import citing
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.trace_queries import SERVICE_GRAPH_GAP

@@ -17,6 +17,7 @@ from bench.properties import (
     load_controls,
 )
 from incident_agents.diagnosis import engine
+from incident_agents.diagnosis._failure import fit
 from incident_commander.evidence.evidence import Evidence
 
 
@@ -30,7 +31,7 @@ def test_a_signature_logged_by_a_healthy_pod_is_no_cause(
 ) -> None:
     examples = random.Random(0).sample(EXAMPLES, 150)
     assert list(check_signatures(controls, examples, random.Random(0))) == []
-    monkeypatch.setattr(engine, "match_symptoms", lambda _, findings: findings)
+    monkeypatch.setattr(engine, "compare_findings", lambda _, findings: findings)
     assert any(check_signatures(controls, examples, random.Random(0))), "the property must depend on the symptom stage"
 
 
@@ -82,6 +83,6 @@ def test_a_steady_error_elsewhere_does_not_explain_an_undated_symptom():
 def test_a_steady_error_may_make_a_silent_worker_unknown_but_is_no_cause(monkeypatch: pytest.MonkeyPatch):
     ((name, evidence),) = iter_cases(DATA / "recorded-outages-3.tar.xz", lambda name: name == "prints-05")
     assert dict(check_noise(evidence, f"0 {name}", ["frequent error"])).keys() == {EXCEPTION}
-    monkeypatch.setattr(engine, "exclude_chronic_errors", lambda case: case)
-    monkeypatch.setattr(engine, "exclude_steady_errors", lambda case: case)
+    monkeypatch.setattr(engine, "exclude_background", lambda case: case)
+    monkeypatch.setattr(fit, "list_messages", lambda *_: [])
     assert dict(check_noise(evidence, f"0 {name}", ["frequent error"])).keys() == {"frequent error"}

@@ -2,10 +2,11 @@
 
 import pytest
 
+from incident_agents.diagnosis._causes.scores import limit_unconfirmed
 from incident_agents.diagnosis.advice import filter_advice
 from incident_agents.diagnosis.engine import build_hypothesis
 from incident_agents.diagnosis.finding import MAX_FACT_LENGTH, Finding
-from incident_agents.diagnosis.ranking import TIE_MARGIN, limit_unconfirmed
+from incident_agents.diagnosis.ranking import TIE_MARGIN
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.report.document import DiagnosisReport
 from incident_agents.diagnosis.report.next_step import NextStep, next_step

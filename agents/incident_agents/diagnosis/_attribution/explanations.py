@@ -11,20 +11,23 @@ from incident_agents.diagnosis._attribution.outages import Outage
 from incident_agents.diagnosis._attribution.replicas import describe_affected_pods
 from incident_agents.diagnosis._attribution.suspect import Suspect
 from incident_agents.diagnosis._attribution.traffic import describe_affected_group
+from incident_agents.diagnosis._failure.errors import choose_error
+from incident_agents.diagnosis._failure.fit import assess_fit
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import MAX_REMARK_CONFIDENCE, Basis, estimate
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.failure_rate import deepest_failure
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.evidence._attribution.facts import Harm, Link, Timing
 from incident_commander.evidence._attribution.table import Decision, Rule
+from incident_commander.evidence._causes import facts as causes
 from incident_commander.evidence._workloads.changes import ChangeKind
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.planning._change_steps import FAILURE_LINK, LAST_WORKING_STATE
 
 _MAX_QUOTE_LENGTH = 160
+_BASES = {Link.PROOF: causes.Basis.REPORTED, Link.SYMPTOM: causes.Basis.REPORTED, Link.LOGGED: causes.Basis.OBSERVED}
 _DOUBT_BY_RULE = {
     Rule.RESTART: "that changed no setting: it may have loaded a changed Secret or image tag, or lost state",
     Rule.MEASURED_RESTORE: "another fault at that moment would look the same",
@@ -49,7 +52,10 @@ def explain(
     effect = f"; {mechanism.summary}" if mechanism else ""
     cause = "; ".join(filter(None, (event + grounds, *_list_notes(case, suspect)))) + effect
     explanation = f"{event}{change.author and f' by {change.author}'}{grounds}{effect}"
-    error = None if mechanism else _cite_error(case, suspect, findings)
+    refs = frozenset(w.ref for w in (*_list_changed(case, suspect), *filter(None, [failure.workload])))
+    named = [mechanism] if mechanism else [f for f in findings[:1] if str(f.object) in refs]
+    chosen = choose_error(case, refs, [cited for finding in named for cited in finding.evidence])
+    error = chosen.citation if chosen and chosen.citation.kind is CitationKind.LOG and not mechanism else None
     summary = f"{failure.describe()}, {'when' if is_measured else 'after' if link else 'possibly because'} {cause}"
     summary += f"; it logs: {extract_message(error.value, _MAX_QUOTE_LENGTH)}" if error else ""
     finding = build_change_finding(
@@ -71,8 +77,11 @@ def explain(
         command = shlex.join(("kubectl", "logs", job.short_ref, "-n", job.namespace or ""))
         facts["remedy"] = Remedy(f"Find out what {job.short_ref} changed, and undo that", command=command)
     affected = finding.affected | ({failure.workload.ref} if failure.workload else set())
+    comparison = _compare(case, suspect, chosen.citation if chosen else None)
     coincides = is_offer or not is_measured
-    return replace(finding, facts=facts, affected=affected, explanation=explanation, coincides=coincides)
+    return replace(
+        finding, facts=facts, affected=affected, explanation=explanation, coincides=coincides, comparison=comparison
+    )
 
 
 def _estimate(suspect: Suspect, findings: Sequence[Finding], *, is_confirmed: bool) -> int:
@@ -109,9 +118,12 @@ def _list_notes(case: Case, suspect: Suspect) -> list[str | None]:
     return [describe_affected_pods(outage, _list_changed(case, suspect)[0]), describe_affected_group(outage)]
 
 
-def _cite_error(case: Case, suspect: Suspect, findings: Sequence[Finding]) -> Citation | None:
-    workloads = [*_list_changed(case, suspect), *filter(None, [suspect.failure.workload])]
-    if logged := deepest_failure(case, workloads):
-        return logged.citation
-    named = (finding for finding in findings[:1] if str(finding.object) in (workload.ref for workload in workloads))
-    return next((cited for finding in named for cited in finding.evidence if cited.kind is CitationKind.LOG), None)
+def _compare(case: Case, suspect: Suspect, error: Citation | None) -> causes.CauseFacts:
+    """Translate the attribution facts for the cause table. Only a link from the failure itself can confirm a change."""
+    facts = suspect.facts
+    return causes.CauseFacts(
+        path=causes.Path.UNKNOWN if facts.link in Link.NEIGHBOUR | Link.NONE else causes.Path.DIRECT,
+        timing=causes.Timing.CHANGED,
+        basis=_BASES.get(facts.link, causes.Basis.CIRCUMSTANTIAL),
+        fit=assess_fit(case, error) if error else causes.Fit.UNKNOWN,
+    )

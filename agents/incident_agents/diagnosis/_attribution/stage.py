@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 from incident_agents.diagnosis._attribution.admission import ADMISSION_KINDS, has_lowered_limit
 from incident_agents.diagnosis._attribution.alternatives import is_about_lost_backend
@@ -23,9 +23,9 @@ from incident_agents.diagnosis._attribution.suspects import (
     list_suspects,
 )
 from incident_agents.diagnosis._attribution.traffic import describe_affected_group, find_traffic_change
+from incident_agents.diagnosis._failure.failure import find_failure
 from incident_agents.diagnosis.case import Case, cached_per_case
-from incident_agents.diagnosis.confidence import MAX_REMARK_CONFIDENCE
-from incident_agents.diagnosis.finding import Finding
+from incident_agents.diagnosis.finding import Finding, Key
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, explains
 from incident_commander.api.causes import Cause
 from incident_commander.api.hypothesis_check import HypothesisCheck
@@ -33,6 +33,7 @@ from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.evidence import citing
 from incident_commander.evidence._attribution.facts import Alternative, Link, Timing
 from incident_commander.evidence._attribution.table import Decision, Rule
+from incident_commander.evidence._causes.facts import CauseFacts, Fit, Path
 from incident_commander.evidence._symptoms.symptom import Quantity
 from incident_commander.evidence._workloads.changes import ChangeKind
 from incident_commander.evidence.kube.storage import has_claims
@@ -44,55 +45,68 @@ _POD_INPUTS = (*ADMISSION_KINDS, ChangeKind.CONFIG, ChangeKind.SECRET, ChangeKin
 _FAILURE_QUANTITIES = (Quantity.ERROR_RATIO, Quantity.AVAILABILITY)
 
 
+@dataclass(frozen=True, slots=True)
+class Attributed:
+    """A finding about a change or a replica, and the keys of the findings that only describe its effects."""
+
+    finding: Finding
+    effects: frozenset[Key]
+    offered: Suspect | None = None
+    """The change, if it is offered beside the finding that names the failure."""
+
+    @property
+    def is_offer(self) -> bool:
+        """Whether the finding is an offer rather than the diagnosis."""
+        return self.offered is not None
+
+
 def drop_superseded(case: Case, findings: Sequence[Finding]) -> list[Finding]:
     """Remove the findings that blame a change to healthy pods, where a measured onset decides that instead."""
     measured = {ref for outage in find_outages(case) for ref in _list_measured(case, outage)}
     return [f for f in findings if f.cause not in _TIMING_CAUSES or str(f.object) not in measured]
 
 
-def discount_idle_autoscalers(case: Case, findings: Sequence[Finding]) -> list[Finding]:
-    """Make an HPA's missing metrics a remark if ready pods fail requests and nothing shows a lack of capacity."""
-    outages = find_outages(case)
+def is_idle_autoscaler(case: Case, finding: Finding, rivals: Sequence[Finding]) -> bool:
+    """Return True for an HPA's missing metrics, if ready pods fail requests and nothing shows a lack of capacity."""
+    is_autoscaler, outages = str(finding.object).startswith("HorizontalPodAutoscaler/"), find_outages(case)
+    if not (is_autoscaler and finding.facts.get("reason", "").endswith("Metric")):
+        return False
     if any(find_traffic_change(outage) or outage.symptom.quantity not in _FAILURE_QUANTITIES for outage in outages):
-        return list(findings)
+        return False
     measured = {ref for outage in outages for ref in _list_measured(case, outage)}
-
-    def is_idle(finding: Finding) -> bool:
-        is_autoscaler = str(finding.object).startswith("HorizontalPodAutoscaler/")
-        lacks_metrics = is_autoscaler and finding.facts.get("reason", "").endswith("Metric")
-        return lacks_metrics and bool(finding.affected & measured) and not any(explains(finding, f) for f in findings)
-
-    return [replace(f, confidence=min(f.confidence, MAX_REMARK_CONFIDENCE)) if is_idle(f) else f for f in findings]
+    return bool(finding.affected & measured) and not any(explains(finding, rival) for rival in rivals)
 
 
-def attribute(case: Case, ranked: Sequence[Finding]) -> tuple[list[Finding], Finding | None]:
-    """Add the change or replica behind each failure to the ranked findings, and return them best first.
-
-    Also return the way back to the last working state, unless one of those findings already is that.
-    """
+def attribute(case: Case, ranked: Sequence[Finding]) -> list[Attributed]:
+    """Return the change or replica behind each failure, and the way back to the last working state."""
     confident = [finding for finding in ranked if finding.confidence >= CONFIDENCE_THRESHOLD]
-    findings, replicas = [_withhold_unproven_rollback(case, f) for f in ranked], list(_iter_replicas(case, confident))
-    for outage, replica in replicas:
-        findings = [replica, *(_subordinate(f, replica) if f.affected & outage.path else f for f in findings)]
-    suspects = list_suspects(case, [*ranked, *(replica for _, replica in replicas)])
-    best, offered = choose_suspect(case, suspects), None
+    attributed = [
+        Attributed(replica, frozenset(f.key for f in ranked if f.affected & outage.path))
+        for outage, replica in _iter_replicas(case, confident)
+    ]
+    suspects = list_suspects(case, [*ranked, *(entry.finding for entry in attributed)])
+    best = choose_suspect(case, suspects)
     for suspect in _select_reported(case, best, suspects):
         is_offer = suspect is best and not _is_whole_explanation(case, suspect)
-        effects = [f for f in findings if _is_effect(case, suspect, f, is_offer=is_offer)]
-        mechanisms = [f for f in effects if f.confidence >= CONFIDENCE_THRESHOLD and _is_mechanism(case, suspect, f)]
+        known = [*(entry.finding for entry in reversed(attributed) if not entry.is_offer), *ranked]
+        effects = [f for f in known if _is_effect(case, suspect, f, is_offer=is_offer)]
+        explained = {key for entry in attributed for key in entry.effects}
+        mechanisms = [f for f in effects if f.key not in explained and _is_mechanism(case, suspect, f)]
         finding = explain(case, suspect, confident, mechanisms, is_offer=is_offer)
-        finding = _finish(_add_runner_up(case, finding, suspect, suspects), suspect.failure)
-        findings = [_subordinate(f, finding) if f in effects else f for f in findings]
-        if is_offer:
-            offered = finding
-        elif all(f.key != finding.key for f in findings):
-            findings.insert(0, finding)
-    findings.sort(key=lambda finding: -finding.confidence)
-    if best and offered and findings and _is_redundant(case, best, offered, findings[0]):
-        offered = None
-    if offered is None and not any(f.confidence >= CONFIDENCE_THRESHOLD for f in findings):
-        offered = (reload := find_reload(case)) and _finish(reload, None)
-    return findings, offered and _rank_below(offered, findings)
+        finding = _finish(case, _add_runner_up(case, finding, suspect, suspects), suspect.failure)
+        attributed.append(Attributed(finding, frozenset(f.key for f in effects), suspect if is_offer else None))
+    return attributed
+
+
+def settle_offer(
+    case: Case, attributed: Sequence[Attributed], findings: Sequence[Finding], offered: Finding | None
+) -> Finding | None:
+    """Return the offer, unless the best finding already leads to it. With no cause at all, a reload may be offered."""
+    suspect = next((entry.offered for entry in attributed if entry.offered), None)
+    if suspect and offered and not (findings and _is_redundant(case, suspect, offered, findings[0])):
+        return offered
+    has_cause = any(finding.confidence >= CONFIDENCE_THRESHOLD for finding in findings)
+    return None if has_cause else (reload := find_reload(case)) and _finish(case, reload, None)
 
 
 def _select_reported(case: Case, best: Suspect | None, suspects: Sequence[Suspect]) -> Iterator[Suspect]:
@@ -131,7 +145,8 @@ def _is_mechanism(case: Case, suspect: Suspect, effect: Finding) -> bool:
     """Return True if the effect is worth quoting, because it shows how the change breaks what it reached."""
     reached = suspect.failure.path if suspect.change.kind is ChangeKind.JOB else suspect.change.workloads
     is_misleading = effect.cause is Cause.REPLICA_DEGRADED or is_about_lost_backend(case, suspect.change, effect)
-    return bool(effect.affected & reached) and not effect.coincides and not is_misleading
+    is_weak = effect.confidence < CONFIDENCE_THRESHOLD or (effect.comparison and effect.comparison.fit is Fit.WEAK)
+    return bool(effect.affected & reached) and not (effect.coincides or is_misleading or is_weak)
 
 
 def _iter_replicas(case: Case, confident: Sequence[Finding]) -> Iterator[tuple[Outage, Finding]]:
@@ -141,7 +156,7 @@ def _iter_replicas(case: Case, confident: Sequence[Finding]) -> Iterator[tuple[O
         candidates = (case.by_ref[ref] for ref in _list_measured(case, outage) if ref not in explained)
         replicas = list(filter(None, (find_degraded_replica(case, outage, workload) for workload in candidates)))
         if len(replicas) == 1 and not find_traffic_change(outage):
-            yield outage, _finish(replicas[0], outage)
+            yield outage, _finish(case, replicas[0], outage)
 
 
 def _add_runner_up(case: Case, finding: Finding, best: Suspect, suspects: Sequence[Suspect]) -> Finding:
@@ -153,8 +168,8 @@ def _add_runner_up(case: Case, finding: Finding, best: Suspect, suspects: Sequen
     return replace(finding, facts={**finding.facts, **next_remedy})
 
 
-def _finish(finding: Finding, failure: Failure | None) -> Finding:
-    """Name the analyser, and record the checks that a measured step passes."""
+def _finish(case: Case, finding: Finding, failure: Failure | None) -> Finding:
+    """Name the analyser, and record the facts and the checks that a measured step passes."""
     if isinstance(failure, Outage):
         message = citing.redact_and_truncate(failure.symptom.describe(), 256)
         checks = (
@@ -162,7 +177,9 @@ def _finish(finding: Finding, failure: Failure | None) -> Finding:
             HypothesisCheck(name="DiffersFromBaseline", passed=True, message=message),
         )
         finding = replace(finding, checks=checks if finding.affected & failure.path else ())
-    return replace(finding.shorten(), analyser=_ANALYSER)
+    facts = finding.comparison or CauseFacts(path=Path.DIRECT)
+    facts = replace(facts, standing=find_failure(case).standing)
+    return replace(finding.shorten(), analyser=_ANALYSER, comparison=facts)
 
 
 def _is_redundant(case: Case, offer: Suspect, offered: Finding, top: Finding) -> bool:
@@ -177,13 +194,6 @@ def _is_redundant(case: Case, offer: Suspect, offered: Finding, top: Finding) ->
     is_covered = top.cause.record.startup_only and workload.kind == "Deployment" and not has_claims(workload.object)
     is_planned = is_covered and top.facts.get("servedRevision") == revision
     return name == workload.short_ref and is_planned
-
-
-def _rank_below(offered: Finding, findings: Sequence[Finding]) -> Finding:
-    """Leave the first place to a finding that names the failure, unless it is too uncertain to act on."""
-    if findings and MIN_CONFIDENCE <= findings[0].confidence < offered.confidence:
-        return replace(offered, confidence=int(findings[0].confidence))
-    return offered
 
 
 def add_symptom(case: Case, finding: Finding) -> Finding:
@@ -229,7 +239,7 @@ def _list_measured(case: Case, outage: Outage) -> list[str]:
     return [ref for ref in refs if has_only_ready_pods(case, ref)]
 
 
-def _withhold_unproven_rollback(case: Case, finding: Finding) -> Finding:
+def withhold_unproven_rollback(case: Case, finding: Finding) -> Finding:
     """Allow no rollback of healthy pods, which only the measurement may lead to, or of a limit that a webhook set."""
     workload = case.by_ref.get(str(finding.object))
     is_measured = any(str(finding.object) in _list_measured(case, outage) for outage in find_outages(case))
@@ -237,13 +247,3 @@ def _withhold_unproven_rollback(case: Case, finding: Finding) -> Finding:
     if not (is_measured or is_mutated):
         return finding
     return replace(finding, facts={name: value for name, value in finding.facts.items() if name != "servedRevision"})
-
-
-def _subordinate(finding: Finding, cause: Finding) -> Finding:
-    """Rank an effect below its cause."""
-    cap = min(100 - cause.confidence, MAX_REMARK_CONFIDENCE)
-    if cause.confidence < CONFIDENCE_THRESHOLD or finding.confidence <= cap:
-        return finding
-    reasons = (*finding.reasons, f"{cap} at most: the evidence points to {cause.cause}")
-    explained_by = finding.explained_by if cause.coincides else finding.explained_by | {cause.key}
-    return replace(finding, confidence=cap, reasons=reasons, explained_by=explained_by)

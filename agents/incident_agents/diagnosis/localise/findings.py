@@ -1,13 +1,12 @@
-"""Report the localised workload, and demote the findings that the measurement contradicts."""
+"""Report the localised workload, and detect the findings that the measurement contradicts."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import replace
 
 from incident_agents.diagnosis._attribution.outages import build_request_graph, find_outages
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.confidence import MAX_REMARK_CONFIDENCE, estimate
+from incident_agents.diagnosis.confidence import MAX_REMARK_CONFIDENCE
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.localise._delays import locate_delay
 from incident_agents.diagnosis.localise.ranking import localise
@@ -52,16 +51,11 @@ def add_location(case: Case, unknown: Finding) -> Finding:
     )
 
 
-def reconcile(case: Case, findings: Sequence[Finding]) -> list[Finding]:
-    """Reduce the findings that disagree with the measurement to remarks. Never raises a confidence."""
+def contradicts_location(case: Case, finding: Finding) -> bool:
+    """Return True if the finding disagrees with the measurement."""
     if not (case.alerts or case.evidence.spans):
-        return list(findings)  # no location would be reported in a finding's place
-    return [
-        replace(f, confidence=min(estimate(f.confidence, impact=False), MAX_REMARK_CONFIDENCE))
-        if (_is_contradicted if f.cause.record.performance else _is_unlinked_signature)(case, f)
-        else f
-        for f in findings
-    ]
+        return False  # no location would be reported in a finding's place
+    return (_is_contradicted if finding.cause.record.performance else _is_unlinked_signature)(case, finding)
 
 
 def _is_unlinked_signature(case: Case, finding: Finding) -> bool:

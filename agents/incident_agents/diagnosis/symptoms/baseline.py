@@ -9,12 +9,10 @@ from incident_agents.diagnosis.finding import Finding, Outcome
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import list_metric_changes
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_agents.diagnosis.symptoms._chronic import assess_trend
 from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence.addresses import CONNECTION_FAILURES
-from incident_commander.evidence.logs._rates import Trend
 
 _PROXIES = ("istio-proxy", "linkerd-proxy", "envoy")
 _MIN_RISE_FACTOR, _MIN_SLOWDOWN_FACTOR, _MIN_SLOWDOWN_MILLISECONDS = 1.3, 2.0, 5.0
@@ -29,8 +27,6 @@ def check_baseline(case: Case, finding: Finding, rivals: Sequence[Finding]) -> O
     facts, workloads = finding.facts, finding.list_workloads(case)
     if finding.cause is Cause.APPLICATION_ERROR and (rival := _find_connectivity_cause(finding, rivals)):
         return False, f"the logged error follows from {rival.cause} in the same workload"
-    if _is_sporadic(case, finding):
-        return False, "the error did not become more frequent at the onset, beyond chance"
     if finding.cause is Cause.TRAFFIC_SURGE and "client" not in facts and (objection := _refute_surge(case, finding)):
         return False, objection
     if finding.cause is Cause.HPA_AT_MAXIMUM and case.evidence.target is None and len(workloads) == 1:
@@ -50,14 +46,6 @@ def check_baseline(case: Case, finding: Finding, rivals: Sequence[Finding]) -> O
     if "changedConfigMap" in facts:
         return True, "the configuration changed shortly before the failure"
     return (True, "the metric differs from its earlier level") if "baseline" in facts else None
-
-
-def _is_sporadic(case: Case, finding: Finding) -> bool:
-    """Return True if the finding rests only on log lines that have a baseline and did not rise above it."""
-    return bool(finding.evidence) and all(
-        citation.kind is CitationKind.LOG and assess_trend(case, citation) in (Trend.SPORADIC, Trend.CHRONIC)
-        for citation in finding.evidence
-    )
 
 
 def _find_connectivity_cause(finding: Finding, rivals: Sequence[Finding]) -> Finding | None:

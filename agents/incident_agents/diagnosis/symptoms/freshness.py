@@ -107,6 +107,8 @@ def is_event_resolved(case: Case, event: Object) -> bool:
     if obj is not None and kind is kinds.POD:
         starts = [fields.moment(c.status, "state", "running", "startedAt") for c in pods.containers(obj)]
         starts += [_get_time(case, e) for e in siblings if e.get("reason") == "Started"]
+        if reason == "Unhealthy":  # the probe has since succeeded
+            starts.append(fields.moment(fields.condition(obj, "Ready"), "lastTransitionTime"))
         if fields.created(obj) or any(starts):  # otherwise the pod's state was only inferred from this event
             is_healthy = pods.is_ready(obj) and not is_pod_failing(case, obj)
             return is_healthy and any(start is not None and start > at for start in starts)

@@ -24,6 +24,7 @@ from incident_agents.diagnosis.topology.callers import known_services
 from incident_agents.diagnosis.topology.calls import build_call_graph
 from incident_agents.diagnosis.topology.endpoints import count_ready_endpoints
 from incident_commander.api import kinds
+from incident_commander.api.causes._impact import Impact
 from incident_commander.api.incident import Alert
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
@@ -40,6 +41,7 @@ _MIN_NODE_WORKLOADS, _MAX_NODE_SPREAD = 3, timedelta(minutes=5)
 _MIN_BASELINE, _MIN_RISE_FACTOR, _MAX_QUIET_ERRORS = timedelta(minutes=10), 1.2, 0.01
 _MIN_STUCK_AGE = timedelta(minutes=5)
 _MIN_SLOW_LINES = 3
+_IMPACTS: dict[Measure | None, Impact] = {Measure.ERRORS: Impact.ERRORS, Measure.LATENCY: Impact.SLOWNESS}
 _SLOW_CALL = re.compile(
     r"(?i)\b(?:query|request|call|response|procedure|GET|POST)\b.{0,120}(?:ed in|took|duration|latency)[ :=]+"
     r"(?:[3-9]|[1-9]\d{1,5})(?:(?:\.\d+)? ?s(?:ec(?:ond)?s?)?|\d{3}(?:\.\d+)? ?ms)\b"
@@ -58,6 +60,7 @@ class Symptom:
     citations: tuple[Citation, ...] = ()
     suspect: TargetRef | None = None
     is_chronic: bool = False
+    impact: Impact = Impact.ANY
 
 
 @cached_per_case
@@ -155,9 +158,12 @@ def _find_alert_symptoms(case: Case) -> Iterator[Symptom]:
         if not is_contradicted and (case.is_alert_triggered or (is_relevant and is_firing(case, alert))):
             description = f"alert {alert.name}{more} is firing{f' for {ref}' if ref else ''}"
             refs = frozenset({ref}) if ref else case.target_refs
+            impact = Impact.ANY if is_status_alert(alert) else _IMPACTS.get(measure_of(alert.name), Impact.ANY)
             gauges = [*cite_recorded_gauge(alert, case.evidence.series)] if id(alert) in unexplained[:3] else []
             description += "".join(f" ({gauge.path} is {gauge.value})" for gauge in gauges)
-            yield Symptom(description, refs, id(alert) in conclusive, (*gauges, citing.cite_alert(alert)))
+            yield Symptom(
+                description, refs, id(alert) in conclusive, (*gauges, citing.cite_alert(alert)), impact=impact
+            )
 
 
 def is_flat(case: Case, alert: Alert, ref: str | None) -> bool:
@@ -187,6 +193,7 @@ def _find_request_symptoms(case: Case) -> Iterator[Symptom]:
                 frozenset({workload.ref}),
                 is_severe and case.is_in_scope(workload.ref, workload.namespace),
                 failures.citations,
+                impact=Impact.ERRORS,
             )
     if (refused := find_rejected_requests(case)) is not None:
         yield Symptom(f"{refused.source}: {refused.description}", citations=refused.citations, suspect=refused.source)

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from typing import Any, Literal, Self
 
 from incident_commander.api._phrases import split_camel_case
+from incident_commander.api.causes._impact import Impact
 from incident_commander.api.causes.instruction import Instruction
 
 
@@ -41,6 +42,8 @@ class Record:
     """Fact descriptions that are specific to this cause."""
     explains: str = ""
     """Causes that are symptoms of this one when found on the same objects."""
+    produces: Impact = Impact.ANY
+    """The kinds of failure that must be present, in its objects or their callers, for it to be their cause."""
     brought_by: str = ""
     """Pod template changes that can introduce this cause: values of the fact ``changed``, or ``any``.
 
@@ -278,6 +281,7 @@ class Cause(enum.StrEnum):
             Instruction("Create it", "kubectl create serviceaccount ${facts.serviceAccount} -n ${object.namespace}"),
         ),
         brought_by="any",
+        produces=Impact.PODS,
         advice=_ADMISSION,
         avoid=_NO_NEW_PODS,
     )
@@ -293,6 +297,7 @@ class Cause(enum.StrEnum):
             "Change the pod template's securityContext and volumes to meet ${facts.policy}; or agree on a different "
             "Pod Security level for the namespace.",
         ),
+        produces=Impact.PODS,
         advice=_ADMISSION,
         avoid=_NO_NEW_PODS,
     )
@@ -329,6 +334,7 @@ class Cause(enum.StrEnum):
         explains=_WORKLOAD_SYMPTOMS,
         startup_only=True,
         brought_by="resources",
+        produces=Impact.PODS,
         advice=Advice(
             "no-room",
             _CAPACITY_REASON,
@@ -348,6 +354,7 @@ class Cause(enum.StrEnum):
         explains=_WORKLOAD_SYMPTOMS,
         startup_only=True,
         brought_by="placement",
+        produces=Impact.PODS,
         advice=Advice(
             "taint",
             _CAPACITY_REASON,
@@ -370,6 +377,7 @@ class Cause(enum.StrEnum):
         explains=_WORKLOAD_SYMPTOMS,
         startup_only=True,
         brought_by="placement ports",
+        produces=Impact.PODS,
         advice=Advice(
             "affinity",
             _CAPACITY_REASON,
@@ -387,6 +395,7 @@ class Cause(enum.StrEnum):
         explains=_WORKLOAD_SYMPTOMS,
         startup_only=True,
         brought_by="volumes",
+        produces=Impact.PODS,
         advice=Advice(
             "unschedulable-volume",
             _CAPACITY_REASON,
@@ -431,6 +440,7 @@ class Cause(enum.StrEnum):
         "Pods are pending because the node that could run them is cordoned.",
         object="the Node",
         facts="node dependent",
+        produces=Impact.PODS,
         advice=Advice(
             "cordoned-node",
             "The node may have been cordoned on purpose.",
@@ -453,6 +463,7 @@ class Cause(enum.StrEnum):
         startup_only=True,
         next_steps=("Push ${facts.image}, or correct its name.",),
         brought_by="any",
+        produces=Impact.PODS,
         advice=_IMAGE,
         avoid=_SAME_IMAGE,
     )
@@ -464,6 +475,7 @@ class Cause(enum.StrEnum):
         startup_only=True,
         next_steps=("Correct the imagePullSecrets of ${object.kind} ${object.name}.",),
         brought_by="any",
+        produces=Impact.PODS,
         advice=_IMAGE,
         avoid=_SAME_IMAGE,
     )
@@ -475,6 +487,7 @@ class Cause(enum.StrEnum):
         explains=_WORKLOAD_SYMPTOMS,
         startup_only=True,
         brought_by="any",
+        produces=Impact.PODS,
         advice=_IMAGE,
         avoid="replacing its pods: they pull from the same registry",
     )
@@ -520,6 +533,7 @@ class Cause(enum.StrEnum):
         "The network or the sandbox of the pod cannot be set up (CNI, runtime class, IP addresses used up).",
         facts="node reason problem remedy",
         explains=_WORKLOAD_SYMPTOMS,
+        produces=Impact.PODS,
         advice=_START_UP,
         avoid="debugging the application: it has not started yet",
     )
@@ -531,6 +545,7 @@ class Cause(enum.StrEnum):
         startup_only=True,
         before_calls=True,
         brought_by="any",
+        produces=Impact.PODS,
         advice=_CRASH,
         avoid="a restart: the same command fails again",
     )
@@ -560,6 +575,7 @@ class Cause(enum.StrEnum):
         explains=f"{_PROBE_SYMPTOMS} {_SCALING}",
         at_callers=True,
         effect="restarts",
+        produces=Impact.PODS,
         advice=_CRASH,
         avoid="a rollback: no rollout explains it",
         by_words=True,
@@ -703,6 +719,7 @@ class Cause(enum.StrEnum):
         startup_only=True,
         next_steps=("Correct the ${facts.probe} probe of container ${facts.container}.",),
         brought_by="any",
+        produces=Impact.PODS,
         advice=Advice(
             "probe",
             "Correcting a probe requires knowledge of the application.",
@@ -1498,6 +1515,7 @@ class Cause(enum.StrEnum):
         object="the Node of the control plane",
         facts="node reason remedy",
         explains=_WORKLOAD_SYMPTOMS,
+        produces=Impact.PODS,
         advice=_NODE_COMPONENT,
         avoid="deleting running pods: their replacements would not be scheduled",
     )

@@ -28,6 +28,8 @@ class Path(Flag):
     """They or their callers fail, in a way that this cause can produce."""
     LOCAL = auto()
     """Their own status, Events, metrics or logs show a fault, with no known effect on a workload."""
+    UNMEASURED = auto()
+    """It is about a route, a schedule or another object whose failure would show in no pod, and no metric covers it."""
     UNKNOWN = auto()
     """Something else fails. Not every dependency is known, so there may be a connection."""
     OTHER_KIND = auto()
@@ -75,8 +77,12 @@ class Fit(Flag):
     """It occurs only in the failing pods."""
     UNKNOWN = auto()
     """There is no error, or too little to compare it with."""
+    WEAK = auto()
+    """It is on the failure's path, but has long been steady, has another rate, or is logged at start-up."""
     STEADY = auto()
-    """It has had the same rate for a long time, but the failure may be as old."""
+    """It has long been steady, and no metric shows whether it does harm."""
+    SPORADIC = auto()
+    """It did not become more frequent at the onset, beyond chance."""
     BACKGROUND = auto()
     """It was as frequent while the service worked, or is too rare to explain the failed requests."""
 
@@ -92,8 +98,8 @@ class Rival(Flag):
     """No other explanation is likely."""
     POSSIBLE = auto()
     """Another explanation fits too, or evidence is missing."""
-    RECENT = auto()
-    """Another finding on the failure's path rests on more than a steady error."""
+    FITTING = auto()
+    """Another error belongs to the failure, or another finding on its path rests on more than a weak error."""
     BETTER = auto()
     """The finding is an effect of another, or ranks too low to be a cause."""
 

@@ -32,7 +32,7 @@ class Rule(Enum):
     NO_IMPACT = "No workload that depends on this setting is failing."
     UNCHANGED = "It does not set the failure apart from normal operation."
     BACKGROUND = "The error does not belong to the failure."
-    OLDER = "The error has been logged for a long time, and newer evidence explains the failure."
+    WEAK_ERROR = "Other evidence fits the failure better than this error."
     OUTRANKED = "It is an effect, or its evidence is too weak."
     REPORTED = "The failure itself identifies the cause."
     CORROBORATED = "The defect is observed, and the failure's own error agrees with it."
@@ -44,12 +44,12 @@ CAUSE_TABLE: tuple[Row[Rule, Certainty], ...] = (
     Row(Rule.REVERT_USELESS, Certainty.REFUTED, FixResult.UNCHANGED),
     Row(Rule.LASTING_DAMAGE, Certainty.SUSPECTED, FixResult.LASTING),
     Row(Rule.ENDED, Certainty.REMARK, Timing.ENDED),
-    Row(Rule.NO_FAILURE, Certainty.REMARK, Standing.NONE),
+    Row(Rule.NO_FAILURE, Certainty.REMARK, Standing.NONE, ~Path.UNMEASURED),
     Row(Rule.OFF_PATH, Certainty.REMARK, Path.NONE | Path.OTHER_KIND),
     Row(Rule.NO_IMPACT, Certainty.REMARK, Basis.LATENT, ~Path.DIRECT),
     Row(Rule.UNCHANGED, Certainty.REMARK, Timing.UNCHANGED),
-    Row(Rule.BACKGROUND, Certainty.REMARK, Basis.LOGGED, Fit.BACKGROUND),
-    Row(Rule.OLDER, Certainty.REMARK, Basis.LOGGED, Fit.STEADY, Rival.RECENT),
+    Row(Rule.BACKGROUND, Certainty.REMARK, Basis.LOGGED, Fit.STEADY | Fit.SPORADIC | Fit.BACKGROUND),
+    Row(Rule.WEAK_ERROR, Certainty.REMARK, Basis.LOGGED, Fit.WEAK, Rival.FITTING),
     Row(Rule.OUTRANKED, Certainty.REMARK, Rival.BETTER),
     Row(Rule.REPORTED, Certainty.CONFIRMED, Standing.NEW, Path.DIRECT, Basis.REPORTED, Rival.NONE),
     Row(Rule.CORROBORATED, Certainty.CONFIRMED, Standing.NEW, Path.DIRECT, Basis.OBSERVED, FITS, Rival.NONE),

@@ -42,7 +42,7 @@ _CLIENT_REQUEST = re.compile(r"(\S{1,45}) - \S+ [^\"]{0,40}\"(\w+ \S+)")
 _COMPLETION = re.compile(
     r"\b(?:succe\w+|completed?|finished|done|ok|sent|wrote|(?:process|sync|sav|upload|deliver)ed)\b"
 )
-_CLOSED = re.compile(r"\b(?:disconnected|broken pipe|reset by peer)\b|(?::|unexpected) eof\b")
+CLOSED = re.compile(r"\b(?:disconnected|broken pipe|reset by peer)\b|(?::|unexpected) eof\b")
 _ABANDONED = re.compile(r"(?<!not )(?<!before )\b(?:giving up|gave up|(?:retries|attempts) exhausted)\b")
 _STEM = re.compile(r"\b(?!info|erro|fail|with|from|afte)([a-z]{4})")
 
@@ -148,7 +148,7 @@ def _is_failed_attempt(group: LineGroup) -> bool | None:
     is_candidate = group.count >= MIN_ATTEMPTS and (outcome or get_severity(group.line) is Level.UNKNOWN)
     if not is_candidate or parse_http_status(group.line):
         return outcome
-    if _CLOSED.search(group.low):
+    if CLOSED.search(group.low):
         return None
     failure = match_failure(group.line)
     return True if failure and failure.dependency else outcome

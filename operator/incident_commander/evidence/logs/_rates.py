@@ -54,6 +54,18 @@ class Occurrences:
         """Return the seconds observed before a time, summed over the logs."""
         return sum(max(0.0, min(end, until) - start) for start, end in self.windows)
 
+    def measure_rate(self, since: float) -> float:
+        """Return the occurrences per second in an average log, from a time onwards."""
+        exposure = self.measure_exposure() - self.measure_exposure(since)
+        return (len(self.times) - bisect_left(self.times, since)) / max(exposure, 1.0)
+
+    def is_flat(self) -> bool:
+        """Return True if the rate has not risen at any time. A log's first seconds may precede its traffic."""
+        start = min(start for start, _ in self.windows) + _MIN_BASELINE_SECONDS
+        windows = [(max(start, first), max(start, last)) for first, last in self.windows]
+        later = Occurrences([at for at in self.times if at >= start], windows)
+        return later.assess_trend(start + _MIN_BASELINE_SECONDS) is not Trend.RISEN
+
     def has_risen(self, at: float, min_factor: float = MIN_RISE_FACTOR) -> bool:
         """Return True if the rate from ``at`` is at least ``min_factor`` times the earlier rate, beyond chance."""
         exposure, total = self.measure_exposure(at), self.measure_exposure()

@@ -9,6 +9,7 @@ from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, build_workload_finding
+from incident_agents.diagnosis.symptoms._membership import list_standalone_messages
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -18,24 +19,14 @@ from incident_commander.evidence.kube import fields
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.lexicon import get_phrases
 
-_ALONE, _TOGETHER = get_phrases("StartedAlone"), get_phrases("MembersTogether")
 _FORBIDDEN = get_phrases("Forbidden", "PermissionDenied")
 
 
 def detect_isolated_members(case: Case) -> Iterator[Finding]:
     """Yield a finding for each workload whose pods all log that they found no peers."""
     for workload in case.workloads:
-        messages = [_find_standalone_message(case, log) for pod in workload.ready for log in list(case.logs(pod))[-1:]]
-        if len(messages) > 1 and all(line is not None for line in messages):
-            yield _build_finding(case, workload, [line for line in messages if line is not None])
-
-
-def _find_standalone_message(case: Case, log: Log) -> tuple[Log, str] | None:
-    """Return the last "no peers" line unless a peer joined later. The first pod always starts alone."""
-    parsed_log = case.listen(log)
-    last = max(parsed_log.find_matching_groups(_ALONE), key=lambda remark: remark.last, default=None)
-    joined = last is not None and any(remark.last > last.last for remark in parsed_log.find_matching_groups(_TOGETHER))
-    return (log, last.line) if last is not None and not joined else None
+        if messages := list_standalone_messages(case, workload):
+            yield _build_finding(case, workload, messages)
 
 
 def _build_finding(case: Case, workload: Workload, messages: list[tuple[Log, str]]) -> Finding:

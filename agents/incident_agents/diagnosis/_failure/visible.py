@@ -1,17 +1,21 @@
-"""Find failures that rule out a Healthy verdict although every pod is ready. They never make a finding a cause."""
+"""Find failures that rule out a Healthy verdict although every pod is ready."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from datetime import timedelta
-from itertools import chain
+from itertools import chain, islice
 
-from incident_agents.diagnosis._measured_failures import iter_degraded_requests, iter_growing_backlogs
-from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.complaints.lead import is_routine_database_message
-from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.symptoms._chronic import is_working
+from incident_agents.diagnosis._failure.fit import assess_fit
+from incident_agents.diagnosis._failure.measured import iter_degraded_requests, iter_growing_backlogs
+from incident_agents.diagnosis._failure.messages import EXCEPTION, match_signature
+from incident_agents.diagnosis._failure.requests import is_working
+from incident_agents.diagnosis._failure.timing import has_telemetry
+from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.complaints._relevance import is_routine_database_message
+from incident_agents.diagnosis.symptoms._membership import list_standalone_messages
+from incident_agents.diagnosis.symptoms.known_errors import advise_on_message
 from incident_agents.diagnosis.symptoms.log_errors import assess_lines, is_cleared, is_permanent, locate_quote
 from incident_agents.diagnosis.symptoms.log_highlights import is_vague_error
 from incident_agents.diagnosis.symptoms.present import Symptom
@@ -21,14 +25,16 @@ from incident_agents.diagnosis.topology.endpoints import cite_endpoints, count_r
 from incident_agents.diagnosis.topology.ingresses import find_ingresses_for
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
-from incident_commander.api.statement import Citation, CitationKind
+from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
+from incident_commander.evidence._causes.facts import Fit
 from incident_commander.evidence.collect.listing import SYSTEM
 from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.owners import selects
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs._attempts import (
+    CLOSED,
     MAX_ATTEMPT_TAIL,
     MIN_ATTEMPTS,
     MIN_VAGUE_ATTEMPTS,
@@ -55,12 +61,14 @@ from incident_commander.ports import Object
 _MAX_QUOTE_LENGTH, _MAX_PASTED_LINES, _MAX_PASTED_ERRORS = 200, 400, 20
 _MAX_DISRUPTION = timedelta(minutes=10)
 """Errors that span less time may come from a restart or a rollout."""
-_MIN_FAILURES_WHILE_SERVING = 10
+_MIN_FAILURES_WHILE_SERVING, _MAX_RECOGNISED_ERRORS = 10, 10
+_PROXY_FAILURES = ("502", "503", "504")
 _COMPONENT_STATUS = re.compile(r"(?:scheduler|controller-manager) +Unhealthy .*//127\.0\.0\.1:.*connection refused")
 """The deprecated ``kubectl get componentstatuses`` probes ports that a healthy control plane does not open."""
 
 
-def find_visible_failure(case: Case, findings: Sequence[Finding]) -> Symptom | None:
+@cached_per_case
+def find_visible_failure(case: Case) -> Symptom | None:
     """Return the first failure that logs, endpoints, pasted text or metrics show."""
     quotes = _cite_pasted_failures(case) if case.evidence.pasted else ()
     pasted = (
@@ -72,11 +80,12 @@ def find_visible_failure(case: Case, findings: Sequence[Finding]) -> Symptom | N
         chain(
             (failure for failure in operations if not failure.is_chronic),
             _iter_empty_services(case),
-            _iter_lasting_errors(case, findings),
+            _iter_unmeasured_errors(case),
+            _iter_lasting_errors(case),
             pasted,
             iter_degraded_requests(case),
             iter_growing_backlogs(case),
-            _iter_unrecovered_errors(case, findings),
+            _iter_unrecovered_errors(case),
             operations,
         ),
         None,
@@ -89,7 +98,8 @@ def _quote(citation: Citation) -> str:
 
 def _is_routine(case: Case, log: IndexedLog, line: str) -> bool:
     """Return True for an error that a TCP probe or a database's client causes."""
-    noise = find_probe_noise(case, log)
+    source = case.unfiltered or case
+    noise = find_probe_noise(source, source.listen(log.log))
     is_probe = noise is not None and log.get_timestamp(log.log.lines.index(line)) in noise.times
     return is_probe or is_routine_database_message(line)
 
@@ -112,28 +122,48 @@ def _iter_failed_operations(case: Case) -> Iterator[Symptom]:
                 yield Symptom(description, citations=(cited,), suspect=workload.target)
 
 
-def _iter_unrecovered_errors(case: Case, findings: Sequence[Finding]) -> Iterator[Symptom]:
+def _iter_unrecovered_errors(case: Case) -> Iterator[Symptom]:
     """Yield the recognised errors that are no longer logged, where silence does not indicate a recovery."""
-    for finding in (f for f in findings if any(c.name == "StillTrue" and not c.passed for c in f.checks)):
-        quotes = [c for c in finding.evidence if c.kind is CitationKind.LOG and not is_cleared(case, c)]
-        for workload in (w for w in finding.list_workloads(case) if quotes and case.is_in_scope(w.ref, w.namespace)):
-            if _is_shared_state(workload, quotes) or (
-                _is_last_attempt(case, quotes[0]) and not is_working(case, workload)
-            ):
-                description = f"{workload.ref} logged a failure and no recovery ({_quote(quotes[0])})"
-                yield Symptom(description, citations=(quotes[0],), suspect=workload.target)
+    for workload in _list_applications(case):
+        states = (citing.cite_log(*message) for message in list_standalone_messages(case, workload))
+        errors = () if is_working(case, workload) else _cite_recognised_errors(case, workload)
+        for cited in chain(states, (c for c in errors if _is_last_attempt(case, c) and not is_cleared(case, c))):
+            description = f"{workload.ref} logged a failure and no recovery ({_quote(cited)})"
+            yield Symptom(description, citations=(cited,), suspect=workload.target)
 
 
-def _is_shared_state(workload: Workload, quotes: Sequence[Citation]) -> bool:
-    """Return True if a finding cites several running replicas for a state, rather than for a failed attempt."""
-    states = (c for c in quotes if not _may_be_transient(c.value))
-    cited_pods = {c.source.object_ref for c in states if c.source.container and not c.source.is_previous}
-    return len(cited_pods.intersection(map(reference, workload.ready))) > 1
+def _iter_unmeasured_errors(case: Case) -> Iterator[Symptom]:
+    """Yield the recognised steady errors that no metric shows to be harmless."""
+    for workload in _list_applications(case):
+        for cited in _cite_recognised_errors(case, workload):
+            if assess_fit(case, cited) is Fit.STEADY and assess_lines(case, [cited]) >= Course.RECENT:
+                description = f"{workload.ref} logs a chronic error of unknown impact ({_quote(cited)})"
+                yield Symptom(description, citations=(cited,), is_chronic=True)
 
 
-def _may_be_transient(line: str) -> bool:
-    call = match_failure(line)
-    return bool(is_error(line) or (call and call.kind is not FailureKind.PERMISSION))
+def _list_applications(case: Case) -> list[Workload]:
+    return [w for w in case.workloads if w.namespace != SYSTEM and case.is_in_scope(w.ref, w.namespace)]
+
+
+@cached_per_case
+def _cite_recognised_errors(case: Case, workload: Workload) -> Iterator[Citation]:
+    for log in (log for log in case.listen_to(workload) if not log.log.previous):
+        lines = (group.line for group in reversed(log.remarks) if _is_recognised(case, log, group.line))
+        yield from (citing.cite_log(log.log, line) for line in islice(lines, _MAX_RECOGNISED_ERRORS))
+
+
+def _is_recognised(case: Case, log: IndexedLog, line: str) -> bool:
+    """Return True for a known error, a failed request, and a failed call other than a closed connection."""
+    if (known := match_signature(case, log, line)) is not None:
+        return not known.asked and (known.quiet or known.unnoticed or not is_below_warning(line))
+    if (
+        not has_telemetry(case)
+        and is_error(line)
+        and (parse_http_status(line) in _PROXY_FAILURES or advise_on_message(line))
+    ):
+        return True  # these also occur in normal operation, but no metric shows how often
+    call = None if is_below_warning(line) or CLOSED.search(line.lower()) else match_failure(line)
+    return call is not None and bool(is_error(line) or EXCEPTION.search(line) or call.kind is FailureKind.TLS)
 
 
 def _is_last_attempt(case: Case, citation: Citation) -> bool:
@@ -151,15 +181,13 @@ def _is_last_attempt(case: Case, citation: Citation) -> bool:
     )
 
 
-def _iter_lasting_errors(case: Case, findings: Sequence[Finding]) -> Iterator[Symptom]:
+def _iter_lasting_errors(case: Case) -> Iterator[Symptom]:
     """Yield the recognised errors that recur and are neither chronic nor resolved, but have no known impact."""
-    for finding in (f for f in findings if any(c.name == "ExplainsSymptom" and not c.passed for c in f.checks)):
-        in_scope = (w for w in finding.list_workloads(case) if case.is_in_scope(w.ref, w.namespace))
-        workload = next((w for w in in_scope if w.namespace != SYSTEM), None)
-        for cited in (citation for citation in finding.evidence if citation.kind is CitationKind.LOG):
-            if workload and _is_lasting(case, workload, cited) and not _is_handled(case, workload, cited):
-                description = f"{workload.ref} has an unresolved error ({_quote(cited)})"
-                yield Symptom(description, citations=(cited,), suspect=workload.target)
+    for workload in _list_applications(case):
+        current = (c for c in _cite_recognised_errors(case, workload) if assess_lines(case, [c]) is not Course.ENDED)
+        for cited in (c for c in current if _is_lasting(case, workload, c) and not _is_handled(case, workload, c)):
+            description = f"{workload.ref} has an unresolved error ({_quote(cited)})"
+            yield Symptom(description, citations=(cited,), suspect=workload.target)
 
 
 def _is_lasting(case: Case, workload: Workload, citation: Citation) -> bool:

@@ -1,0 +1,1 @@
+"""Compare each finding with the failure, and compute its confidence."""

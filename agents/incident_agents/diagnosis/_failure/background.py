@@ -1,0 +1,60 @@
+"""Hide the errors that do not belong to the failure from the analysers."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from incident_agents.diagnosis._failure.fit import list_fits
+from incident_agents.diagnosis.case import Case
+from incident_commander.api import kinds
+from incident_commander.evidence import citing
+from incident_commander.evidence._causes.facts import Fit
+from incident_commander.evidence.evidence import Log
+from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.logs._errors import is_error
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.transcript import IndexedLog, LineGroup
+
+_MAX_QUOTE_LENGTH = 120
+_FIRST_SIGNAL_EXIT_CODE = 128
+
+
+def exclude_background(case: Case) -> Case:
+    """Return a case without the background errors. Closing it also closes the given case.
+
+    Searches skip them in a healthy pod's log. A failing pod's last lines are read directly, so there they are removed.
+    """
+    excluded: dict[IndexedLog, list[LineGroup]] = {}
+    for message, fit in (pair for workload in case.workloads for pair in list_fits(case, workload)):
+        for log, groups in message.groups.items() if fit is Fit.BACKGROUND else ():
+            excluded.setdefault(log, []).extend(groups)
+    if not excluded:
+        return case
+    indexed = {id(log): case.listen(log) for log in (*case.evidence.logs, *case.evidence.baseline_logs)}
+    indexed |= {id(log.log): log.exclude(groups) for log, groups in excluded.items()}
+    logs = tuple(_strip_failing_log(case, indexed[id(log)]) for log in case.evidence.logs)
+    return replace(case, evidence=replace(case.evidence, logs=logs), indexed_logs=indexed, unfiltered=case)
+
+
+def _strip_failing_log(case: Case, view: IndexedLog) -> Log:
+    """Remove the ignored lines from a failing pod's log, except the last line of a process that chose to exit."""
+    log = view.log
+    pod = case.find(kinds.POD, log.namespace, log.pod)
+    if not view.ignored or pod is None or not case.is_unhealthy(pod):
+        return log
+    keep = [n not in view.ignored for n in range(len(log.lines))]
+    container = pods.container(pod, log.container)
+    if container and (log.previous or not container.running) and (termination := container.termination()):
+        keep[-1] |= (fields.integer(termination[1], "exitCode") or 0) < _FIRST_SIGNAL_EXIT_CODE
+    return log.select(keep)
+
+
+def describe_chronic_error(case: Case) -> str:
+    """Return a summary clause that quotes the most frequent chronic error in scope, or an empty string."""
+    in_scope = (w for w in case.workloads if case.indexed_logs and case.is_in_scope(w.ref, w.namespace))
+    errors = [(w, log.log, group) for w in in_scope for log in case.listen_to(w) for group in log.excluded]
+    if not errors:
+        return ""
+    workload, log, group = max(errors, key=lambda error: (bool(is_error(error[2].line)), error[2].count))
+    quote = extract_message(citing.cite_log(log, group.line).value, _MAX_QUOTE_LENGTH)
+    return f"; {workload.ref} logs a chronic error at its usual rate ({quote})"

@@ -1,0 +1,180 @@
+"""Decide whether a logged error belongs to the failure: by its onset, its rate, or the pods that log it."""
+
+from __future__ import annotations
+
+import re
+from bisect import bisect_left
+from collections.abc import Sequence
+
+from incident_agents.diagnosis._attribution.outages import find_outages
+from incident_agents.diagnosis._failure.messages import Message, list_messages, names_dependency
+from incident_agents.diagnosis._failure.requests import FailedRequests, count_failed_requests, is_working
+from incident_agents.diagnosis._failure.steady import find_linked_workloads, is_steady
+from incident_agents.diagnosis._failure.timing import (
+    find_baseline_end,
+    find_onset,
+    has_telemetry,
+)
+from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.onset import MAX_ALERT_DELAY
+from incident_agents.diagnosis.symptoms.log_errors import is_in_force, is_permanent
+from incident_agents.diagnosis.symptoms.rejected_requests import find_rejected_requests
+from incident_agents.diagnosis.workload import Workload
+from incident_commander.api import kinds
+from incident_commander.api.statement import Citation, CitationKind
+from incident_commander.evidence._causes.facts import FITS, Fit
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.logs._errors import parse_http_status
+from incident_commander.evidence.logs._rates import Trend, mask_variables
+from incident_commander.evidence.trim import event_time
+
+_MAX_RATE_FACTOR = 3
+"""Retries and sampling make an error up to this much more or less frequent than the requests that it fails."""
+_MAX_LEAD_SECONDS, _MAX_LAG_SECONDS = 120, 30
+_MIN_QUIET_SECONDS = 120
+"""How long a log must have been without a rare error, for its first occurrence to be a beginning."""
+_SAME_REQUEST_SECONDS, _MAX_FIRST_ERROR_LEAD_SECONDS = 0.1, 5
+_MIN_ACCOMPANIED_RATIO, _MIN_REPEATS = 0.8, 5
+_TERM, _MIN_SHARED_TERMS = re.compile(r"[A-Za-z]{3,}"), 0.8
+
+
+def assess_fit(case: Case, citation: Citation) -> Fit:
+    """Return whether a cited log line or Event belongs to the failure."""
+    if citation.kind is CitationKind.EVENT:
+        return _assess_event(case, citation)
+    source = citation.source
+    pod = case.find(kinds.POD, source.namespace, source.name) if citation.kind is CitationKind.LOG else None
+    workload = case.workload_of(pod) if pod is not None else None
+    return _assess_quote(case, workload, citation.value) if workload else Fit.UNKNOWN
+
+
+@cached_per_case
+def _assess_quote(case: Case, workload: Workload, quote: str) -> Fit:
+    """Return the fit of the message behind a quotation, which may be redacted and truncated."""
+    fits, key = {message.key: fit for message, fit in list_fits(case, workload)}, mask_variables(quote)
+    if key in fits:
+        return fits[key]
+    terms = set(_TERM.findall(key))
+    shared, _, closest = max(
+        ((sum(t in other for t in terms), -len(other), other) for other in fits), default=(0, 0, "")
+    )
+    return fits[closest] if shared > _MIN_SHARED_TERMS * len(terms) else Fit.UNKNOWN
+
+
+def _assess_event(case: Case, citation: Citation) -> Fit:
+    """Set aside the Event of a healthy workload that ended before the failure, or was recurring long before it."""
+    source, onset = citation.source, find_onset(case)
+    kind, events = kinds.find_kind_by_name(source.kind), case.events(citation.ref, citation.path)
+    obj = case.find(kind, source.namespace, source.name) if kind else None
+    workload = case.workload_of(obj) if obj is not None else None
+    if not events or case.evidence.pasted or (workload and case.list_unhealthy_pods(workload)):
+        return Fit.UNKNOWN
+    last = fields.parse_moment(event_time(events[0])) or case.now
+    if not onset:
+        return Fit.BACKGROUND if workload and (case.symptom_at or case.now) - last > MAX_ALERT_DELAY else Fit.UNKNOWN
+    first = fields.moment(events[0], "firstTimestamp") if find_outages(case) else None
+    return Fit.BACKGROUND if (first or last).timestamp() < onset - _MAX_LEAD_SECONDS else Fit.UNKNOWN
+
+
+@cached_per_case
+def list_fits(case: Case, workload: Workload) -> Sequence[tuple[Message, Fit]]:
+    """Return each error message of the workload with its fit, including those that the case no longer searches."""
+    if case.unfiltered is not None:
+        return list_fits(case.unfiltered, case.unfiltered.by_ref[workload.ref])
+    fits = [(message, _assess_message(case, message)) for message in list_messages(case, workload)]
+    if (failed := count_failed_requests(case, workload)) is None:
+        return fits
+    # An error that is logged with each failed request shows that the others have a similar rate only by chance.
+    exact = {m.key for m, fit in fits if fit in FITS and _accompanies(m, failed)}
+    is_identified = any(m.key in exact and not parse_http_status(m.line) for m, _ in fits)
+    exact |= {m.key for m, fit in fits if fit is Fit.RATE and names_dependency(case, m)}
+    return [(m, Fit.WEAK if is_identified and fit is Fit.RATE and m.key not in exact else fit) for m, fit in fits]
+
+
+def _assess_message(case: Case, message: Message) -> Fit:
+    workload = message.workload
+    if case.list_unhealthy_pods(workload):
+        return _compare_pods(case, message)
+    if (failed := count_failed_requests(case, workload)) is not None:
+        return _compare_with_requests(case, message, failed)
+    trend = message.seen.assess_trend(baseline_end := find_baseline_end(case, workload))
+    if trend is Trend.RISEN and not message.is_from_startup:
+        return Fit.ONSET
+    if find_onset(case) is None:
+        is_request = parse_http_status(message.line) >= "4"  # failing requests may be the only symptom
+        is_tolerated = (
+            has_telemetry(case) and is_working(case, workload) and not (is_request or find_rejected_requests(case))
+        )
+        if is_tolerated and message.seen.is_flat() and not _is_state(case, message):
+            return Fit.BACKGROUND
+    elif trend is Trend.CHRONIC:
+        return Fit.BACKGROUND
+    elif trend is Trend.SPORADIC and not _is_state(case, message):
+        return (
+            Fit.WEAK
+            if len(message.seen.times) >= _MIN_REPEATS and message.seen.times[0] >= baseline_end
+            else Fit.SPORADIC
+        )
+    if is_steady(case, message):
+        if workload.ref in find_linked_workloads(case):
+            return Fit.WEAK
+        return Fit.BACKGROUND if has_telemetry(case) or find_onset(case) is not None else Fit.STEADY
+    return Fit.UNKNOWN if message.seen.is_flat() else Fit.ONSET
+
+
+def _compare_with_requests(case: Case, message: Message, failed: FailedRequests) -> Fit:
+    """Compare the message's beginning and rate with those of the failed requests."""
+    seen, (earliest, latest) = message.seen, failed.onset
+    if failed.times and parse_http_status(message.line) >= "5":
+        return Fit.RATE  # it is one of the counted requests
+    trend = seen.assess_trend(earliest)
+    if trend is Trend.CHRONIC and not _accompanies(message, failed):
+        return Fit.BACKGROUND
+    if (trend is Trend.RISEN and not message.is_from_startup) or (message.recurs and not seen.is_flat()):
+        return Fit.ONSET
+    factor = message.variants.measure_rate(latest) / failed.per_pod_second
+    if factor * _MAX_RATE_FACTOR >= 1 and not message.is_from_startup:
+        return Fit.RATE if factor <= _MAX_RATE_FACTOR or _accompanies(message, failed) else Fit.WEAK
+    first = seen.times[0]
+    if earliest - _MAX_LEAD_SECONDS <= first <= latest + _MAX_LAG_SECONDS:
+        was_quiet = any(min(end, first) - start >= _MIN_QUIET_SECONDS for start, end in seen.windows)
+        lead = _SAME_REQUEST_SECONDS if message.is_from_startup else _MAX_FIRST_ERROR_LEAD_SECONDS
+        is_first_error = not message.recurs and any(
+            -_SAME_REQUEST_SECONDS <= at - first <= lead for at in failed.times[:1]
+        )
+        if (was_quiet and not message.is_from_startup) or is_first_error:
+            return Fit.ONSET
+    if message.recurs:
+        return Fit.BACKGROUND
+    if _is_state(case, message):
+        return Fit.UNKNOWN
+    return Fit.WEAK if message.is_from_startup and first >= earliest - _MAX_LEAD_SECONDS else Fit.BACKGROUND
+
+
+def _accompanies(message: Message, failed: FailedRequests) -> bool:
+    """Return True if the message is nearly always logged together with a failed request."""
+    times = message.seen.times
+    together = sum(
+        bisect_left(failed.times, at - _SAME_REQUEST_SECONDS) < bisect_left(failed.times, at + _SAME_REQUEST_SECONDS)
+        for at in times
+    )
+    return together >= _MIN_ACCOMPANIED_RATIO * len(times)
+
+
+def _compare_pods(case: Case, message: Message) -> Fit:
+    """Compare the failing pods with their own past and with their healthy peers."""
+    workload = message.workload
+    failing = set(map(fields.name, case.list_unhealthy_pods(workload)))
+    peers = [log for log in case.listen_to(workload) if log.log.pod not in failing and not log.log.previous]
+    trend = message.seen.assess_trend(find_baseline_end(case, workload))
+    is_routine = message.is_from_startup or (is_working(case, workload) and message.seen.is_flat())
+    if trend is Trend.CHRONIC or (is_routine and any(log.log.pod not in failing for log in message.groups)):
+        return Fit.BACKGROUND
+    if peers and all(log.log.pod in failing for log in message.groups):
+        return Fit.LOCATION
+    return Fit.ONSET if trend is Trend.RISEN and not message.is_from_startup else Fit.UNKNOWN
+
+
+def _is_state(case: Case, message: Message) -> bool:
+    """Return True for a lasting state, which is logged only once and so has no rate."""
+    return any(is_in_force(case, log, groups) or is_permanent(groups[-1]) for log, groups in message.groups.items())

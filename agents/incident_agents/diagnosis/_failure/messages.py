@@ -1,0 +1,114 @@
+"""List each workload's distinct error messages, with the times at which its pods logged them."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from incident_agents.diagnosis.case import Case, cached_per_case, group_by
+from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
+from incident_agents.diagnosis.symptoms.known_errors import KnownError, match_known_error, prefilter_known_errors
+from incident_agents.diagnosis.workload import Workload
+from incident_commander.evidence.addresses import parse_hosts
+from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.logs import Level, match_failure
+from incident_commander.evidence.logs._errors import get_severity, reports_failure
+from incident_commander.evidence.logs._rates import MessageHistory, Occurrences, mask_variables
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.transcript import IndexedLog, LineGroup
+
+_STARTUP_SECONDS, _BURST_SECONDS = 15, 4
+_OPENING_WORDS = 4
+EXCEPTION = re.compile(r"[a-z](?:Error|Exception)\b|^Traceback ")
+
+
+@dataclass(frozen=True, slots=True)
+class Message:
+    """One error message of a container, over all pods of its workload."""
+
+    workload: Workload
+    key: str
+    """The text without times, numbers and identifiers."""
+    groups: Mapping[IndexedLog, Sequence[LineGroup]]
+    seen: Occurrences
+    variants: Occurrences
+    """The occurrences of all messages that open with the same words, and may only name another user or item."""
+
+    @property
+    def line(self) -> str:
+        """An example."""
+        return next(iter(self.groups.values()))[-1].line
+
+    @property
+    def recurs(self) -> bool:
+        """Whether a pod logged it on separate occasions."""
+        return any(last - first > _BURST_SECONDS for _, first, last in self._iter_periods())
+
+    @property
+    def is_from_startup(self) -> bool:
+        """Whether each pod logged it only once, as its log began."""
+        return not self.recurs and all(last - start <= _STARTUP_SECONDS for start, _, last in self._iter_periods())
+
+    def _iter_periods(self) -> Iterator[tuple[float, float, float]]:
+        """Yield the start of each log, and the message's first and last time in it."""
+        for log, groups in self.groups.items():
+            first, last = log.get_timestamp(min(g.indexes[0] for g in groups)), log.get_timestamp(groups[-1].last)
+            if log.started_at and first and last:
+                yield log.started_at.timestamp(), first.timestamp(), last.timestamp()
+
+
+@cached_per_case
+def list_messages(case: Case, workload: Workload) -> Iterator[Message]:
+    """Yield the workload's dated error messages. A paste is a selection, so its lines have no rates."""
+    for container in () if case.evidence.pasted else sorted({log.log.container for log in case.listen_to(workload)}):
+        history = _build_history(case, workload, container)
+        examples = {key: next(iter(by_log.items())) for key, by_log in history.messages.items()}
+        errors = {
+            key: groups[0].line for key, (log, groups) in examples.items() if is_suspect(case, log, groups[0].line)
+        }
+        for similar in group_by(errors.items(), lambda error: _get_opening(error[1])).values():
+            variants = history.count(*(key for key, _ in similar))
+            for key, _ in similar:
+                if (seen := history.count(key) if len(similar) > 1 else variants).times:
+                    yield Message(workload, key, history.messages[key], seen, variants)
+
+
+def names_dependency(case: Case, message: Message) -> bool:
+    """Return True if the message names a host in its workload's own namespace."""
+    namespace = message.workload.namespace
+    return any(
+        fields.namespace(case.service_at(address, namespace) or {}) == namespace or f".{namespace}.svc" in address.host
+        for address in parse_hosts(message.line)
+    )
+
+
+def _get_opening(line: str) -> tuple[str, ...]:
+    return tuple(mask_variables(extract_message(line)).split()[:_OPENING_WORDS])
+
+
+def _build_history(case: Case, workload: Workload, container: str) -> MessageHistory:
+    resolve = get_subject_resolver(case).resolve_workload
+    current, past = list[IndexedLog](), list[IndexedLog]()
+    for pod in workload.active_pods:
+        state = pods.container(pod, container)
+        is_running = state is None or state.running or (pods.is_ready(pod) and not state.init)
+        for log in reversed([log for log in case.logs(pod, container) if log.lines and not log.sampled]):
+            (current if is_running and not log.previous else past).append(case.listen(log))
+    samples = (log for log in case.evidence.baseline_logs if log.container == container and log.lines)
+    past += [case.listen(log) for log in samples if resolve(log.namespace, log.pod) == workload.ref]
+    return MessageHistory(current, past, case.evidence.captured_at)
+
+
+def is_suspect(case: Case, log: IndexedLog, line: str) -> bool:
+    """Return True for a line that an analyser may take for a failure."""
+    if get_severity(line) >= Level.WARN or reports_failure(line) or match_failure(line) or EXCEPTION.search(line):
+        return True
+    return match_signature(case, log, line) is not None
+
+
+def match_signature(case: Case, log: IndexedLog, line: str) -> KnownError | None:
+    """Return the known error that a line of the log reports."""
+    candidates = case.memoize(("known errors", log), lambda: prefilter_known_errors(log.substring_index))
+    match = match_known_error(candidates, line)
+    return match.error if match else None

@@ -1,0 +1,123 @@
+"""Determine whether a workload serves its requests, and how many of them fail."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from itertools import pairwise
+
+from incident_agents.diagnosis._attribution.outages import find_outages
+from incident_agents.diagnosis._failure.timing import find_onset
+from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.onset import MAX_ALERT_DELAY
+from incident_agents.diagnosis.symptoms.answering import find_serving_workloads
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callers
+from incident_agents.diagnosis.workload import Workload
+from incident_commander.evidence.logs._attempts import iter_failed_operations
+from incident_commander.evidence.logs._course import Course, assess_course, is_serving
+from incident_commander.evidence.logs._errors import is_probe, parse_http_status
+from incident_commander.evidence.logs._rates import MessageHistory
+from incident_commander.evidence.logs.transcript import IndexedLog, LineGroup
+
+_MIN_FAILED_REQUESTS, _MIN_FAILED_PER_SECOND = 10, 0.05
+"""Rarer failures have no rate or onset to compare with."""
+_MAX_PAUSE_FACTOR, _MIN_PAUSE_SECONDS = 10, 20
+_MAX_USUAL_ERROR_RATIO = 0.05
+
+
+@dataclass(frozen=True, slots=True)
+class FailedRequests:
+    """The failing requests that pass through a workload."""
+
+    per_pod_second: float
+    onset: tuple[float, float]
+    """The period in which they began to fail, in Unix time."""
+    times: Sequence[float] = ()
+    """When they failed, if the workload has an access log."""
+
+
+@cached_per_case
+def count_failed_requests(case: Case, workload: Workload) -> FailedRequests | None:
+    """Return the failed requests that the errors of a workload with healthy pods would have to account for."""
+    if not workload.ready or case.list_unhealthy_pods(workload) or case.evidence.pasted:
+        return None
+    if logged := _count_logged_failures(case, workload):
+        return logged
+    for outage in find_outages(case):
+        if workload.ref in outage.path and (rate := outage.failed_per_second):
+            return FailedRequests(rate / len(workload.ready), outage.onset)
+    for caller in (case.by_ref[ref] for ref in sorted(transitive_callers(build_call_graph(case), workload.ref))):
+        if caller.ready and (logged := _count_logged_failures(case, caller)):
+            return FailedRequests(logged.per_pod_second * len(caller.ready) / len(workload.ready), logged.onset)
+    return None
+
+
+@cached_per_case
+def _count_logged_failures(case: Case, workload: Workload) -> FailedRequests | None:
+    """Count the current run of 5xx responses, if it is more than a usual error ratio."""
+    logs = [log for log in _list_current_logs(case, workload) if _list_failed_responses(case, log)]
+    lines = [(log, group) for log in logs for group in _list_failed_responses(case, log)]
+    if sum(group.count for _, group in lines) < _MIN_FAILED_REQUESTS or False not in _list_serving_states(
+        case, workload
+    ):
+        return None
+    seen = MessageHistory(logs, (), case.evidence.captured_at).count_lines(lines)
+    courses = (
+        assess_course(log, _list_failed_responses(case, log), case.now, None, is_permanent=False) for log in logs
+    )
+    if len(seen.times) < _MIN_FAILED_REQUESTS or not (
+        Course.PERSISTENT in courses or any(_has_failed_route(case, log) for log in logs)
+    ):
+        return None
+    pauses = [(later - earlier, later) for earlier, later in pairwise([*seen.times, case.now.timestamp()])]
+    max_pause = max(_MIN_PAUSE_SECONDS, _MAX_PAUSE_FACTOR * sorted(pauses)[len(pauses) // 2][0])
+    start = next((at for pause, at in reversed(pauses) if pause > max_pause), seen.times[0])
+    times = [at for at in seen.times if at >= start]
+    is_dated = any(first + max_pause < start for first, _ in seen.windows)
+    earliest = start if is_dated else min(start, find_onset(case) or start - MAX_ALERT_DELAY.total_seconds())
+    onset = next((outage.onset for outage in find_outages(case) if workload.ref in outage.path), (earliest, start))
+    rate = seen.measure_rate(max(start, onset[1]))
+    return (
+        FailedRequests(rate, onset, times)
+        if rate >= _MIN_FAILED_PER_SECOND and len(times) >= _MIN_FAILED_REQUESTS
+        else None
+    )
+
+
+@cached_per_case
+def _list_failed_responses(case: Case, log: IndexedLog) -> list[LineGroup]:
+    return [
+        group
+        for group in log.iter_containing(("50",))
+        if parse_http_status(group.line) >= "5" and not is_probe(group.line)
+    ]
+
+
+@cached_per_case
+def is_working(case: Case, workload: Workload) -> bool:
+    """Return True if the workload or a caller serves requests, and none of them fails more than usual."""
+    refs = {workload.ref, *transitive_callers(build_call_graph(case), workload.ref)}
+    if any(workload.ref in outage.path for outage in find_outages(case)):
+        return False
+    states = {state for ref in refs for state in _list_serving_states(case, case.by_ref[ref])}
+    return False not in states and (True in states or not refs.isdisjoint(_find_measured_working(case)))
+
+
+@cached_per_case
+def _find_measured_working(case: Case) -> frozenset[str]:
+    return case.find_serving(case) | find_serving_workloads(case, _MAX_USUAL_ERROR_RATIO)
+
+
+@cached_per_case
+def _list_serving_states(case: Case, workload: Workload) -> list[bool | None]:
+    return [False if _has_failed_route(case, log) else is_serving(log) for log in _list_current_logs(case, workload)]
+
+
+@cached_per_case
+def _has_failed_route(case: Case, log: IndexedLog) -> bool:
+    failed = {group.line for group in _list_failed_responses(case, log)}
+    return bool(failed) and any(op.is_identified and op.line in failed for op in iter_failed_operations(log, case.now))
+
+
+def _list_current_logs(case: Case, workload: Workload) -> list[IndexedLog]:
+    return [log for log in case.listen_to(workload) if not log.log.previous]
