@@ -11,13 +11,17 @@ from typing import Any
 from incident_agents.investigation._backends import Backend
 from incident_commander.api.investigation import RowState
 from incident_commander.api.meta import Model
+from incident_commander.evidence._causes.facts import Fit
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.logs import Level, summarise
+from incident_commander.evidence.logs._errors import parse_http_status
 from incident_commander.evidence.logs._rates import mask_variables
+from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.queries import pod_pattern
 from incident_commander.history.words.text import format_duration
 
 Row = Mapping[str, Any]
+ErrorKey = tuple[str, str, str, str]
 
 _MAX_CHANGE_LEAD, _MAX_CHANGE_LAG = timedelta(hours=1), timedelta(minutes=5)
 _MAX_ERROR_LEAD = timedelta(minutes=15)
@@ -48,8 +52,8 @@ class Context:
     """When the oldest affected workload was created. What came with it is not a change."""
     readiness: Mapping[str, str] = field(default_factory=dict)
     """The status of each workload."""
-    chronic: Collection[tuple[str, str]] = ()
-    """The source and masked text of each error that the engine found just as often before the onset."""
+    fits: Mapping[ErrorKey, Fit] = field(default_factory=dict)
+    """Whether each error that the engine has read belongs to the failure."""
     backends: Sequence[Backend] = ()
 
 
@@ -86,6 +90,14 @@ def list_with_owners(ref: str, refs: Collection[str]) -> list[str]:
     return [ref, *(owner for owner in owners if len(_get_name(owner)) == longest or _get_kind(owner) == "CronJob")]
 
 
+def identify_error(source: str, text: str, refs: Collection[str]) -> ErrorKey:
+    """Return the workload, container, HTTP status and masked message of a line of ``pod/container``."""
+    pod, _, container = source.partition("/")
+    line = text.partition(" … ")[0]
+    workload = list_with_owners(f"Pod/{pod}", refs)[-1]
+    return workload, container, parse_http_status(line), mask_variables(extract_message(line))
+
+
 def _classify(row: Row, context: Context) -> tuple[RowState, str]:
     if "symptom" in row:
         return RowState.ABNORMAL, "present symptom"
@@ -115,7 +127,8 @@ def _classify_problem(row: Row, context: Context) -> tuple[RowState, str]:
         problem = "warning" if level is Level.WARN else "error" if level > Level.WARN or summary.failures else ""
     if not problem:
         return RowState.NEUTRAL, "no error or warning"
-    if (str(row.get("source")), mask_variables(str(row.get("text")).partition(" … ")[0])) in context.chronic:
+    error = identify_error(str(row.get("source")), str(row.get("text")), context.readiness)
+    if context.fits.get(error) is Fit.BACKGROUND:
         return RowState.NEUTRAL, f"chronic {problem}"
     if (at := _get_time(row)) is None:
         return RowState.ABNORMAL, f"{problem}, time unknown"

@@ -10,10 +10,10 @@ from incident_agents.diagnosis.report.to_change import to_change
 from incident_agents.diagnosis.verdict import Verdict
 from incident_agents.investigation._assessment import Context, list_with_owners
 from incident_agents.investigation._backends import list_backends
+from incident_agents.investigation._error_fits import index_fits
 from incident_agents.investigation.scope import Scope
 from incident_agents.investigation.tools.analysis import find_symptoms
 from incident_commander.evidence.kube import fields, mounts
-from incident_commander.evidence.logs._rates import mask_variables
 from incident_commander.history.words.story import began_at
 
 
@@ -23,14 +23,10 @@ def build_context(scope: Scope, refs: Collection[str]) -> Context:
     affected = {ref for row in find_symptoms(scope) for ref in list_with_owners(row.object, refs)}
     created = (fields.created(w.object) for w in [w for w in workloads if w.ref in affected] or workloads)
     readiness = {workload.ref: scope.scrubber.scrub(workload.health.message) for workload in workloads}
-    chronic = {
-        (f"{indexed.log.pod}/{indexed.log.container}", mask_variables(scope.scrubber.scrub(group.line)))
-        for workload in workloads
-        for indexed in scope.case.listen_to(workload)
-        for group in indexed.excluded
-    }
     installed_at = min(filter(None, created), default=None)
-    return Context(refs, scope.end, _list_onsets(scope), installed_at, readiness, chronic, list_backends(scope))
+    return Context(
+        refs, scope.end, _list_onsets(scope), installed_at, readiness, index_fits(scope), list_backends(scope)
+    )
 
 
 def list_engine_objects(scope: Scope) -> list[str]:

@@ -127,8 +127,11 @@ async def test_a_chronic_error_supports_no_cause():
     app.logs.append(builders.log(pod, *lines, container="orders"))
     labels = {"alertname": "HighErrorRate", "namespace": namespace, "deployment": "orders"}
     alert = ALERT.model_copy(update={"labels": labels, "starts_at": builders.NOW - timedelta(minutes=2)})
-    context = build_context(
-        await build_scope(Sources(Outage()), replace(app.evidence(), alerts=[alert]), namespace), ()
-    )
+    replaced = f"{name[:-5]}zzzzz"
+    stored = [StoredLine(at=builders.NOW, pod=replaced, container="orders", text=line) for line in lines[:-3:-1]]
+    sources = Sources(Outage(), log_store=FixedStore(stored))
+    scope = await build_scope(sources, replace(app.evidence(), alerts=[alert]), namespace)
+    context, rows = build_context(scope, ()), await list_rows("summarise_logs", scope, pod=replaced)
+    assert [assess_row(row.to_json(), context).state for row in rows] == ["Abnormal", "Neutral"]
     states = [assess_row({"source": f"{name}/orders", "text": line}, context).state for line in lines[-2:]]
     assert states == ["Neutral", "Abnormal"]

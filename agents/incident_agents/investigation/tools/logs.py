@@ -11,13 +11,15 @@ from typing import Annotated, NamedTuple
 from pydantic import Field
 
 from incident_agents.diagnosis.case import group_by
-from incident_agents.investigation._assessment import list_with_owners
+from incident_agents.investigation._assessment import ErrorKey, identify_error, list_with_owners
+from incident_agents.investigation._error_fits import index_fits
 from incident_agents.investigation._log_records import mark_fatal_details, number_records
 from incident_agents.investigation.scope import Line, Scope, format_moment
 from incident_agents.investigation.tools.tool import Moment, Rows, Search
 from incident_commander.api import kinds
 from incident_commander.api.meta import Model
 from incident_commander.errors import Forbidden, InvalidPayload, LogsUnavailable, NotFound
+from incident_commander.evidence._causes.facts import FITS, Fit
 from incident_commander.evidence.collect.stored_logs import require_log_access
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.logs import Level, summarise
@@ -79,7 +81,7 @@ async def summarise_logs(
 ) -> Rows[TemplateRow]:
     """Group log lines by template, with counts and first and last times. Use it before read_logs.
 
-    Continuing errors and warnings come first, then older ones and the templates that appeared most recently.
+    Continuing errors and warnings come first, then older or chronic ones and the templates that appeared most recently.
     The start-up lines of ready pods come last. Replicas are merged, and each HTTP status is counted separately.
     """
     lines, gaps, was_read = await _collect(scope, pod, container, since, until)
@@ -90,7 +92,7 @@ async def summarise_logs(
         if pods.is_ready(obj) and fields.namespace(obj) == scope.namespace
     }
     refs = [workload.ref for workload in scope.case.workloads if scope.includes(workload.ref)]
-    rows, startup = await asyncio.to_thread(_list_templates, lines, started, refs)
+    rows, startup = await asyncio.to_thread(_list_templates, lines, started, refs, index_fits(scope))
     note = f"{len(lines)} lines read" + (f"; the last {startup} rows are start-up lines" if startup else "")
     first_page = len(rows) if pod else min(len(rows) - startup, _FIRST_PAGE_TEMPLATES)
     return Rows(rows, note, gaps, is_sample=was_read, first_page_rows=first_page, optional_rows=startup)
@@ -139,7 +141,7 @@ def _merge_replicas(matches: Sequence[_Match], pod_count: int) -> tuple[Template
 
 
 def _list_templates(
-    lines: Sequence[Line], started: Mapping[str, datetime | None], refs: Sequence[str]
+    lines: Sequence[Line], started: Mapping[str, datetime | None], refs: Sequence[str], fits: Mapping[ErrorKey, Fit]
 ) -> tuple[list[TemplateRow], int]:
     """Rank each container's templates and interleave them, so that a noisy container does not hide the others.
 
@@ -160,8 +162,9 @@ def _list_templates(
             if is_early and level < Level.ERROR and not (last.is_time_inherited or reports_failure(row.text)):
                 startup.append(row)
                 continue
-            penalty = 4 if level < Level.WARN else 0 if is_continuing else 2
-            rows.append(((penalty, level < Level.ERROR, -position), row))
+            fit = fits.get(identify_error(row.source, row.text, refs), Fit.UNKNOWN)
+            penalty = 4 if level < Level.WARN else 3 if fit is Fit.BACKGROUND else 0 if is_continuing else 2
+            rows.append(((penalty, fit not in FITS, level < Level.ERROR, -position), row))
         ranked += [(rank + key[0], row) for rank, (key, row) in enumerate(sorted(rows, key=lambda entry: entry[0]))]
     return [row for _, row in sorted(ranked, key=lambda entry: entry[0])] + startup, len(startup)
 

@@ -1,0 +1,20 @@
+"""The engine's judgement of each logged error, for the lines that the tools read."""
+
+from __future__ import annotations
+
+from incident_agents.diagnosis._failure.fit import list_fits
+from incident_agents.investigation._assessment import ErrorKey, identify_error
+from incident_agents.investigation.scope import Scope
+from incident_commander.evidence._causes.facts import Fit
+
+
+def index_fits(scope: Scope) -> dict[ErrorKey, Fit]:
+    """Return whether each error belongs to the failure. That holds for every pod of its workload."""
+    workloads = [workload for workload in scope.case.workloads if scope.includes(workload.ref)]
+    refs = [workload.ref for workload in workloads]
+    return {
+        identify_error(f"{log.log.pod}/{log.log.container}", scope.scrubber.scrub(groups[-1].line), refs): fit
+        for workload in workloads
+        for message, fit in list_fits(scope.case, workload)
+        for log, groups in message.groups.items()
+    }
