@@ -59,6 +59,7 @@ async def test_dependency_behind_a_service_registry_is_scaled_back():
     Service(site.world, "shop", "stock", lambda _: Behaviour(), ("1",), 2, port=None).deploy()
     status = await site.run(scale("stock", 0), lambda s: s.fail_requests("ERROR no instance", name="web"), pause=2)
     assert_offer(status, "RevertChange Deployment/stock")
+    assert status.hypotheses[0].explanation.command == "kubectl incident changes Deployment/stock -n shop"
 
 
 def restart_dns(site):

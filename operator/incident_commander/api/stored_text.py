@@ -172,9 +172,9 @@ def read_brief(hypothesis: Hypothesis) -> Brief:
     return Brief(symptom=symptom[:256], cause=cause[:1024], suspect=hypothesis.object)
 
 
-def parse_changed_object(hypothesis: Hypothesis) -> str:
+def parse_changed_object(facts: Mapping[str, str]) -> str:
     """Return the ``Kind/name`` with which the signed fact ``suspectedChange`` begins, or an empty string."""
-    return hypothesis.facts.get("suspectedChange", "").partition(" ")[0]
+    return facts.get("suspectedChange", "").partition(" ")[0]
 
 
 def strip_shared_cause_advice(message: str) -> str:

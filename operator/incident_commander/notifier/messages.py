@@ -347,7 +347,8 @@ def _select_evidence(incident: Incident, message: str, *, cites: bool) -> Iterat
         (item for item in new.values() if item.kind in _PREFERRED_EVIDENCE),
         key=lambda item: _PREFERRED_EVIDENCE.index(item.kind),
     )
-    for citation in (preferred or [*new.values()])[:_MAX_EVIDENCE_LINES]:
+    is_explained = best is not None and best.explanation is not None  # A bare field value would add nothing.
+    for citation in (preferred if preferred or is_explained else [*new.values()])[:_MAX_EVIDENCE_LINES]:
         yield f"{_truncate_middle(' '.join(citation.value.split()))} ({describe_source(citation)})"
     # Last, so that trimming drops a user's text before any evidence.
     for match in (incident.status.rule_matches or [])[:1]:

@@ -20,6 +20,7 @@ from incident_commander.cli.diagnose.markdown import report_markdown
 from incident_commander.evidence._causes.facts import FixResult
 from incident_commander.evidence._causes.table import explain_result
 from incident_commander.evidence.redaction.tenancy import confine_to_namespaces
+from incident_commander.history.words.citations import quote_error
 from incident_commander.history.words.headline import build_headline
 from incident_commander.views._brief import build_brief
 from incident_commander.views._summary import summarise
@@ -118,3 +119,12 @@ def test_the_revert_of_a_scaling_names_the_replicas() -> None:
 def test_an_approval_request_gives_each_reason_once() -> None:
     reasons = ("it reverts a, which may be deliberate", "it is slow", "it reverts b, which may be deliberate")
     assert format_approval_reason(*reasons, "it is slow") == f"{reasons[0]}; it is slow; it reverts b"
+
+
+def test_an_unexplained_error_is_quoted_once_and_the_next_step_opens_its_log() -> None:
+    error = ERROR.model_copy(update={"ref": "Pod/shop/web-6d4b75cb6d-x7k2p/proxy", "value": '"GET / HTTP/1.1" 503 6'})
+    explanation = Explanation(certainty=Certainty.NOT_IDENTIFIED, error=error)
+    brief = Brief(cause=f"it reports {quote_error(error)}")
+    summary = summarise(vary(cause=Cause.UNKNOWN, facts={}, brief=brief, explanation=explanation))
+    assert summary.cause.count("503") == 1
+    assert "`kubectl logs web-6d4b75cb6d-x7k2p -n shop -c proxy --tail=200`" in summary.next

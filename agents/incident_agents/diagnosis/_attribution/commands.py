@@ -76,6 +76,10 @@ def _iter_plain_advice(change: Change, revert: Revert) -> Iterator[tuple[str, st
     main, namespace = change.main_edit, change.main_edit.object.namespace or ""
     if main.helm_release and main.author == "helm" and change.is_current:
         yield "Roll back the Helm upgrade{if}", shlex.join(("helm", "rollback", main.helm_release, "-n", namespace))
+    if change.kind is ChangeKind.SECRET and main.verb == "edited" and not revert.writes:
+        action = f"Restore {main.object.short_ref} manually{{if}}, and restart the pods that read it"
+        yield f"{action}. The operator has no copy of its previous values", ""
+        return
     if revert.obstacles and not revert.writes and main.verb != "created":
         yield f"Restore {main.object.short_ref} manually{{if}}: {revert.obstacles[0]}", ""
         return

@@ -12,11 +12,13 @@ from incident_agents.diagnosis._failure.scope import describe_scope
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_commander.api.statement import Certainty, Citation, Explanation
+from incident_commander.api.stored_text import parse_changed_object
 from incident_commander.evidence import citing
 from incident_commander.evidence._causes.table import explain_row, judge_cause
-from incident_commander.planning._change_steps import SUSPECTED_CHANGE
 
 _MAX_LENGTH = 256
+_CHANGE_SUBCOMMANDS = {"Job": ("logs",), "Secret": ("describe",)}
+"""For the kinds whose effect the change journal does not show."""
 
 
 def explain_finding(case: Case, finding: Finding, ranked: Sequence[Finding]) -> Explanation:
@@ -46,12 +48,21 @@ def _build_command(finding: Finding, error: Citation | None) -> str:
     return next((command for command in commands if len(command) <= _MAX_LENGTH), "")
 
 
+def _iter_change_commands(finding: Finding) -> Iterator[Sequence[str]]:
+    """Yield the command that shows what a suspected change did. The changed object need not be the failing one."""
+    changed = parse_changed_object(finding.facts)
+    for source in (c.source for c in finding.evidence if f"{c.source.kind}/{c.source.name}" == changed):
+        location = ("-n", source.namespace) if source.namespace else ()
+        yield *_CHANGE_SUBCOMMANDS.get(source.kind, ("incident", "changes")), changed, *location
+    if changed and finding.object and finding.object.namespace:
+        yield "incident", "changes", changed, "-n", finding.object.namespace
+
+
 def _iter_commands(finding: Finding, error: Citation | None) -> Iterator[Sequence[str]]:
     """Yield the arguments of read-only commands that show the finding's evidence, the most specific first."""
     subject, pod = finding.object, finding.facts.get("pod")
     namespace = ("-n", subject.namespace) if subject and subject.namespace else ()
-    if subject and SUSPECTED_CHANGE in finding.facts:
-        yield "incident", "changes", subject.short_ref, *namespace
+    yield from _iter_change_commands(finding)
     if pod and finding.cause.record.resource == "cpu":
         yield "top", "pod", pod, *namespace, "--containers"
     for source in (citation.source for citation in filter(None, (error, *finding.evidence)) if citation.source.name):

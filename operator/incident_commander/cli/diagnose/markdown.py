@@ -12,7 +12,7 @@ from incident_commander.api._certainty import (
 )
 from incident_commander.api.statement import Hypothesis
 from incident_commander.cli.diagnose.sections import iter_sections
-from incident_commander.cli.diagnose.words import NOT_IDENTIFIED, VERDICTS, format_consequences
+from incident_commander.cli.diagnose.words import VERDICTS, format_consequences
 from incident_commander.cli.render.text import format_datetime, to_printable
 from incident_commander.history.words._explanation import list_explanation_rows
 from incident_commander.history.words.markdown import escape_markdown, format_code
@@ -33,7 +33,6 @@ def _render_explanation(hypothesis: Hypothesis) -> Iterator[str]:
 def _render_lines(report: Report) -> Iterator[str]:
     yield from (f"## {VERDICTS[report.verdict]}: {escape_markdown(report.headline)}", "")
     if report.unexplained is not None:
-        yield from (NOT_IDENTIFIED, "")
         yield from _render_explanation(report.unexplained)
     if report.roots:
         first, step = report.roots[0], report.roots[0].next_step

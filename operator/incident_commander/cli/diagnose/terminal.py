@@ -24,7 +24,7 @@ from incident_commander.api.statement import Certainty, Citation, CitationKind, 
 from incident_commander.api.stored_text import parse_series_ref
 from incident_commander.cli.diagnose.requested_target import NOT_PASTED
 from incident_commander.cli.diagnose.sections import Line, format_time, iter_sections
-from incident_commander.cli.diagnose.words import NOT_IDENTIFIED, VERDICTS, format_consequences
+from incident_commander.cli.diagnose.words import VERDICTS, format_consequences
 from incident_commander.cli.render.text import format_datetime, styled, to_printable
 from incident_commander.evidence.changes import Change
 from incident_commander.evidence.collect.gaps import Gap, format_names, shorten_gap
@@ -97,7 +97,6 @@ def _render_row(mark: str, text: Text) -> Table:
 def _render_verdict(report: Report, *, wide: bool = False) -> Iterator[RenderableType]:
     yield Text.assemble((f"{VERDICTS[report.verdict]}: ", _STYLE[report.verdict]), styled(report.headline, "bold"))
     if report.unexplained is not None:
-        yield Text(NOT_IDENTIFIED)
         yield from _render_explanation(report.unexplained, report.headline)
     if report.lead is not None:
         yield Text.assemble(("Next: ", "bold yellow"), styled(report.lead.next_step.text))

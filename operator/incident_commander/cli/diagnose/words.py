@@ -13,7 +13,6 @@ VERDICTS = {
     Verdict.UNKNOWN: "Unknown",
     Verdict.INCONCLUSIVE: "Inconclusive",
 }
-NOT_IDENTIFIED = "The cause is not identified."
 _NAMES = {"logLines": "log lines", "metrics": "series"}
 
 

@@ -58,6 +58,7 @@ def find_error(hypothesis: Hypothesis, shown: str) -> Citation | None:
     errors = list(filter(None, [explanation.error])) if explanation else _list_stored_errors(hypothesis)
     messages = (extract_message(error.value).rstrip(".") for error in errors)
     is_quoted = any(text[:_MIN_OVERLAP] in shown or text[-_MIN_OVERLAP:] in shown for text in messages)
+    is_quoted = is_quoted or any(quote_error(error) in shown for error in errors)
     return None if is_quoted else next(iter(errors), None)
 
 

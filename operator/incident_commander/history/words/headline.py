@@ -127,7 +127,7 @@ def _describe_problem(incident: Incident, subject: str) -> str:
 
 def _locate(suspect: Hypothesis, subject: str) -> str:
     """Say whether the cause is in ``subject`` or only affects it. A change is in the object that was changed."""
-    if changed := parse_changed_object(suspect):
+    if changed := parse_changed_object(suspect.facts):
         return f" in {subject}" if changed == subject else f" in {changed}, affecting {subject}"
     is_remote = suspect.cause in _DEPENDENCY_CAUSES or (suspect.object and suspect.object.short_ref != subject)
     return f"{', affecting' if is_remote else ' in'} {subject}"

@@ -37,8 +37,8 @@ def summarise(incident: Incident, program: str = "kubectl incident", obstacle: s
     facts = read_facts(subject)
     step = find_row(NEXT_STEP_TABLE, facts).rule
     cause = _render(incident, describe_cause(subject))
-    advice, *details = filter(None, describe_step(step, subject))
-    next_step = _render(incident, [_strip_repeated_cause(advice, cause), describe_placeholders(advice), *details])
+    parts = ((_strip_repeated_cause(text, cause), describe_placeholders(text)) for text in describe_step(step, subject))
+    next_step = _render(incident, [sentence for part in parts for sentence in part])
     options = (_render(incident, [option]) for option in iter_options(step, facts, subject) if option)
     return Summary(
         problem=_render(incident, describe_problem(subject), _MAX_PROBLEM_LENGTH),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 
 from incident_commander.api._certainty import (
@@ -15,8 +16,9 @@ from incident_commander.api.incident import Incident, StepRecord
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import Certainty, CitationKind, Hypothesis
+from incident_commander.api.statement import Certainty, CitationKind, CitedSource, Hypothesis
 from incident_commander.api.stored_text import mentions_command, read_brief, strip_readiness_note, strip_rejected_plans
+from incident_commander.evidence.queries import pod_pattern
 from incident_commander.history.attention import list_follow_ups, list_revert_commands
 from incident_commander.history.reports.verdicts import get_applied_attempt
 from incident_commander.history.words.git import describe_git_follow_up
@@ -138,7 +140,23 @@ def suggest_inspection(subject: Subject, ref: TargetRef | None) -> str:
     if _may_lack_logs(subject):
         events = shlex.join(("kubectl", "get", "events", "-n", ref.namespace or "", "--field-selector", "type=Warning"))
         return f"see why its pods fail with `{events}`"
-    return f"read its latest errors with {format_kubectl('logs', ref)}"
+    return _suggest_error_context(subject, ref) or f"read its latest errors with {format_kubectl('logs', ref)}"
+
+
+def _suggest_error_context(subject: Subject, ref: TargetRef) -> str:
+    """Point to the log that has the quoted error, if it is the object's. A fix may have replaced its pod."""
+    explanation = subject.lead.explanation if subject.lead else None
+    source = explanation.error.source if explanation and explanation.error else CitedSource()
+    if not (
+        source.container
+        and source.namespace == ref.namespace
+        and re.fullmatch(pod_pattern(ref.kind, ref.name), source.name)
+    ):
+        return ""
+    pod = ref.short_ref.lower() if subject.incident.status.execution.attempts else source.name
+    extent = "--previous" if source.is_previous and pod == source.name else "--tail=200"
+    command = shlex.join(("kubectl", "logs", pod, "-n", source.namespace, "-c", source.container, extent))
+    return f"find the call or input that fails in {ref.short_ref} from the lines around that error: `{command}`"
 
 
 def _may_lack_logs(subject: Subject) -> bool:

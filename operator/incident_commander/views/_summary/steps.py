@@ -182,7 +182,7 @@ def _fix_cause(subject: Subject) -> list[str]:
 
 
 def _look_further(subject: Subject) -> list[str]:
-    return [f"that cause may not be the only one: {_inspect_suspect(subject)}"]
+    return ["that cause may not be the only one", _inspect_suspect(subject)]
 
 
 def _examine_harm(subject: Subject) -> list[str]:

@@ -136,5 +136,6 @@ def _explain_missing_fix(subject: Subject, change: str) -> list[str]:
     if rejected and list_open_reverts(subject):
         return [f"{change}, because only a user may revert this change"]
     is_unsure = subject.reason == Reason.CAUSE_UNKNOWN or (subject.coincidence and not subject.is_cause_likely)
-    why = "it is not sure of the cause" if is_unsure else "it has no fix that it may apply"
+    doubt = "it is not sure of the cause" if subject.suspect else "it has found no cause to fix"
+    why = doubt if is_unsure else "it has no fix that it may apply"
     return [f"{change}, because {why}"]

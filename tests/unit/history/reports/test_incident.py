@@ -110,7 +110,7 @@ def test_what_is_supposed_to_be_the_cause_is_told_once() -> None:
     status = {"hypotheses": [unknown], "message": message, "plan": None, "timeline": [entry]}
     text = render_markdown(told(ended(Outcome.ESCALATED, Phase.ESCALATED, **status)))
     assert text.count("the evidence names no cause") == 1
-    assert "it is not sure of the cause" in text
+    assert "it has found no cause to fix" in text
 
 
 def test_a_plan_that_waits_for_a_person_says_until_when_and_how_to_decide() -> None:
