@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 
+from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FixVerdict
 from incident_commander.api.causes import Cause
@@ -13,6 +14,8 @@ from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
 from incident_commander.api.statement import Certainty
+from incident_commander.evidence.collect.gatherer import gather
+from incident_commander.history.changes.memory import Memory
 from incident_commander.history.memory import build_pattern
 from incident_commander.views._summary import summarise
 from incident_rehearsal.behaviour import Behaviour
@@ -61,9 +64,9 @@ class VendorShop(Shop):
     def patch(self, kind, name="web", **patch):
         self.world.api.change(kind, "shop", name, lambda old: merge(old, patch), manager="kubectl-patch")
 
-    def release(self, mode="new"):
+    def release(self, mode="new", **fields):
         (container,) = self.world.api.get(kinds.DEPLOYMENT, "shop", "web")["spec"]["template"]["spec"]["containers"]
-        containers = [container | {"env": [{"name": "MODE", "value": mode}]}]
+        containers = [container | fields | {"env": [{"name": "MODE", "value": mode}]}]
         self.patch(kinds.DEPLOYMENT, spec={"template": {"spec": {"containers": containers}}})
 
     def fail(self, fails=lambda _: True):
@@ -150,6 +153,41 @@ async def test_users_own_revert_is_ruled_out_only_if_it_was_measured(seconds, is
     status = await shop.reach(Phase.AWAITING_APPROVAL, Phase.ESCALATED)
     assert any("revertCommand" in h.facts for h in status.hypotheses) is not is_measured, describe(status)
     assert any("revertResult" in h.facts for h in status.hypotheses) is is_measured, describe(status)
+
+
+async def test_diagnose_advises_no_revision_that_failed_too():
+    shop = await VendorShop(TwoSeverities(for_seconds=900).with_known_names()).wait(600)
+    for step, pause in ((shop.release, 20), (shop.fail, 90), (lambda: shop.release("fast"), 120), (shop.release, 60)):
+        step()
+        await shop.wait(pause)
+    cluster, clock = shop.world.cluster(), shop.world.clock
+    history = Memory(cluster, clock.now, "incident-commander")
+    evidence = await gather(
+        None, cluster=cluster, metrics=shop.world.metrics(), clock=clock, namespace="shop", history=history
+    )
+    facts = {name for hypothesis in diagnose(evidence, None, clock.now()).hypotheses for name in hypothesis.facts}
+    assert facts & {"revertResult", "revertCommand", "servedRevision"} == {"revertResult"}
+
+
+class CrashingShop(VendorShop):
+    _run = Shop._run
+
+
+@pytest.mark.parametrize("has_old_image", [True, False])
+async def test_rollback_of_crashing_pods_refutes_the_release_only_if_the_old_image_ran(has_old_image):
+    shop = CrashingShop()
+    shop.patch(kinds.DEPLOYMENT, spec={"strategy": {"type": "Recreate", "rollingUpdate": None}})
+    await shop.wait(700)
+    shop.release("fast", image=f"{shop.web.repository}:1.1")
+    await shop.reach(Phase.AWAITING_APPROVAL)
+    shop.has_fault = has_old_image
+    if not has_old_image:
+        image, _ = shop.world.registry.pull(f"{shop.web.repository}:1.1")
+        shop.world.registry.publish(replace(image, tags=frozenset({"1.1"})))
+    await shop.approve()
+    refuted = list_certain(shop.incident.status, Certainty.REFUTED)
+    assert refuted == [Cause.CRASH_AFTER_ROLLOUT] * has_old_image, describe(shop.incident.status)
+    assert ("Refuted: the change to Deployment/web" in summarise(shop.incident).cause) is has_old_image
 
 
 async def test_later_failure_may_get_the_same_revert():

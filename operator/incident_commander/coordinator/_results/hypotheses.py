@@ -86,7 +86,7 @@ def describe_change(tested: Hypothesis | None, plan: Plan) -> str:
     """Describe the change that the plan reverted."""
     if tested is not None and tested.cause is Cause.HARMFUL_CHANGE:
         return _state_cause(tested)
-    return f"{list_editing_steps(plan)[0].target.short_ref} was changed"
+    return f"the change to {list_editing_steps(plan)[0].target.short_ref}"
 
 
 def _state_cause(hypothesis: Hypothesis) -> str:
@@ -141,8 +141,11 @@ def _recall(revert: FailedRevert) -> Hypothesis:
 def _judge(hypothesis: Hypothesis, revert: FailedRevert) -> Hypothesis:
     remedy = {"remedy": advise_after_revert(is_still_suspected=revert.is_still_suspected)}
     facts = dict([*(remedy | drop_revert_facts(hypothesis.facts) | remedy).items()][:MAX_FACTS])
-    result = FixResult.LASTING if revert.is_still_suspected else FixResult.UNCHANGED
-    return _explain(hypothesis.model_copy(update={"facts": facts}), result)
+    if revert.is_still_suspected:
+        return _explain(hypothesis.model_copy(update={"facts": facts}), FixResult.LASTING)
+    # Only the change is refuted, not the symptom with which an analyser's summary begins.
+    brief = read_brief(hypothesis).model_copy(update={"cause": revert.change})
+    return _explain(hypothesis.model_copy(update={"facts": facts, "brief": brief}), FixResult.UNCHANGED)
 
 
 def _withdraw_rollback(hypothesis: Hypothesis, revert: FailedRevert) -> Hypothesis:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from incident_commander.actions._restore.span import is_retry
+from incident_commander.api._certainty import is_likely
 from incident_commander.api._reverts import MAX_FAILED_REVERTS, FailedRevert
 from incident_commander.api.incident import Attempt, CheckResult, Verification
 from incident_commander.api.plan import Plan
@@ -34,19 +35,20 @@ def record_revert_result(view: View, draft: Draft, verification: Verification, s
     tested = find_tested(status.hypotheses, plan, edits) or build_change_hypothesis(plan, edits)
     if result is FixResult.RECOVERED and tested is not None:
         record_confirmed(draft, tested)
-    if result in FixResult.UNTESTED | FixResult.RECOVERED:
+    if result is not FixResult.UNCHANGED:
         return
     objects = [str(step.target) for step in list_editing_steps(plan)]
     related = (h for h in status.hypotheses if h is tested or str(h.object) in objects)
-    if any(fact in hypothesis.facts for hypothesis in related for fact in MIGRATION_FACTS):
-        result = FixResult.LASTING
+    may_have_migrated = any(fact in hypothesis.facts for hypothesis in related for fact in MIGRATION_FACTS)
+    # If the earlier state now works worse than a likely cause, that change may have altered what it relied on.
+    is_incompatible = state.effect is Effect.WORSE and tested is not None and is_likely(tested)
     revert = FailedRevert(
         change=describe_change(tested, plan),
         objects=objects,
         field_digests=digest_fields(plan),
         applied_at=attempt.started_at,
         measured_at=view.now,
-        is_still_suspected=result is FixResult.LASTING,
+        is_still_suspected=may_have_migrated or is_incompatible,
     )
     draft.set(failed_reverts=[*(status.failed_reverts or ()), revert][-MAX_FAILED_REVERTS:])
     record_failed(draft, tested, revert)
@@ -65,9 +67,7 @@ def _assess_result(verification: Verification, state: OutageState, attempt: Atte
     has_failed = verification.result is CheckResult.FAIL and verification.effect is not None
     if not (has_failed and state.change is Change.IN_EFFECT and _have_pods_run(attempt, seen)):
         return FixResult.UNTESTED
-    # If the earlier state now works worse than the changed one, something that it relied on is no longer the same.
-    results = {Effect.UNCHANGED: FixResult.UNCHANGED, Effect.WORSE: FixResult.LASTING}
-    return results.get(state.effect, FixResult.UNTESTED)
+    return FixResult.UNCHANGED if state.effect in Effect.UNCHANGED | Effect.WORSE else FixResult.UNTESTED
 
 
 def _have_pods_run(attempt: Attempt, seen: Observation) -> bool:
