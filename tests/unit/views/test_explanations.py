@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -128,3 +129,10 @@ def test_an_unexplained_error_is_quoted_once_and_the_next_step_opens_its_log() -
     summary = summarise(vary(cause=Cause.UNKNOWN, facts={}, brief=brief, explanation=explanation))
     assert summary.cause.count("503") == 1
     assert "`kubectl logs web-6d4b75cb6d-x7k2p -n shop -c proxy --tail=200`" in summary.next
+
+
+def test_the_confirming_command_of_a_paste_invents_no_container(tmp_path: Path) -> None:
+    command = "kubectl logs web-6d4b75cb6d-x7k2p -n shop --previous"
+    paste = tmp_path / "paste.txt"
+    paste.write_text(f'$ {command}\nFATAL: password authentication failed for user "web"\n')
+    assert command in Stage.of(escalate()).run("diagnose", str(paste)).out

@@ -15,6 +15,7 @@ from incident_commander.api.statement import Certainty, Citation, Explanation
 from incident_commander.api.stored_text import parse_changed_object
 from incident_commander.evidence import citing
 from incident_commander.evidence._causes.table import explain_row, judge_cause
+from incident_commander.ports.recording import UNNAMED
 
 _MAX_LENGTH = 256
 _CHANGE_SUBCOMMANDS = {"Job": ("logs",), "Secret": ("describe",)}
@@ -43,8 +44,9 @@ def _describe_scope(case: Case) -> str:
 
 
 def _build_command(finding: Finding, error: Citation | None) -> str:
-    """Return the first command that fits the field, because a truncated one would not run."""
-    commands = (shlex.join(("kubectl", *arguments)) for arguments in _iter_commands(finding, error))
+    """Return the first command that would run: it fits the field, and needs no name that a paste omits."""
+    named = (args for args in _iter_commands(finding, error) if not any(UNNAMED in arg.split("/") for arg in args))
+    commands = (shlex.join(("kubectl", *arguments)) for arguments in named)
     return next((command for command in commands if len(command) <= _MAX_LENGTH), "")
 
 
@@ -68,14 +70,8 @@ def _iter_commands(finding: Finding, error: Citation | None) -> Iterator[Sequenc
     for source in (citation.source for citation in filter(None, (error, *finding.evidence)) if citation.source.name):
         location = ("-n", source.namespace) if source.namespace else ()
         if source.container:
-            yield (
-                "logs",
-                source.name,
-                *location,
-                "-c",
-                source.container,
-                "--previous" if source.is_previous else "--tail=200",
-            )
+            container = () if source.container == UNNAMED else ("-c", source.container)
+            yield "logs", source.name, *location, *container, "--previous" if source.is_previous else "--tail=200"
         yield "describe", f"{source.kind}/{source.name}", *location
     if subject:
         yield "describe", subject.short_ref, *namespace

@@ -108,7 +108,7 @@ def _render_verdict(report: Report, *, wide: bool = False) -> Iterator[Renderabl
         summary, effects = _strip_namespace(summary, report), _strip_namespace(effects, report)
     summary = summary if wide else shorten_clauses(summary, _MAX_SUMMARY_LENGTH)
     yield Text.assemble((f"{describe_certainty(first.cause).capitalize()}: ", "bold"), styled(summary))
-    yield from _render_explanation(first.cause, summary)
+    yield from _render_explanation(first.cause, f"{summary} {first.next_step.command if first.next_step else ''}")
     if effects:
         yield Text.assemble(("Explains: ", "bold"), styled(effects, limit=limit))
     if first.to_change is not None:
@@ -126,7 +126,7 @@ def _render_verdict(report: Report, *, wide: bool = False) -> Iterator[Renderabl
 def _render_explanation(hypothesis: Hypothesis, shown: str) -> Iterator[Text]:
     for label, text in list_explanation_rows(hypothesis, shown):
         yield Text.assemble((f"{label}: ", "bold"), styled(text))
-    if command := read_confirming_command(hypothesis):
+    if (command := read_confirming_command(hypothesis)) not in shown:
         yield Text("Check with:", style="bold yellow")
         yield _render_command(command)
 
