@@ -9,7 +9,7 @@ from pathlib import Path
 
 from e2e.cluster.parts import images, layout
 from e2e.cluster.parts.progress import step, watch
-from e2e.reference.cases import Case
+from e2e.reference.cases import HERE, Case
 
 RELOADER_IMAGE = "docker.io/local/prometheus-config-reloader:1"
 _MONITORING_IMAGES = {
@@ -53,6 +53,7 @@ def load_app_image(folder: Path) -> None:
     repository = f"docker.io/local/reference-{folder.name}"
     if f"{repository}:1" not in images.loaded():
         with tempfile.TemporaryDirectory() as context:
+            shutil.copy(HERE / "noise", context)
             shutil.copytree(folder, context, dirs_exist_ok=True)
             if (folder / "prepare").exists():
                 with step(f"files for {repository}"):

@@ -6,3 +6,5 @@ RUN apt-get update \
     && mv unpacked/usr/bin/* /usr/local/bin/ \
     && rm -rf /tmp/* /var/lib/apt/lists/*
 USER 1000:1000
+COPY noise /noise/etcd
+ENV PATH=/noise:$PATH

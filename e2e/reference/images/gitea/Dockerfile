@@ -8,3 +8,5 @@ RUN apt-get update \
     && install --directory --owner git --group git /usr/share/gitea-seed \
     && runuser --user git -- /usr/local/bin/seed /usr/share/gitea-seed
 USER 1000:1000
+COPY noise /noise/gitea
+ENV PATH=/noise:$PATH NOISE_LINES_PER_SECOND=200

@@ -2,3 +2,5 @@
 FROM docker.io/library/python:3.11-slim-bookworm
 COPY hotrod jaeger-all-in-one /usr/local/bin/
 USER 1000:1000
+COPY noise /noise/hotrod
+ENV PATH=/noise:$PATH

@@ -6,3 +6,5 @@ FROM scratch
 COPY --from=build /out /
 COPY seed /bin/
 USER 1000:1000
+COPY noise /noise/docker-registry
+ENV PATH=/noise:/bin

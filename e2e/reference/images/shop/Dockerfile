@@ -6,3 +6,5 @@ FROM scratch
 COPY --from=build /out /
 COPY --chown=1000:1000 Caddyfile index.html start-catalog /app/
 USER 1000:1000
+COPY noise /noise/caddy
+ENV PATH=/noise:/bin

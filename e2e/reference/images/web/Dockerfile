@@ -16,3 +16,5 @@ ENV PATH=/usr/lib/postgresql/15/bin:/usr/sbin:/usr/bin:/sbin:/bin LANG=C.UTF-8 P
 USER 1000:1000
 # Copying an empty database cluster costs less CPU than running initdb in every copy of the application.
 RUN initdb --no-sync --username postgres --auth trust --wal-segsize 1 /home/app/pgdata
+COPY noise /noise/gunicorn
+ENV PATH=/noise:$PATH
