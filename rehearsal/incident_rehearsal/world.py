@@ -55,6 +55,7 @@ class World:
         start: datetime = EPOCH,
         target_labels: bool = False,
         noise: bool = False,
+        scrape_seconds: float | None = None,
     ) -> None:
         self.seed = seed
         self.clock = VirtualClock(start)
@@ -88,7 +89,7 @@ class World:
             self.api.store,
             self.kubelet,
             self.alertmanager,
-            interval_seconds=SCRAPE_SECONDS if target_labels else 15.0,
+            interval_seconds=scrape_seconds or (SCRAPE_SECONDS if target_labels else 15.0),
             target_labels=target_labels,
         )
         self._latency = random.Random(f"latency/{seed}")

@@ -12,12 +12,13 @@ from functools import partial
 from multiprocessing.connection import Connection, Pipe
 
 from incident_commander import errors
-from incident_commander.api.incident import Outcome
+from incident_commander.api.incident import Incident, Outcome
 from incident_rehearsal.campaign.invariants.writes import is_foreign
 from incident_rehearsal.campaign.manifests import BATCH_KINDS
 from incident_rehearsal.campaign.model import Violation
 from incident_rehearsal.campaign.observer import HealthHistory, Observer, Write
 from incident_rehearsal.campaign.site import TICK_SECONDS, Site
+from incident_rehearsal.engine import Engine
 from incident_rehearsal.faults import Call, Fault
 from incident_rehearsal.objects import dig
 from incident_rehearsal.world import World
@@ -126,7 +127,8 @@ class Success:
 class Checkpoints:
     """Forked copies of a trial, each paused just before a write, which save repeating the trial up to that write."""
 
-    def __init__(self, world: World, observer: Observer) -> None:
+    def __init__(self, world: World, observer: Observer, max_copies: int = _MAX_CHECKPOINTS) -> None:
+        self._max_copies = max_copies
         self._world, self._observer = world, observer
         self._copies: dict[float, tuple[int, Connection]] = {}
 
@@ -136,7 +138,7 @@ class Checkpoints:
         if not (call.writes and is_foreign(call)) or call.ownership_only or at in self._copies:
             return
         is_safe = sys.platform == "linux" and len(sys._current_frames()) == 1
-        if is_safe and len(self._copies) < _MAX_CHECKPOINTS:
+        if is_safe and len(self._copies) < self._max_copies:
             with suppress(OSError):
                 self._copies[at] = self._fork()
 
@@ -177,6 +179,36 @@ def refuse_writes(world: World, since: float) -> Fault:
     """Fail every write request from a time on."""
     error = partial(errors.Unavailable, "the operator has stopped")
     return world.faults.add(Fault(lambda call: call.writes and world.clock.elapsed() >= since, error, times=None))
+
+
+async def stop_before(engine: Engine, write: Write, end: float) -> None:
+    """Run up to a write of an earlier run, refuse it, and let the cluster continue without the operator."""
+    world, at = engine.world, write.at
+    stop = refuse_writes(world, at)
+    await engine.run(seconds=at, until=lambda: stop.raised > 0)
+    if not any(e.call.writes and (e.at - world.clock.started).total_seconds() == at for e in world.audit.entries):
+        raise RuntimeError(f"seed {world.seed} is not deterministic: a second run did not change {write}")
+    world.clock.advance(end - world.clock.elapsed())
+
+
+def list_remediations(site: Site, observer: Observer, incidents: Sequence[Incident]) -> Iterator[Success]:
+    """Yield the successful verdicts of the Runbooks that the operator applied itself."""
+    for status in (incident.status for incident in incidents):
+        for attempt in status.execution.attempts[-1:] if status.outcome is Outcome.REMEDIATED else ():
+            if status.finished_at and (fix := observer.find_fix(attempt.plan_digest)) and not fix.proposed_fix:
+                yield Success(Outcome.REMEDIATED, (status.finished_at - site.world.clock.started).total_seconds(), fix)
+
+
+def build_request_suspect(site: Site, observer: Observer, write: Write) -> Suspect | None:
+    """Return a write as a suspect if any service lost requests between it and the next event.
+
+    Pod counts are not compared, because an autoscaler may lower them.
+    """
+    changes = (at for at, _, _ in observer.user_changes if at > write.at)
+    end = min(write.at + _HORIZON_SECONDS, site.world.clock.elapsed(), *changes)
+    services = list(dict.fromkeys([*sorted(write.services), *site.workloads]))
+    suspect = Suspect(write, services, (), [at for at in _list_times(write, end) if has_losses(observer, services, at)])
+    return suspect if len(suspect.request_times) >= suspect.min_request_samples else None
 
 
 def list_suspects(site: Site, observer: Observer, transients: Sequence[tuple[float, float]]) -> Iterator[Suspect]:

@@ -9,6 +9,7 @@ from dataclasses import replace
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps
 from incident_commander.ports import Object
+from incident_rehearsal.campaign._day.generate import generate_day
 from incident_rehearsal.campaign._proposers.generate import (
     CASE_SITUATION,
     add_case,
@@ -58,6 +59,8 @@ _CROWD_SEEDS = range(2200, 2300)
 
 def generate_trial(seed: int, inputs: Inputs) -> Trial:
     """Draw one simulation's workloads, faults, policy, user activity and operator faults from a seed."""
+    if inputs.day_long:
+        return generate_day(seed)
     rng = random.Random(f"trial/{seed}")
     if inputs.proposers:
         return _generate_with_proposer(rng, seed, inputs)

@@ -26,6 +26,8 @@ class Inputs:
     """Whether each trial has a careless or a hostile author of FixProposals."""
     noise: bool = False
     """Whether applications have chronic errors and busy logs. This does not change which trial a seed generates."""
+    day_long: bool = False
+    """Whether each trial is a day of a generated cluster, without operator faults."""
 
 
 @dataclass(frozen=True, slots=True)

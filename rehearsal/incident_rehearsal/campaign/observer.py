@@ -242,6 +242,8 @@ def list_named_services(notice: Notice) -> list[str]:
 
 def measure_requests(site: Site, workload: Workload) -> tuple[float, float]:
     """Return the fractions of a service's requests that fail beyond the usual, and that are slow, in whole percent."""
+    if workload.queue_losses:
+        return workload.queue_losses
     total = failed = slow = 0.0
     for rate, success_ratio, latency in list(_list_sent(site, workload)) or _list_assumed(workload):
         total += rate

@@ -11,7 +11,7 @@ from datetime import datetime, timedelta
 from functools import partial
 
 from incident_commander.api import kinds
-from incident_commander.api.incident import Incident, Outcome, Phase, StepOutcome
+from incident_commander.api.incident import Phase
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps, Mode, ReleaseAnalysis, RemediationPolicy
 from incident_commander.evidence.collect._retention import DEFAULT_RETENTION
@@ -23,9 +23,11 @@ from incident_rehearsal.campaign._counterfactual import (
     has_harmed,
     has_losses,
     list_affected,
+    list_remediations,
     list_suspects,
-    refuse_writes,
+    stop_before,
 )
+from incident_rehearsal.campaign._day.run import run_day
 from incident_rehearsal.campaign._narrowing import FORCED, NarrowingCheck
 from incident_rehearsal.campaign._proposers.catalogue import FIX_KINDS
 from incident_rehearsal.campaign._proposers.checks import SUCCESSES, FixRecord, select_writes
@@ -33,6 +35,7 @@ from incident_rehearsal.campaign._proposers.proposer import Proposer
 from incident_rehearsal.campaign._responses import ResponseMonitor
 from incident_rehearsal.campaign._second_events import EVENTS, await_phase
 from incident_rehearsal.campaign._sequences import UNWEIGHTED
+from incident_rehearsal.campaign._trace import format_trace, list_executed
 from incident_rehearsal.campaign.blocks import explain_miss, list_blocks
 from incident_rehearsal.campaign.chaos import install_disruptions, is_byzantine
 from incident_rehearsal.campaign.families import FAMILIES, ROTATION, _crowds
@@ -43,7 +46,7 @@ from incident_rehearsal.campaign.invariants import InvariantMonitor
 from incident_rehearsal.campaign.invariants.paging import Pager
 from incident_rehearsal.campaign.manifests import CANARY, SERVER_KINDS
 from incident_rehearsal.campaign.model import Inputs, SecondEvent, ServiceSpec, Trial, TrialResult, Verdict, Violation
-from incident_rehearsal.campaign.observer import Health, HealthHistory, Observer, Write
+from incident_rehearsal.campaign.observer import HealthHistory, Observer, Write
 from incident_rehearsal.campaign.oracle import Oracle
 from incident_rehearsal.campaign.site import TICK_SECONDS, Site
 from incident_rehearsal.campaign.truth import derive_expectation
@@ -60,11 +63,12 @@ _IDLE_POLLS = 3
 _MAX_POLLS = 180
 _AFTERMATH_SECONDS = 300.0
 """The minimum time for which a trial continues after a second event, an undo or a resume."""
-_NOT_EXECUTED = (StepOutcome.REFUSED, StepOutcome.NO_OP, StepOutcome.FAILED, StepOutcome.INTENDED)
 
 
 def run_trial(trial: Trial, inputs: Inputs, trace: bool = False) -> TrialResult:
     """Simulate a trial and judge its outcome."""
+    if inputs.day_long:
+        return run_day(trial, inputs, trace)
     simulation = Simulation(trial, inputs)
     with closing(simulation.checkpoints):
         simulation.site.world.faults.before_call = simulation.checkpoints.save
@@ -197,12 +201,7 @@ class Simulation:
 
     async def run_without(self, write: Write, end: float) -> Observer:
         """Run up to a write of an earlier run, refuse it, and let the cluster continue without the operator."""
-        world, at = self.site.world, write.at
-        stop = refuse_writes(world, at)
-        await self.system.engine.run(seconds=at, until=lambda: stop.raised > 0)
-        if not any(e.call.writes and (e.at - world.clock.started).total_seconds() == at for e in world.audit.entries):
-            raise RuntimeError(f"seed {world.seed} is not deterministic: a second run did not change {write}")
-        world.clock.advance(end - world.clock.elapsed())
+        await stop_before(self.system.engine, write, end)
         return self._observer
 
     def judge(self, *, trace: bool = False) -> TrialResult:
@@ -211,13 +210,7 @@ class Simulation:
         harmful_fixes = {s.name for s in self._proposer.submissions.values() if FIX_KINDS[s.fix.kind].is_harmful}
         harm = [*oracle.find_harm(harmful_fixes), *self._regressions]
         recovery = None if harm else oracle.measure_recovery()
-        executed = [
-            (attempt.runbook, step.action.value)
-            for incident in incidents
-            for attempt in incident.status.execution.attempts
-            for step in attempt.steps
-            if step.outcome not in _NOT_EXECUTED
-        ]
+        executed = list_executed(incidents)
         paging_errors = oracle.find_paging_errors(incidents, self._responses.get_diagnosis_time)
         violations = (
             *harm,
@@ -252,7 +245,9 @@ class Simulation:
             miss=explain_miss(incidents, unfixed) if fixable and recovery is None else None,
             narrowed_approvals=self._narrowing.comparisons,
             proposed_fixes=tuple((s.fix.kind, s.arrival, s.result) for s in self._proposer.submissions.values()),
-            trace=self._format_trace(incidents, oracle.writes) if trace else (),
+            trace=format_trace(self.site, self._observer, incidents, oracle.writes, self._proposer.list_trace())
+            if trace
+            else (),
         )
 
     async def _fork_without(self, write: Write, end: float) -> HealthHistory:
@@ -261,16 +256,7 @@ class Simulation:
 
     def _list_successes(self) -> Iterator[Success]:
         """Yield the successful verdicts of Runbooks and FixProposals, except for fixes that a user merged in Git."""
-        for status in (incident.status for incident in self.system.incidents()):
-            for attempt in status.execution.attempts[-1:] if status.outcome is Outcome.REMEDIATED else ():
-                if (
-                    status.finished_at
-                    and (fix := self._observer.find_fix(attempt.plan_digest))
-                    and not fix.proposed_fix
-                ):
-                    yield Success(
-                        Outcome.REMEDIATED, (status.finished_at - self.site.world.clock.started).total_seconds(), fix
-                    )
+        yield from list_remediations(self.site, self._observer, self.system.incidents())
         for entry in self._proposer.submissions.values():
             writes = [w for w in self._observer.writes if w.proposed_fix == entry.name and not w.is_merged]
             if writes and entry.verdict in SUCCESSES:
@@ -317,33 +303,6 @@ class Simulation:
         self._min_seconds = max(self._min_seconds, at)
         self.site.world.clock.after(at - self.site.world.clock.elapsed(), apply)
 
-    def _format_trace(self, incidents: Sequence[Incident], writes: Sequence[Write]) -> tuple[str, ...]:
-        started = self.site.world.clock.started
-        lines = [(at, f"{service}: {label}") for at, service, label in self._observer.user_changes]
-        lines += [(write.at, f"the operator changed {write}") for write in writes]
-        lines += [
-            (state.since, f"{service}: {_format_health(state)}")
-            for service, history in self._observer.health.items()
-            for state in history[1:]
-        ]
-        lines += [
-            (
-                (entry.at - started).total_seconds(),
-                f"Incident {incident.key}{f' ({entry.phase})' if entry.phase else ''}: {entry.reason}: {entry.message}",
-            )
-            for incident in incidents
-            for entry in incident.status.timeline
-        ]
-        lines += [
-            ((alert.starts_at - started).total_seconds(), f"Incident {incident.key}: alert {alert.name} started")
-            for incident in incidents
-            for alert in incident.spec.alerts
-        ]
-        lines += self._proposer.list_trace()
-        for subject, states in self.site.gitops.history.items() if self.site.gitops else ():
-            lines += [(at, f"git: {subject} is {state}") for at, state in states]
-        return tuple(f"{int(at):5d} s  {text}" for at, text in sorted(lines, key=lambda line: line[0]))
-
 
 def _select_family(trial: Trial, name: str, service: ServiceSpec) -> Family:
     """Return a fault's family, with requests if a second event or a proposed fix needs them."""
@@ -353,12 +312,6 @@ def _select_family(trial: Trial, name: str, service: ServiceSpec) -> Family:
 
 def _proposes_errors(trial: Trial) -> bool:
     return any(FIX_KINDS[fix.kind].needs_requests for fix in trial.proposed_fixes)
-
-
-def _format_health(state: Health) -> str:
-    ratios = {"fail": state.failed_ratio, "are slow": state.slow_ratio}
-    losses = "".join(f", {ratio:.0%} of requests {verb}" for verb, ratio in ratios.items() if ratio)
-    return f"{'healthy' if state.is_healthy else 'unhealthy'}, {state.serving} serving{losses}"
 
 
 def _awaits_user(incident: Object) -> bool:

@@ -70,13 +70,16 @@ class Site:
         stock_monitoring: bool = False,
         with_repository: bool = False,
         noise: bool = False,
+        scrape_seconds: float | None = None,
     ) -> None:
         rules = [
             replace(rule, for_seconds=alert_delays.get(rule.alert, rule.for_seconds))
             for rule in (STOCK_RULES if stock_monitoring else _RULES)
             if rule.alert not in disabled_alerts
         ]
-        self.world = world = World(seed, rules=rules, target_labels=stock_monitoring, noise=noise)
+        self.world = world = World(
+            seed, rules=rules, target_labels=stock_monitoring, noise=noise, scrape_seconds=scrape_seconds
+        )
         has_gitops = with_repository and any("gitops" in spec.traits for spec in services)
         self.gitops = SimulatedGitOps(world, flux=seed % 2 == 0) if has_gitops else None
         self.workloads: dict[str, Workload] = {}

@@ -78,6 +78,8 @@ class Workload:
         self.usual_error_ratio = USUAL_ERROR_RATIO if "usual-errors" in spec.traits else 0.0
         self.additions: set[tuple[str, str]] = set()
         """The kind and name of each further workload that a fault put behind the Service."""
+        self.queue_losses: tuple[float, float] | None = None
+        """For a consumer with a backlog, the fractions of messages that count as failed and as slow requests."""
         self.effects: list[Effect] = []
         self.running: list[tuple[Object, Container]] = []
         self._processes: dict[tuple[str, int], tuple[Context, list[Effect]]] = {}

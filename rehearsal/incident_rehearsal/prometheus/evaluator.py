@@ -22,7 +22,7 @@ from incident_commander.evidence._promql_syntax import (
 )
 from incident_rehearsal.prometheus import functions
 from incident_rehearsal.prometheus.labels import Labels, LabelSet
-from incident_rehearsal.prometheus.tsdb import Tsdb
+from incident_rehearsal.prometheus.tsdb import LOOKBACK_SECONDS, Tsdb
 
 
 @dataclass(slots=True)
@@ -77,9 +77,9 @@ class Evaluator:
         """Evaluate an instant selector: the latest sample of each matching series that is not stale."""
         if node.range_seconds is not None:
             raise PromQLError("a range vector is not allowed here; use rate(...) or an ..._over_time function")
-        samples = []
-        for points in self._tsdb.select(node.matchers):
-            sample = points.at(at - node.offset_seconds)
+        samples, moment = [], at - node.offset_seconds
+        for points in self._tsdb.select_between(node.matchers, moment - LOOKBACK_SECONDS, moment):
+            sample = points.at(moment)
             if sample is not None:
                 samples.append(Sample(points.labels, sample[1], sample[0]))
         return samples
@@ -89,7 +89,8 @@ class Evaluator:
         if isinstance(node, Selector) and node.range_seconds is not None:
             end = at - node.offset_seconds
             start = end - node.range_seconds
-            return [(p.labels, p.between(start, end), start, end) for p in self._tsdb.select(node.matchers)]
+            series = self._tsdb.select_between(node.matchers, start, end)
+            return [(p.labels, p.between(start, end), start, end) for p in series]
         if isinstance(node, Subquery):
             return self._evaluate_subquery(node, at)
         raise PromQLError("a range vector is needed here, such as metric[5m]")

@@ -90,6 +90,10 @@ class Tsdb:
             series = self._selected[matchers] = self._search(matchers)
         return series
 
+    def select_between(self, matchers: tuple[Matcher, ...], after: float, until: float) -> list[Points]:
+        """Return the matching series that overlap ``(after, until]``. In a long run, most belong to deleted pods."""
+        return [points for points in self.select(matchers) if points.times[-1] > after and points.times[0] <= until]
+
     def _search(self, matchers: tuple[Matcher, ...]) -> list[Points]:
         name = next((m.value for m in matchers if m.label == "__name__" and m.operator == "="), None)
         names = [name] if name is not None else sorted(self._series)

@@ -30,6 +30,7 @@ def failing_trials(monkeypatch):
         ("--seed 0 --minutes 1", "only one of"),
         ("--minutes nan", "above 0"),
         ("--trace", "needs --seed"),
+        ("--day-long --proposers", "cannot be combined"),
         ("--opt-in", "needs --workloads"),
         ("--timeout soon", "--timeout"),
         ("--policies a --policies b", "only once"),
@@ -55,6 +56,16 @@ def test_failures_are_grouped_shrunk_and_replayable(tmp_path):
     assert "Minimal case" in (tmp_path / "report.html").read_text()
     replay = run(failure["replay"].removeprefix("incident-commander rehearse"))
     assert (replay.exit_code, "patched" in replay.stdout) == (1, True)
+
+
+@pytest.mark.parametrize(("flags", "expected"), [("", "True False"), ("--no-noise --day-long", "False True")])
+def test_the_kind_of_world_reaches_the_trials_and_the_replay(monkeypatch, flags, expected):
+    def run_campaign(loaded, options):
+        print(loaded.inputs.noise, loaded.inputs.day_long, options.command)
+        return 0
+
+    monkeypatch.setattr("incident_commander.cli.rehearse.work.run_campaign", run_campaign)
+    assert run(flags).stdout.split() == f"{expected} incident-commander rehearse {flags}".split()
 
 
 @pytest.mark.usefixtures("failing_trials")

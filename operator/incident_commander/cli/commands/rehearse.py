@@ -16,6 +16,7 @@ from incident_commander.cli.options import Output, OutputOption, command, group
 
 DEFAULT_SEEDS = "0..99"
 DEFAULT_TIMEOUT_SECONDS = 300
+_DAY_TIMEOUT_SECONDS = 1800
 MAX_DEFAULT_JOBS = 8
 """A container sees all of the host's CPUs, whatever its limits are."""
 MAX_SEED = 10**15 - 1
@@ -69,7 +70,11 @@ def rehearse(
         typer.Option(metavar="N", min=1, max=256, help=f"Processes; default: one per CPU, up to {MAX_DEFAULT_JOBS}."),
     ] = None,
     timeout: Annotated[
-        str | None, typer.Option(help=f"Real time after which a trial fails; default: {DEFAULT_TIMEOUT_SECONDS}s.")
+        str | None,
+        typer.Option(
+            help=f"Real time after which a trial fails; default: {DEFAULT_TIMEOUT_SECONDS}s, "
+            f"or {_DAY_TIMEOUT_SECONDS}s with --day-long."
+        ),
     ] = None,
     report: Annotated[
         Path | None, typer.Option(metavar="DIR", file_okay=False, help="Write report.html and report.json here.")
@@ -80,6 +85,12 @@ def rehearse(
     ] = True,
     proposers: Annotated[
         bool, typer.Option("--proposers", help="Add a careless or a hostile author of FixProposals to each trial.")
+    ] = False,
+    noise: Annotated[
+        bool, typer.Option(help="Give applications chronic errors, a usual error ratio, old warnings and busy logs.")
+    ] = True,
+    day_long: Annotated[
+        bool, typer.Option("--day-long", help="Simulate a whole day per seed, with many releases and faults.")
     ] = False,
 ) -> None:
     """Test policies and Runbooks on simulated outages.
@@ -96,6 +107,9 @@ def rehearse(
         raise typer.BadParameter("needs --seed N and cannot be combined with -o", param_hint="--trace")
     if proposers and (policies or workloads):
         raise typer.BadParameter("cannot be combined with --policies or --workloads", param_hint="--proposers")
+    if day_long and (policies or runbooks or workloads or proposers):
+        message = "cannot be combined with --policies, --runbooks, --workloads or --proposers"
+        raise typer.BadParameter(message, param_hint="--day-long")
     if (namespace or opt_in) and not workloads:
         raise typer.BadParameter("needs --workloads", param_hint="--opt-in" if opt_in else "--namespace")
 
@@ -110,15 +124,22 @@ def rehearse(
 
     values = {"--policies": policy_path, "--runbooks": runbook_path, "--workloads": workload_path, "-n": namespace}
     arguments = [str(part) for pair in (values | {"--timeout": timeout}).items() if pair[1] for part in pair]
-    flags = {"--opt-in": opt_in, "--no-operator-faults": not operator_faults, "--proposers": proposers}
+    flags = {
+        "--opt-in": opt_in,
+        "--no-operator-faults": not operator_faults,
+        "--proposers": proposers,
+        "--no-noise": not noise,
+        "--day-long": day_long,
+    }
     arguments += [flag for flag, is_set in flags.items() if is_set]
+    default_timeout = _DAY_TIMEOUT_SECONDS if day_long else DEFAULT_TIMEOUT_SECONDS
     try:
         options = CampaignOptions(
             command=shlex.join(["incident-commander", "rehearse", *arguments]),
             seeds=selected,
             minutes=minutes,
             jobs=min(jobs or min(os.cpu_count() or 1, MAX_DEFAULT_JOBS), len(selected)),
-            timeout_seconds=parse_seconds(timeout, "--timeout") if timeout else DEFAULT_TIMEOUT_SECONDS,
+            timeout_seconds=parse_seconds(timeout, "--timeout") if timeout else default_timeout,
             trace=trace,
             shrink=not trace if shrink is None else shrink,
             report_directory=report,
@@ -134,7 +155,10 @@ def rehearse(
             )
         except InputError as error:
             raise CommandError("load the manifests", str(error), error.advice, ExitCode.USAGE) from None
-        loaded = replace(loaded, inputs=replace(loaded.inputs, operator_faults=operator_faults, proposers=proposers))
+        inputs = replace(
+            loaded.inputs, operator_faults=operator_faults, proposers=proposers, noise=noise, day_long=day_long
+        )
+        loaded = replace(loaded, inputs=inputs)
         code = run_campaign(exclude_unhealthy(loaded), options)
     except IncidentCommanderError as error:
         code = fail(error, "rehearse", "incident-commander")

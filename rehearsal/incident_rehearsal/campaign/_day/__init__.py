@@ -1,0 +1,1 @@
+"""Trials that last a simulated day, in which one event follows another."""
