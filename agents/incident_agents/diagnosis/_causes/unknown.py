@@ -15,6 +15,7 @@ from incident_agents.diagnosis._failure.background import (
 )
 from incident_agents.diagnosis._failure.failure import find_failure
 from incident_agents.diagnosis._failure.fit import assess_fit
+from incident_agents.diagnosis._failure.timing import find_onset
 from incident_agents.diagnosis._failure.visible import find_visible_failure
 from incident_agents.diagnosis.advice import filter_advice
 from incident_agents.diagnosis.case import Case
@@ -91,7 +92,8 @@ def build_unknown(
     )
     changes = describe_preceding_changes(case) if verdict is Verdict.UNKNOWN else ""
     evidence = [best_lead.error.citation] if best_lead is not None else []
-    evidence += [citation for symptom in symptoms[:3] for citation in symptom.citations] + _collect_clues(case)
+    evidence += [citation for symptom in symptoms[:3] for citation in symptom.citations]
+    evidence += _collect_clues(case) if verdict is not Verdict.HEALTHY else []
     source = best_lead.error.subject if best_lead is not None else None
     suspect = next((symptom.suspect for symptom in symptoms if symptom.suspect), source)
     facts = {"remedy": best_lead.remedy} if best_lead is not None else {}
@@ -155,4 +157,5 @@ def _collect_clues(case: Case) -> list[Citation]:
             citations.append(citing.cite_event(event))
         if len(citations) >= 6:
             break
-    return [cited for cited in citations or cite_top_errors(case) if assess_fit(case, cited) is not Fit.BACKGROUND]
+    citations = citations or ([] if find_onset(case) else cite_top_errors(case))
+    return [cited for cited in citations if assess_fit(case, cited) is not Fit.BACKGROUND]

@@ -5,13 +5,16 @@ from __future__ import annotations
 from dataclasses import replace
 
 from incident_agents.diagnosis._failure.fit import list_fits
+from incident_agents.diagnosis._failure.requests import count_failed_requests, is_working
+from incident_agents.diagnosis._failure.timing import find_onset
 from incident_agents.diagnosis.case import Case
 from incident_commander.api import kinds
 from incident_commander.evidence import citing
 from incident_commander.evidence._causes.facts import Fit
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.logs._errors import is_error
+from incident_commander.evidence.logs import Level
+from incident_commander.evidence.logs._errors import get_severity, is_error
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.transcript import IndexedLog, LineGroup
 
@@ -45,16 +48,21 @@ def _strip_failing_log(case: Case, view: IndexedLog) -> Log:
     keep = [n not in view.ignored for n in range(len(log.lines))]
     container = pods.container(pod, log.container)
     if container and (log.previous or not container.running) and (termination := container.termination()):
-        keep[-1] |= (fields.integer(termination[1], "exitCode") or 0) < _FIRST_SIGNAL_EXIT_CODE
+        keep[-1] |= (
+            get_severity(log.lines[-1]) is not Level.WARN
+            and (fields.integer(termination[1], "exitCode") or 0) < _FIRST_SIGNAL_EXIT_CODE
+        )
     return log.select(keep)
 
 
 def describe_chronic_error(case: Case) -> str:
-    """Return a summary clause that quotes the most frequent chronic error in scope, or an empty string."""
+    """Return a summary clause on the chronic errors in scope. It quotes one only if that may be the failure itself."""
     in_scope = (w for w in case.workloads if case.indexed_logs and case.is_in_scope(w.ref, w.namespace))
     errors = [(w, log.log, group) for w in in_scope for log in case.listen_to(w) for group in log.excluded]
     if not errors:
         return ""
     workload, log, group = max(errors, key=lambda error: (bool(is_error(error[2].line)), error[2].count))
+    if find_onset(case) or is_working(case, workload) or count_failed_requests(case, workload):
+        return f"; {workload.ref} logs chronic errors at their usual rate"
     quote = extract_message(citing.cite_log(log, group.line).value, _MAX_QUOTE_LENGTH)
     return f"; {workload.ref} logs a chronic error at its usual rate ({quote})"

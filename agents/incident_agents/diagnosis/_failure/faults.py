@@ -71,7 +71,11 @@ def _iter_exhausted(case: Case) -> Iterator[str]:
     movements = list_metric_changes(case)
     yield from (m.subject for m in movements if m.measure is Measure.REPLICATION_LAG and has_sustained_growth(m))
     if not any(movement.measure is Measure.LATENCY for movement in movements):  # no series would show the slowdown
-        yield from (movement.subject for movement in movements if _is_saturated(movement))
+        saturated = {movement.subject for movement in movements if _is_saturated(movement)}
+        yield from saturated
+        for workload in case.workloads:
+            if any(f"Node/{fields.text(pod, 'spec', 'nodeName')}" in saturated for pod in workload.ready):
+                yield workload.ref
     yield from (suspect.workload.ref for suspect in localise(case) if suspect.is_significant)
 
 

@@ -7,13 +7,14 @@ from bisect import bisect_left
 from collections.abc import Sequence
 
 from incident_agents.diagnosis._attribution.outages import find_outages
-from incident_agents.diagnosis._failure.messages import Message, list_messages, names_dependency
+from incident_agents.diagnosis._failure.messages import Message, find_start, list_messages, names_dependency
 from incident_agents.diagnosis._failure.requests import FailedRequests, count_failed_requests, is_working
 from incident_agents.diagnosis._failure.steady import find_linked_workloads, is_steady
 from incident_agents.diagnosis._failure.timing import (
     find_baseline_end,
     find_onset,
     has_telemetry,
+    is_quiet,
 )
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.onset import MAX_ALERT_DELAY
@@ -24,7 +25,8 @@ from incident_commander.api import kinds
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.evidence._causes.facts import FITS, Fit
 from incident_commander.evidence.kube import fields
-from incident_commander.evidence.logs._errors import parse_http_status
+from incident_commander.evidence.logs import Level
+from incident_commander.evidence.logs._errors import get_severity, parse_http_status
 from incident_commander.evidence.logs._rates import Trend, mask_variables
 from incident_commander.evidence.trim import event_time
 
@@ -82,13 +84,29 @@ def list_fits(case: Case, workload: Workload) -> Sequence[tuple[Message, Fit]]:
     if case.unfiltered is not None:
         return list_fits(case.unfiltered, case.unfiltered.by_ref[workload.ref])
     fits = [(message, _assess_message(case, message)) for message in list_messages(case, workload)]
-    if (failed := count_failed_requests(case, workload)) is None:
+    failed = count_failed_requests(case, workload)
+    return _drop_coincidences(case, fits, failed) if failed else fits
+
+
+def _drop_coincidences(
+    case: Case, fits: Sequence[tuple[Message, Fit]], failed: FailedRequests
+) -> Sequence[tuple[Message, Fit]]:
+    """Once the failed requests have their error, treat the recurring errors that fit less well as background."""
+    errors = [
+        (message, fit)
+        for message, fit in fits
+        if fit in FITS and message.recurs and not parse_http_status(message.line)
+    ]
+    if not errors:
         return fits
-    # An error that is logged with each failed request shows that the others have a similar rate only by chance.
-    exact = {m.key for m, fit in fits if fit in FITS and _accompanies(m, failed)}
-    is_identified = any(m.key in exact and not parse_http_status(m.line) for m, _ in fits)
-    exact |= {m.key for m, fit in fits if fit is Fit.RATE and names_dependency(case, m)}
-    return [(m, Fit.WEAK if is_identified and fit is Fit.RATE and m.key not in exact else fit) for m, fit in fits]
+    is_exact = any(fit is Fit.ONSET or _accompanies(message, failed) for message, fit in errors)
+
+    def is_coincidence(message: Message, fit: Fit) -> bool:
+        is_worse = fit is Fit.WEAK or (is_exact and fit is Fit.RATE)
+        is_tied = parse_http_status(message.line) or _accompanies(message, failed) or names_dependency(case, message)
+        return is_worse and message.recurs and not is_tied
+
+    return [(message, Fit.BACKGROUND if is_coincidence(message, fit) else fit) for message, fit in fits]
 
 
 def _assess_message(case: Case, message: Message) -> Fit:
@@ -118,7 +136,7 @@ def _assess_message(case: Case, message: Message) -> Fit:
     if is_steady(case, message):
         if workload.ref in find_linked_workloads(case):
             return Fit.WEAK
-        return Fit.BACKGROUND if has_telemetry(case) or find_onset(case) is not None else Fit.STEADY
+        return Fit.BACKGROUND if is_quiet(case) or find_onset(case) is not None else Fit.STEADY
     return Fit.UNKNOWN if message.seen.is_flat() else Fit.ONSET
 
 
@@ -170,8 +188,14 @@ def _compare_pods(case: Case, message: Message) -> Fit:
     is_routine = message.is_from_startup or (is_working(case, workload) and message.seen.is_flat())
     if trend is Trend.CHRONIC or (is_routine and any(log.log.pod not in failing for log in message.groups)):
         return Fit.BACKGROUND
-    if peers and all(log.log.pod in failing for log in message.groups):
-        return Fit.LOCATION
+    if all(log.log.pod in failing for log in message.groups):
+        would_show = (
+            any(find_start(case, log) for log in peers) if message.is_from_startup else message.recurs and peers
+        )
+        if would_show:
+            return Fit.LOCATION
+    if message.is_from_startup and get_severity(message.line) is Level.WARN and not _is_state(case, message):
+        return Fit.BACKGROUND  # a process continues after a warning, and a new pod does not make it new
     return Fit.ONSET if trend is Trend.RISEN and not message.is_from_startup else Fit.UNKNOWN
 
 

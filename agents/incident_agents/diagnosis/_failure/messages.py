@@ -5,11 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from datetime import datetime, timedelta
 
 from incident_agents.diagnosis.case import Case, cached_per_case, group_by
 from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
 from incident_agents.diagnosis.symptoms.known_errors import KnownError, match_known_error, prefilter_known_errors
 from incident_agents.diagnosis.workload import Workload
+from incident_commander.api import kinds
 from incident_commander.evidence.addresses import parse_hosts
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.logs import Level, match_failure
@@ -18,7 +20,7 @@ from incident_commander.evidence.logs._rates import MessageHistory, Occurrences,
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.transcript import IndexedLog, LineGroup
 
-_STARTUP_SECONDS, _BURST_SECONDS = 15, 4
+_STARTUP, _BURST = timedelta(seconds=15), timedelta(seconds=4)
 _OPENING_WORDS = 4
 EXCEPTION = re.compile(r"[a-z](?:Error|Exception)\b|^Traceback ")
 
@@ -34,28 +36,15 @@ class Message:
     seen: Occurrences
     variants: Occurrences
     """The occurrences of all messages that open with the same words, and may only name another user or item."""
+    recurs: bool
+    """A pod logged it on separate occasions."""
+    is_from_startup: bool
+    """Each pod logged it only once, as its container started."""
 
     @property
     def line(self) -> str:
         """An example."""
         return next(iter(self.groups.values()))[-1].line
-
-    @property
-    def recurs(self) -> bool:
-        """Whether a pod logged it on separate occasions."""
-        return any(last - first > _BURST_SECONDS for _, first, last in self._iter_periods())
-
-    @property
-    def is_from_startup(self) -> bool:
-        """Whether each pod logged it only once, as its log began."""
-        return not self.recurs and all(last - start <= _STARTUP_SECONDS for start, _, last in self._iter_periods())
-
-    def _iter_periods(self) -> Iterator[tuple[float, float, float]]:
-        """Yield the start of each log, and the message's first and last time in it."""
-        for log, groups in self.groups.items():
-            first, last = log.get_timestamp(min(g.indexes[0] for g in groups)), log.get_timestamp(groups[-1].last)
-            if log.started_at and first and last:
-                yield log.started_at.timestamp(), first.timestamp(), last.timestamp()
 
 
 @cached_per_case
@@ -71,7 +60,30 @@ def list_messages(case: Case, workload: Workload) -> Iterator[Message]:
             variants = history.count(*(key for key, _ in similar))
             for key, _ in similar:
                 if (seen := history.count(key) if len(similar) > 1 else variants).times:
-                    yield Message(workload, key, history.messages[key], seen, variants)
+                    groups = history.messages[key]
+                    periods = list(_iter_periods(groups))
+                    recurs = any(last - first > _BURST for _, first, last in periods)
+                    is_early = all(
+                        (start := find_start(case, log)) and last - start <= _STARTUP for log, _, last in periods
+                    )
+                    yield Message(workload, key, groups, seen, variants, recurs, is_early and not recurs)
+
+
+def _iter_periods(by_log: Mapping[IndexedLog, Sequence[LineGroup]]) -> Iterator[tuple[IndexedLog, datetime, datetime]]:
+    """Yield each log with the message's first and last time in it."""
+    for log, groups in by_log.items():
+        first, last = log.get_timestamp(min(g.indexes[0] for g in groups)), log.get_timestamp(groups[-1].last)
+        if first and last:
+            yield log, first, last
+
+
+@cached_per_case
+def find_start(case: Case, log: IndexedLog) -> datetime | None:
+    """Return the time of a log's first line, or None if the start of its container was not read."""
+    pod = case.find(kinds.POD, log.log.namespace, log.log.pod)
+    container = pods.container(pod, log.log.container) if pod is not None and not log.log.previous else None
+    started = fields.moment(container.status, "state", "running", "startedAt") if container else None
+    return None if started and log.started_at and log.started_at - started > _STARTUP else log.started_at
 
 
 def names_dependency(case: Case, message: Message) -> bool:

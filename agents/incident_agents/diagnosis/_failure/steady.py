@@ -12,6 +12,7 @@ from incident_agents.diagnosis._failure.timing import (
     find_onset,
     find_steady_start,
     has_gradual_alert,
+    has_telemetry,
     is_quiet,
     list_alerts,
 )
@@ -34,15 +35,15 @@ _IPV4 = re.compile(r"\b\d{1,3}(?:\.\d{1,3}){3}\b")
 
 def is_steady(case: Case, message: Message) -> bool:
     """Return True for an error whose rate has long been flat or, if telemetry shows no failure, has always been."""
-    if is_quiet(case) and is_undisturbed(case) and not names_dependency(case, message):
+    if is_undisturbed(case) and not names_dependency(case, message):
         return message.recurs and message.seen.is_flat()
     return message.seen.assess_trend(find_steady_start(case, message.workload)) is Trend.CHRONIC
 
 
 @cached_per_case
 def is_undisturbed(case: Case) -> bool:
-    """Return True if nothing fails, and no frequent error is new or keeps a workload from its dependency."""
-    if find_onset(case) is not None or find_rejected_requests(case):
+    """Return True if telemetry shows no failure, and no frequent error is new or is about a needed dependency."""
+    if not has_telemetry(case) or case.evidence.since or find_onset(case) is not None or find_rejected_requests(case):
         return False
     workloads = [workload for workload in case.workloads if case.is_in_scope(workload.ref, workload.namespace)]
     frequent = (m for w in workloads for m in list_messages(case, w) if len(m.seen.times) >= _MIN_FREQUENT)
@@ -58,9 +59,10 @@ def find_linked_workloads(case: Case) -> set[str]:
     is_unlocated = case.target_refs.isdisjoint(case.by_ref) if case.target_refs else alerted == {""}
     if has_gradual_alert(case) or is_unlocated or find_rejected_requests(case):
         return set(case.by_ref)
+    targets = frozenset() if is_undisturbed(case) else case.target_refs
     failing = {w.ref for w in case.workloads if case.list_unhealthy_pods(w) or _has_steady_failures(case, w)}
-    failing |= set() if alerted else case.target_refs & case.by_ref.keys()
-    linked = failing.union(alerted, case.target_refs, *(transitive_callees(build_call_graph(case), r) for r in failing))
+    failing |= set() if alerted else targets & case.by_ref.keys()
+    linked = failing.union(alerted, targets, *(transitive_callees(build_call_graph(case), r) for r in failing))
     errors = (message.line for ref in failing for message in _list_steady(case, case.by_ref[ref]))
     upstreams = {address for line in errors for address in _IPV4.findall(line)}  # a proxy logs the pod's address
     linked |= {w.ref for w in case.workloads if any(fields.text(p, "status", "podIP") in upstreams for p in w.ready)}
@@ -88,7 +90,8 @@ def _has_steady_failures(case: Case, workload: Workload) -> bool:
         (is_serving(log) is False and any(parse_http_status(line) >= "4" for line in lines))
         or _is_idle_after(case, log, lines)
         or any(
-            f.line in lines and (f.is_identified or not is_quiet(case)) for f in iter_failed_operations(log, case.now)
+            f.line in lines and (f.is_identified or not (is_quiet(case) or is_undisturbed(case)))
+            for f in iter_failed_operations(log, case.now)
         )
         for log, lines in steady.items()
     )

@@ -59,7 +59,8 @@ def find_steady_start(case: Case, workload: Workload) -> float:
 
 def is_quiet(case: Case) -> bool:
     """Return True if telemetry was read, and neither a user nor a custom resource's status reports a problem."""
-    return has_telemetry(case) and not (case.target_refs or _has_failing_resource(case))
+    is_false_alarm = case.is_alert_triggered and not list_alerts(case) and case.evidence.since is None
+    return has_telemetry(case) and (is_false_alarm or not case.target_refs) and not _has_failing_resource(case)
 
 
 def has_telemetry(case: Case) -> bool:
@@ -99,7 +100,8 @@ def _limit_baseline(case: Case, workload: Workload, onset: float) -> float:
     """Return the onset, or the time of the workload's recent rollout if that is earlier."""
     if workload.namespace == SYSTEM and case.unhealthy_pods:
         return 0.0  # an add-on can be broken for days before a new pod or node needs it
-    if workload.recent_rollout and workload.rollout_age is not None:
+    has_served = any(map(estimate_healthy_run, case.list_unhealthy_pods(workload)))
+    if workload.recent_rollout and workload.rollout_age is not None and not has_served:
         return min(onset, (case.now - workload.rollout_age).timestamp())
     return onset
 
@@ -135,8 +137,13 @@ def _date_alert(case: Case, alert: Alert, ref: str) -> float:
     for symptom in case.evidence.symptoms:
         if symptom.fingerprint == alert.fingerprint and symptom.traffic is not None:
             return symptom.step.last_normal_at if symptom.step else 0.0
+    failing = case.list_unhealthy_pods(case.by_ref[ref]) if ref in case.by_ref else []
     if is_status_or_scrape_alert(alert):
-        return alerted_at - MAX_ALERT_DELAY.total_seconds()
+        return (
+            min(alerted_at, *map(_date_pod_failure, failing))
+            if failing
+            else alerted_at - MAX_ALERT_DELAY.total_seconds()
+        )
     if _is_gradual(case, alert):
         return 0.0
     measures = (measure,) if measure else _REQUEST_MEASURES
