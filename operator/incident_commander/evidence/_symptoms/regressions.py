@@ -8,10 +8,10 @@ from __future__ import annotations
 import asyncio
 import math
 from bisect import bisect_right
-from collections.abc import Sequence
+from collections.abc import Awaitable, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from datetime import UTC, datetime
+from datetime import datetime, timedelta
 from statistics import median_low
 
 from incident_commander.api import kinds
@@ -20,7 +20,7 @@ from incident_commander.api.incident import Alert
 from incident_commander.errors import NotFound, QueryRefused
 from incident_commander.evidence._promql_syntax import Matcher, parse
 from incident_commander.evidence._requests.catalogue import Shape
-from incident_commander.evidence._requests.counts import read_counts
+from incident_commander.evidence._requests.counts import Interval, read_counts
 from incident_commander.evidence._requests.discovery import discover_sources, read_objects
 from incident_commander.evidence._requests.expressions import format_signal
 from incident_commander.evidence._requests.sources import RequestSignal, Source, find_source
@@ -40,7 +40,7 @@ from incident_commander.ports import Cluster, Metrics, Object
 
 _MAX_ALERTS, _MAX_SPLITS, _MAX_PEERS = 2, 4, 12
 _BASELINE_SECONDS = 1800
-_MAX_COUNTED_SECONDS, _COUNTED_BASELINE_SECONDS = 900, 300
+_COUNTED_SECONDS, _COUNTED_BASELINE_SECONDS = 900, 300
 """An older step has enough samples whose range covers only the failure."""
 _MAX_UNALERTED_WORKLOADS = 4
 _DECAY_REQUESTS = 512
@@ -69,11 +69,11 @@ async def measure_regressions(
         if not (workload and source and signal):
             continue
         reader, at = SymptomReader(metrics, alert.starts_at, now), min(alert.starts_at, now)
-        if not (symptom := await _read_regression(reader, source, signal, at, 0 if peers is None else _MAX_SPLITS)):
+        reading = _read_regression(reader, source, signal, at, 0 if peers is None else _MAX_SPLITS)
+        if not (symptom := await _read_with_counts(metrics, source, signal, now, reading)):
             continue
         if peers is None and signal is RequestSignal.LATENCY and source.shape is Shape.MOVING_AVERAGE:
             symptom = await _remove_lag(reader, source, symptom)
-        symptom = await _add_counts(metrics, source, symptom, now)
         symptoms.append(replace(symptom, fingerprint=alert.fingerprint))
         if peers is not None and symptom.step and alert is latest[0]:
             # The other signal shows whether the change ended an outage, and the request rate that a gauge lacks.
@@ -102,11 +102,11 @@ async def measure_unalerted(
         for source in await discover_sources(metrics, workload, objects, now):
             for signal in (s for s in signals if s in source.signals and source.shape is not Shape.PROBE):
                 best.setdefault((signal, bool(source.pod_label)), source)
-        return [
-            _label(await _add_counts(metrics, source, symptom, now), workload)
+        reads = (
+            _read_with_counts(metrics, source, signal, now, _read_regression(reader, source, signal, now, _MAX_SPLITS))
             for (signal, _), source in best.items()
-            if (symptom := await _read_regression(reader, source, signal, now, _MAX_SPLITS))
-        ]
+        )
+        return [_label(symptom, workload) for symptom in await asyncio.gather(*reads) if symptom]
 
     named_first = sorted(workloads, key=lambda workload: fields.name(workload) not in names)
     groups = await asyncio.gather(*map(measure, named_first[:_MAX_UNALERTED_WORKLOADS]))
@@ -161,15 +161,24 @@ async def _read_regression(
     return await reader.read(condition, {}, splits)
 
 
-async def _add_counts(metrics: Metrics, source: Source, symptom: Symptom, now: datetime) -> Symptom:
-    """Add the counts around a recent step in errors. Verification reads the same ones."""
-    step = symptom.step if symptom.quantity is Quantity.ERROR_RATIO else None
-    if step is None or now.timestamp() - step.last_normal_at > _MAX_COUNTED_SECONDS:
+async def _read_with_counts(
+    metrics: Metrics, source: Source, signal: RequestSignal, now: datetime, reading: Awaitable[Symptom | None]
+) -> Symptom | None:
+    """Await a symptom, and add the counts around its step if that is recent. Verification reads the same counts."""
+    if signal is not RequestSignal.ERRORS:
+        return await reading
+
+    async def count() -> Sequence[Interval]:
+        with suppress(QueryRefused):
+            return await read_counts(metrics, source, now - timedelta(seconds=_COUNTED_SECONDS), now)
+        return ()
+
+    symptom, counts = await asyncio.gather(reading, count())
+    if not (symptom and symptom.step and symptom.quantity is Quantity.ERROR_RATIO):
         return symptom
-    start = datetime.fromtimestamp(step.last_normal_at - _COUNTED_BASELINE_SECONDS, UTC)
-    with suppress(QueryRefused):
-        return replace(symptom, counts=await read_counts(metrics, source, start, now))
-    return symptom
+    start = symptom.step.last_normal_at - _COUNTED_BASELINE_SECONDS
+    is_recent = now.timestamp() - start <= _COUNTED_SECONDS
+    return replace(symptom, counts=[interval for interval in counts if interval.end > start]) if is_recent else symptom
 
 
 async def _remove_lag(reader: SymptomReader, source: Source, symptom: Symptom) -> Symptom:
