@@ -132,7 +132,7 @@ class EvidenceSource:
         namespace, now = incident.metadata.namespace or self._operator_namespace, self._clock.now()
         if self._metrics is None:
             return False
-        symptoms = await measure_regressions(self._cluster, self._metrics, [alert], namespace, now)
+        symptoms = await measure_regressions(self._cluster, self._metrics, [alert], namespace, now, with_counts=False)
         return any(symptom.is_ongoing(now) for symptom in symptoms)
 
     @asynccontextmanager

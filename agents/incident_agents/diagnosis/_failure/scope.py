@@ -86,7 +86,7 @@ def _describe_location(case: Case, splits: Sequence[_Split]) -> str:
         return fields.text(pod, "spec", "nodeName")
 
     def get_zone(pod: Object) -> str:
-        node = case.find(kinds.NODE, None, get_node(pod)) or {}
+        node = case.find(kinds.NODE, "", get_node(pod)) or {}
         return fields.text(node, "metadata", "labels", "topology.kubernetes.io/zone")
 
     count = sum(len(split.failing) for split in splits)

@@ -54,10 +54,13 @@ async def measure_regressions(
     namespace: str,
     now: datetime,
     peers: Sequence[Object] | None = None,
+    *,
+    with_counts: bool = True,
 ) -> list[Symptom]:
     """Return the symptoms of the latest regression alerts. Raises ``ClusterError`` or ``MetricsUnavailable``.
 
     ``peers``, the most relevant first, adds what attribution needs: the splits, and those workloads' series.
+    ``with_counts`` costs a query, which only a reader that states the level or compares it with logs needs.
     """
     latest = sorted(filter(is_regression, alerts), key=lambda alert: alert.starts_at, reverse=True)[:_MAX_ALERTS]
     objects = await read_objects(cluster, namespace) if latest else []
@@ -70,7 +73,9 @@ async def measure_regressions(
             continue
         reader, at = SymptomReader(metrics, alert.starts_at, now), min(alert.starts_at, now)
         reading = _read_regression(reader, source, signal, at, 0 if peers is None else _MAX_SPLITS)
-        if not (symptom := await _read_with_counts(metrics, source, signal, now, reading)):
+        if not (
+            symptom := await (_read_with_counts(metrics, source, signal, now, reading) if with_counts else reading)
+        ):
             continue
         if peers is None and signal is RequestSignal.LATENCY and source.shape is Shape.MOVING_AVERAGE:
             symptom = await _remove_lag(reader, source, symptom)

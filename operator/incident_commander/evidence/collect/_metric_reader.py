@@ -103,7 +103,7 @@ class MetricReader:
         read = partial(read_other_sources, self._cluster, self._metrics, namespace, start, end, step)
         results.update(await self._calls.run("query request_sources", read) or {})
 
-    async def read_symptoms(self, alerts: Sequence[Alert]) -> None:
+    async def read_symptoms(self, alerts: Sequence[Alert], *, with_counts: bool) -> None:
         """Measure the series behind the alerts."""
         if self._metrics is None or self._namespace is None or not alerts:
             return
@@ -115,7 +115,9 @@ class MetricReader:
         if any(map(is_regression, alerts)):
             peers = list_peers(self._reader.objects, self._namespace, str(self._target))
             read = partial(measure_regressions, self._cluster, self._metrics, alerts, self._namespace)
-            regressions = await self._calls.run(source, partial(read, self._calls.started, peers))
+            regressions = await self._calls.run(
+                source, partial(read, self._calls.started, peers, with_counts=with_counts)
+            )
             self.symptoms = [*self.symptoms, *(regressions or ())]
         if not self.symptoms and self._calls.late:
             self.unmeasured = ["metrics"]

@@ -94,7 +94,7 @@ async def gather(
     if recording is not None:
         gathering.take(recording)
     elif scope.metrics and scope.cluster_context:
-        reads.append(gathering.metrics.read_symptoms(measured_alerts or alerts))
+        reads.append(gathering.metrics.read_symptoms(measured_alerts or alerts, with_counts=scope.logs))
     if scope.logs:
         reads.append(gathering.read_logs(recording))
     if history is not None:

@@ -13,7 +13,6 @@ from incident_commander.api.incident import Check, CheckResult
 from incident_commander.evidence._requests.sources import RequestSignal
 from incident_commander.evidence._service.comparison import (
     MIN_ERROR_INCREASE,
-    MIN_EVIDENCE,
     Aspect,
     Difference,
     Trend,
@@ -21,7 +20,7 @@ from incident_commander.evidence._service.comparison import (
     has_fewer_errors,
 )
 from incident_commander.evidence._service.history import ServiceHistory
-from incident_commander.evidence._service.statistics import add_min_effect, measure_divergence
+from incident_commander.evidence._service.statistics import MIN_EVIDENCE, add_min_effect, measure_divergence
 from incident_commander.verification._service.harm import BASELINE, LOOKBACK, Change, measure_before, measure_latest
 
 USERS_SERVED = "UsersServed"
