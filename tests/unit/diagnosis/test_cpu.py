@@ -55,7 +55,9 @@ def test_a_little_throttling_far_below_the_limit_is_ordinary() -> None:
 
 @pytest.mark.parametrize(("ratio", "usage", "named"), [(0.85, 0.45, True), (0.85, 0.2, False), (0.5, 0.45, False)])
 def test_without_a_target_who_uses_all_that_he_may_is_named(ratio: float, usage: float, named: bool) -> None:
-    found = diagnose(replace(throttled(ratio, usage), target=None), None, NOW)
+    measured = throttled(ratio, usage)
+    recorded = {name: result.series for name, result in measured.metrics.items()}
+    found = diagnose(replace(measured, target=None, series=recorded), None, NOW)
     assert (
         any(h.cause is Cause.CPU_THROTTLED and h.confidence >= CONFIDENCE_THRESHOLD for h in found.hypotheses) is named
     ), told(found)

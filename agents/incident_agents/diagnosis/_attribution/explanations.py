@@ -119,11 +119,11 @@ def _list_notes(case: Case, suspect: Suspect) -> list[str | None]:
 
 
 def _compare(case: Case, suspect: Suspect, error: Citation | None) -> causes.CauseFacts:
-    """Translate the attribution facts for the cause table. Only a link from the failure itself can confirm a change."""
+    """Translate the attribution facts for the cause table. Only an undisputed link can confirm a change."""
     facts = suspect.facts
     return causes.CauseFacts(
         path=causes.Path.UNKNOWN if facts.link in Link.NEIGHBOUR | Link.NONE else causes.Path.DIRECT,
         timing=causes.Timing.CHANGED,
-        basis=_BASES.get(facts.link, causes.Basis.CIRCUMSTANTIAL),
+        basis=_BASES.get(Link.PATH if suspect.doubt else facts.link, causes.Basis.CIRCUMSTANTIAL),
         fit=assess_fit(case, error) if error else causes.Fit.UNKNOWN,
     )

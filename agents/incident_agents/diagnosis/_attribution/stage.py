@@ -13,6 +13,7 @@ from incident_agents.diagnosis._attribution.findings import build_change_finding
 from incident_agents.diagnosis._attribution.outages import Outage, find_outages
 from incident_agents.diagnosis._attribution.reloads import find_reload
 from incident_agents.diagnosis._attribution.replicas import describe_affected_pods, find_degraded_replica
+from incident_agents.diagnosis._attribution.results import assess_fix_result
 from incident_agents.diagnosis._attribution.reversals import plan_revert
 from incident_agents.diagnosis._attribution.suspect import Suspect
 from incident_agents.diagnosis._attribution.suspects import (
@@ -178,7 +179,7 @@ def _finish(case: Case, finding: Finding, failure: Failure | None) -> Finding:
         )
         finding = replace(finding, checks=checks if finding.affected & failure.path else ())
     facts = finding.comparison or CauseFacts(path=Path.DIRECT)
-    facts = replace(facts, standing=find_failure(case).standing)
+    facts = replace(facts, standing=find_failure(case).standing, result=assess_fix_result(case, finding))
     return replace(finding.shorten(), analyser=_ANALYSER, comparison=facts)
 
 

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from incident_agents.diagnosis import confidence
+from incident_agents.diagnosis._attribution.results import assess_fix_result
 from incident_agents.diagnosis._causes.path import assess_path, find_reached, list_lines, list_observations
 from incident_agents.diagnosis._failure.failure import find_failure
 from incident_agents.diagnosis._failure.fit import assess_fit, list_fits
@@ -52,6 +53,7 @@ def _check_alone(case: Case, finding: Finding) -> Finding:
         path=Path.DIRECT,
         timing=Timing.ENDED if outcome and not outcome[0] else Timing.UNKNOWN,
         basis=_assess_basis(case, finding),
+        result=assess_fix_result(case, finding),
     )
     return _record(finding, facts, "StillTrue", outcome)
 
@@ -124,4 +126,5 @@ def assess_rival(finding: Finding, ranked: Sequence[Finding]) -> Rival:
     others = (f for f in ranked if f.key != finding.key and not f.coincides and f.affected & finding.affected)
     is_rivalled = any(other.confidence >= CONFIDENCE_THRESHOLD for other in others)
     is_doubtful = finding.support is None or finding.support.gaps or finding.confidence <= MAX_UNCONFIRMED_CONFIDENCE
-    return Rival.POSSIBLE if is_rivalled or is_doubtful or finding.reason_is_guess else Rival.NONE
+    has_deeper_cause = finding.cause.record.in_chains or finding.reason_is_guess
+    return Rival.POSSIBLE if is_rivalled or is_doubtful or has_deeper_cause else Rival.NONE

@@ -7,7 +7,7 @@ from bisect import bisect_left
 from collections.abc import Sequence
 
 from incident_agents.diagnosis._attribution.outages import find_outages
-from incident_agents.diagnosis._failure.messages import Message, find_start, list_messages, names_dependency
+from incident_agents.diagnosis._failure.messages import Message, find_start, is_state, list_messages, names_dependency
 from incident_agents.diagnosis._failure.requests import FailedRequests, count_failed_requests, is_working
 from incident_agents.diagnosis._failure.steady import find_linked_workloads, is_steady
 from incident_agents.diagnosis._failure.timing import (
@@ -18,7 +18,6 @@ from incident_agents.diagnosis._failure.timing import (
 )
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.onset import MAX_ALERT_DELAY
-from incident_agents.diagnosis.symptoms.log_errors import is_in_force, is_permanent
 from incident_agents.diagnosis.symptoms.rejected_requests import find_rejected_requests
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -123,11 +122,11 @@ def _assess_message(case: Case, message: Message) -> Fit:
         is_tolerated = (
             has_telemetry(case) and is_working(case, workload) and not (is_request or find_rejected_requests(case))
         )
-        if is_tolerated and message.seen.is_flat() and not _is_state(case, message):
+        if is_tolerated and message.seen.is_flat() and not is_state(case, message):
             return Fit.BACKGROUND
     elif trend is Trend.CHRONIC:
         return Fit.BACKGROUND
-    elif trend is Trend.SPORADIC and not _is_state(case, message):
+    elif trend is Trend.SPORADIC and not is_state(case, message):
         return (
             Fit.WEAK
             if len(message.seen.times) >= _MIN_REPEATS and message.seen.times[0] >= baseline_end
@@ -164,7 +163,7 @@ def _compare_with_requests(case: Case, message: Message, failed: FailedRequests)
             return Fit.ONSET
     if message.recurs:
         return Fit.BACKGROUND
-    if _is_state(case, message):
+    if is_state(case, message):
         return Fit.UNKNOWN
     return Fit.WEAK if message.is_from_startup and first >= earliest - _MAX_LEAD_SECONDS else Fit.BACKGROUND
 
@@ -194,11 +193,6 @@ def _compare_pods(case: Case, message: Message) -> Fit:
         )
         if would_show:
             return Fit.LOCATION
-    if message.is_from_startup and get_severity(message.line) is Level.WARN and not _is_state(case, message):
+    if message.is_from_startup and get_severity(message.line) is Level.WARN and not is_state(case, message):
         return Fit.BACKGROUND  # a process continues after a warning, and a new pod does not make it new
     return Fit.ONSET if trend is Trend.RISEN and not message.is_from_startup else Fit.UNKNOWN
-
-
-def _is_state(case: Case, message: Message) -> bool:
-    """Return True for a lasting state, which is logged only once and so has no rate."""
-    return any(is_in_force(case, log, groups) or is_permanent(groups[-1]) for log, groups in message.groups.items())

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import operator
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-from incident_agents.diagnosis.case import Case, cached_per_case, group_by
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
+from incident_agents.diagnosis.symptoms._membership import list_standalone_messages
 from incident_agents.diagnosis.symptoms.known_errors import KnownError, match_known_error, prefilter_known_errors
+from incident_agents.diagnosis.symptoms.log_errors import is_in_force, is_permanent
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.evidence.addresses import parse_hosts
@@ -21,7 +24,7 @@ from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.transcript import IndexedLog, LineGroup
 
 _STARTUP, _BURST = timedelta(seconds=15), timedelta(seconds=4)
-_OPENING_WORDS = 4
+_MIN_SHARED_WORDS, _MAX_COMPARED = 0.75, 20
 EXCEPTION = re.compile(r"[a-z](?:Error|Exception)\b|^Traceback ")
 
 
@@ -35,7 +38,7 @@ class Message:
     groups: Mapping[IndexedLog, Sequence[LineGroup]]
     seen: Occurrences
     variants: Occurrences
-    """The occurrences of all messages that open with the same words, and may only name another user or item."""
+    """The occurrences of all messages that differ from it in a few words, such as the name of a user or item."""
     recurs: bool
     """A pod logged it on separate occasions."""
     is_from_startup: bool
@@ -56,9 +59,9 @@ def list_messages(case: Case, workload: Workload) -> Iterator[Message]:
         errors = {
             key: groups[0].line for key, (log, groups) in examples.items() if is_suspect(case, log, groups[0].line)
         }
-        for similar in group_by(errors.items(), lambda error: _get_opening(error[1])).values():
-            variants = history.count(*(key for key, _ in similar))
-            for key, _ in similar:
+        for similar in _group_variants(errors):
+            variants = history.count(*similar)
+            for key in similar:
                 if (seen := history.count(key) if len(similar) > 1 else variants).times:
                     groups = history.messages[key]
                     periods = list(_iter_periods(groups))
@@ -95,8 +98,28 @@ def names_dependency(case: Case, message: Message) -> bool:
     )
 
 
-def _get_opening(line: str) -> tuple[str, ...]:
-    return tuple(mask_variables(extract_message(line)).split()[:_OPENING_WORDS])
+def _group_variants(lines: Mapping[str, str]) -> list[list[str]]:
+    """Group the keys of the messages that have the same length, and mostly the same word in each position."""
+    by_length: dict[int, list[tuple[list[str], list[str]]]] = {}
+    for key, line in lines.items():
+        words = re.findall(r"[\w-]+", mask_variables(extract_message(line)))
+        groups = by_length.setdefault(len(words), [])
+        for example, keys in groups[-_MAX_COMPARED:]:
+            if sum(map(operator.eq, words, example)) >= _MIN_SHARED_WORDS * len(words):
+                keys.append(key)
+                break
+        else:
+            groups.append((words, [key]))
+    return [keys for groups in by_length.values() for _, keys in groups]
+
+
+def is_state(case: Case, message: Message) -> bool:
+    """Return True for a lasting state, which is logged only once and so has no rate."""
+    standalone = {line for _, line in list_standalone_messages(case, message.workload)}
+    return any(
+        groups[-1].line in standalone or is_in_force(case, log, groups) or is_permanent(groups[-1])
+        for log, groups in message.groups.items()
+    )
 
 
 def _build_history(case: Case, workload: Workload, container: str) -> MessageHistory:

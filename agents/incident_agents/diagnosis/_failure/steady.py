@@ -6,7 +6,13 @@ import re
 from collections.abc import Collection
 from datetime import timedelta
 
-from incident_agents.diagnosis._failure.messages import Message, list_messages, match_signature, names_dependency
+from incident_agents.diagnosis._failure.messages import (
+    Message,
+    is_state,
+    list_messages,
+    match_signature,
+    names_dependency,
+)
 from incident_agents.diagnosis._failure.requests import count_failed_requests, is_working
 from incident_agents.diagnosis._failure.timing import (
     find_onset,
@@ -36,7 +42,7 @@ _IPV4 = re.compile(r"\b\d{1,3}(?:\.\d{1,3}){3}\b")
 def is_steady(case: Case, message: Message) -> bool:
     """Return True for an error whose rate has long been flat or, if telemetry shows no failure, has always been."""
     if is_undisturbed(case) and not names_dependency(case, message):
-        return message.recurs and message.seen.is_flat()
+        return message.seen.is_flat() and (message.recurs or (message.is_from_startup and not is_state(case, message)))
     return message.seen.assess_trend(find_steady_start(case, message.workload)) is Trend.CHRONIC
 
 

@@ -136,7 +136,11 @@ def _iter_unmeasured_errors(case: Case) -> Iterator[Symptom]:
     """Yield the recognised steady errors that no metric shows to be harmless."""
     for workload in _list_applications(case):
         for cited in _cite_recognised_errors(case, workload):
-            if assess_fit(case, cited) is Fit.STEADY and assess_lines(case, [cited]) >= Course.RECENT:
+            if (
+                assess_fit(case, cited) is Fit.STEADY
+                and assess_lines(case, [cited]) >= Course.RECENT
+                and _is_lasting(case, workload, cited)
+            ):
                 description = f"{workload.ref} logs a chronic error of unknown impact ({_quote(cited)})"
                 yield Symptom(description, citations=(cited,), is_chronic=True)
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs.lexicon import get_phrases
@@ -10,6 +10,7 @@ from incident_commander.evidence.logs.lexicon import get_phrases
 _ALONE, _TOGETHER = get_phrases("StartedAlone"), get_phrases("MembersTogether")
 
 
+@cached_per_case
 def list_standalone_messages(case: Case, workload: Workload) -> list[tuple[Log, str]]:
     """Return each ready pod's "no peers" line, if there are several pods and all of them have one."""
     messages = [_find_standalone_message(case, log) for pod in workload.ready for log in list(case.logs(pod))[-1:]]

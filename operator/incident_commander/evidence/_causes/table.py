@@ -35,7 +35,7 @@ class Rule(Enum):
     WEAK_ERROR = "Other evidence fits the failure better than this error."
     OUTRANKED = "It is an effect, or its evidence is too weak."
     REPORTED = "The failure itself identifies the cause."
-    CORROBORATED = "The defect is observed, and the failure's own error agrees with it."
+    CORROBORATED = "The failure's own error shows the cause, and other evidence agrees."
     PLAUSIBLE = "It could cause the failure, but nothing proves that it did."
 
 
@@ -52,7 +52,15 @@ CAUSE_TABLE: tuple[Row[Rule, Certainty], ...] = (
     Row(Rule.WEAK_ERROR, Certainty.REMARK, Basis.LOGGED, Fit.WEAK, Rival.FITTING),
     Row(Rule.OUTRANKED, Certainty.REMARK, Rival.BETTER),
     Row(Rule.REPORTED, Certainty.CONFIRMED, Standing.NEW, Path.DIRECT, Basis.REPORTED, Rival.NONE),
-    Row(Rule.CORROBORATED, Certainty.CONFIRMED, Standing.NEW, Path.DIRECT, Basis.OBSERVED, FITS, Rival.NONE),
+    Row(
+        Rule.CORROBORATED,
+        Certainty.CONFIRMED,
+        Standing.NEW,
+        Path.DIRECT,
+        Basis.OBSERVED | Basis.LOGGED,
+        FITS,
+        Rival.NONE,
+    ),
     Row(Rule.PLAUSIBLE, Certainty.SUSPECTED),
 )
 
