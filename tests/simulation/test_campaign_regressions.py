@@ -36,6 +36,11 @@ def run_without_violations(trial):
     return trace
 
 
+def test_a_release_during_a_vote_neither_uses_up_the_rounds_nor_counts_as_a_recovery():
+    trace = run_without_violations(generate_trial(940070, Inputs()))
+    assert ("QuorumRejected" in trace, "FailureChanged" in trace, "SelfHealed" in trace) == (True, True, False), trace
+
+
 def test_a_record_still_verifies_after_a_refused_undo():
     trial = compose("full-volume")
     undo = Activity("undo", trial.services[0].key, 0)

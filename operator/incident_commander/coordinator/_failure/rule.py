@@ -14,6 +14,7 @@ from incident_commander.api._failure import CurrentFailure, FailureIdentity, Out
 from incident_commander.api.causes import Cause
 from incident_commander.api.detection import is_detected
 from incident_commander.api.incident import CheckResult, Incident, Outcome, Phase, Verification
+from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, Diagnosis, Hypothesis
 from incident_commander.coordinator._failure.identity import (
@@ -26,6 +27,7 @@ from incident_commander.coordinator._failure.identity import (
     merge_identities,
 )
 from incident_commander.coordinator._failure.restart import defer_failure, has_deferred_failure, restart_diagnosis
+from incident_commander.coordinator._relations.failure import get_planning_reason
 from incident_commander.coordinator._relations.writes import LINGERING_CAUSES
 from incident_commander.coordinator.phases.again import blames_own_undo, has_recurred, is_harm_fading
 from incident_commander.coordinator.phases.diagnosis import is_diagnosis_due_again, is_next_suspect_due
@@ -49,12 +51,17 @@ MAX_HARM_DELAY = timedelta(minutes=15)
 """Harm that shows later than this after a release needs a diagnosis to be a different failure."""
 _MEMORY_CAUSES = frozenset({Cause.MEMORY_LEAK, Cause.MEMORY_LIMIT_TOO_LOW})
 _MIN_CHECK_INTERVAL = timedelta(seconds=30)
+_RELEASE_WAIT, _RELEASE_POLL_SECONDS = timedelta(minutes=2), 10.0
 
 
 def follow_failure(view: View) -> Transition | None:
     """Return the transition that a changed failure calls for, or None to continue with the current phase."""
     failure, symptoms = view.incident.status.failure, view.symptoms
-    if failure is None or symptoms is None or not list_firing(view.incident):
+    if failure is None or symptoms is None:
+        return None
+    if _has_release_overtaken_vote(view, failure, symptoms):
+        return Draft(view.incident, view.now).build(_RELEASE_POLL_SECONDS)
+    if not list_firing(view.incident):
         return None
     if is_held(view.incident) or has_verdict_of_recovery(view.incident):
         change = symptoms.hidden_outage or _describe_change_while_held(view, failure.identity, symptoms)
@@ -148,6 +155,21 @@ def _describe_clear_change(view: View, failure: CurrentFailure, symptoms: Sympto
     if end is not None and end.phase is Phase.RESOLVED and (failure.changed_at or end.at) <= end.at:
         return "an alert has started since the fix was verified" if (observed.last_alert_at or end.at) > end.at else ""
     return ""
+
+
+def _has_release_overtaken_vote(view: View, failure: CurrentFailure, symptoms: Symptoms) -> bool:
+    """Return True after a lost vote, while a user's release has yet to show whether it ends or changes the failure.
+
+    Further plans would be for pods that are gone, and would use up the rounds within seconds. Replacing
+    those pods also resolves their alerts, which is no recovery yet.
+    """
+    status, released_at = view.incident.status, symptoms.released_at
+    if status.phase is not Phase.PLANNING or status.fix_proposal or released_at is None:
+        return False
+    is_released = symptoms.identity.revision not in (failure.identity.revision, failure.fix_revision)
+    is_outvoted = get_planning_reason(view.incident) == Reason.QUORUM_REJECTED
+    has_failed = bool(list_firing(view.incident)) and _has_release_failed(view, symptoms)
+    return is_released and is_outvoted and not has_failed and view.now - released_at < _RELEASE_WAIT
 
 
 def _has_release_failed(view: View, symptoms: Symptoms) -> bool:

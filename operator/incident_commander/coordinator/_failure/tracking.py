@@ -39,6 +39,8 @@ from incident_commander.ports import Cluster, Metrics, Object
 
 _MIN_HARM_TIME, _MAX_HARM_AGE, _MAX_HARM_HISTORY = timedelta(minutes=2), timedelta(minutes=8), timedelta(hours=1)
 _SETTLE_TIME = timedelta(minutes=4)
+_OVERTAKEN_PHASES = (Phase.PLANNING, Phase.VERIFYING)
+"""The phases in which a user's release is followed even if it has resolved the alerts."""
 
 
 async def add_symptoms(cluster: Cluster, view: View, metrics: Metrics | None = None) -> View:
@@ -50,7 +52,7 @@ async def add_symptoms(cluster: Cluster, view: View, metrics: Metrics | None = N
     if failure is None or target is None or view.target is not TargetState.PRESENT:
         return view
     is_released = revision_digest(target) not in (failure.identity.revision, failure.fix_revision)
-    if not is_failure_followed(incident) and not (is_released and incident.status.phase is Phase.VERIFYING):
+    if not is_failure_followed(incident) and not (is_released and incident.status.phase in _OVERTAKEN_PHASES):
         return view
     follows_pods = incident.status.phase is not Phase.VERIFYING or find_unchecked_fix(view) is not None
     is_degraded = ready_pods(target) < desired_pods(target) and follows_pods
