@@ -24,6 +24,7 @@ CASES = {
     Rule.COINCIDENCE: (Decision.OFFER,),
     Rule.PEERS_UNSEEN: (Decision.AWAIT_PEERS, Kind.UNKNOWN),
     Rule.RELATED: (Decision.MENTION, Scope.NAMESPACE, Step.PAGE, Fix.NONE),
+    Rule.CHANCE: (Decision.PROCEED, Breadth.USUAL),
     Rule.UNRELATED: (Decision.PROCEED, Breadth.ISOLATED),
 }
 WAITING = {Decision.SHARE_FIX, Decision.WAIT, Decision.GROUP}
@@ -52,8 +53,9 @@ def test_timing_holds_nothing_unless_the_audience_was_paged_for_a_wide_outage():
 
 
 def test_no_revert_is_automatic_if_others_fail_with_it():
-    linked = Kind.DEPENDENCY | Kind.SHARED_ERROR | Kind.TIMING
-    assert Decision.PROCEED not in list_decisions(linked, Scope.CLUSTER, Step.WRITE, Fix.REVERT, ~Breadth.ISOLATED)
+    revert = (Scope.CLUSTER, Step.WRITE, Fix.REVERT)
+    assert Decision.PROCEED not in list_decisions(Kind.DEPENDENCY | Kind.SHARED_ERROR, *revert, ~Breadth.ISOLATED)
+    assert Decision.PROCEED not in list_decisions(Kind.TIMING, *revert, ~(Breadth.ISOLATED | Breadth.USUAL))
 
 
 def test_only_an_automatic_fix_waits_for_peers():

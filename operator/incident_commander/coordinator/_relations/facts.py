@@ -95,6 +95,8 @@ class Breadth(Flag):
 
     ISOLATED = auto()
     """None, or one that does not fail alike."""
+    USUAL = auto()
+    """No more than a [busy cluster](cascades.md#busy-clusters) has by chance, and only timing links them."""
     PAIR = auto()
     """One that fails alike or that the target calls, or several that do not fail alike."""
     SEVERAL = auto()

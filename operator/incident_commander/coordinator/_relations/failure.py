@@ -10,11 +10,11 @@ from datetime import UTC, datetime, timedelta
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import AlertStatus, Incident, Outcome, Phase, TimelineEntry
-from incident_commander.api.onset import FailureMode
+from incident_commander.api.onset import SHAREABLE_CAUSES, FailureMode
 from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import MIN_CONFIDENCE, CitationKind, Hypothesis, Severity
+from incident_commander.api.statement import MIN_CONFIDENCE, Certainty, CitationKind, Hypothesis, Severity
 from incident_commander.evidence._service.pods import MEASURED_KINDS
 from incident_commander.evidence._workloads.calls import parse_service_host
 from incident_commander.evidence.addresses import parse_hosts
@@ -38,6 +38,10 @@ _DISTINCT_ERRORS = frozenset(
         Cause.TLS_CERTIFICATE_INVALID,
     }
 )
+_OWN_SETTINGS = frozenset(
+    {Cause.DATABASE_CREDENTIALS_INVALID, Cause.DEPENDENCY_ADDRESS_WRONG, Cause.PROBE_MISCONFIGURED}
+)
+"""A shared outage can resemble these causes, but a confirmed one lies in the workload's own settings."""
 _SEVERITIES = (Severity.INFO, Severity.WARNING, Severity.CRITICAL)
 _DIGIT = re.compile(r"\d")
 _ACCESS_LOG = re.compile(r"\b(?:GET|POST|PUT|PATCH|DELETE) /(?!.*: \S)")
@@ -92,6 +96,8 @@ class Failure:
     """When its first alert started."""
     changed_at: datetime | None = None
     """When this failure replaced the one that the Incident began with."""
+    has_own_cause: bool = False
+    """Whether its cause is confirmed, and cannot affect another namespace."""
 
     @property
     def namespace(self) -> str:
@@ -127,6 +133,13 @@ def find_specific_cause(incident: Incident) -> Hypothesis | None:
     """Return the best likely hypothesis that names a cause."""
     likely = (h for h in incident.status.hypotheses if h.confidence >= MIN_CONFIDENCE and not is_refuted(h))
     return next((hypothesis for hypothesis in likely if hypothesis.cause not in NO_SPECIFIC_CAUSE), None)
+
+
+def is_confirmed_local(top: Hypothesis) -> bool:
+    """Return True for a confirmed cause that a workload in another namespace cannot share."""
+    is_confirmed = top.explanation is not None and top.explanation.certainty is Certainty.CONFIRMED
+    is_shareable = top.cause in SHAREABLE_CAUSES - _OWN_SETTINGS or top.cause.record.inferred
+    return is_confirmed and not is_shareable and top.object is not None and bool(top.object.namespace)
 
 
 def find_current_entry(incident: Incident, reason: Reason) -> TimelineEntry | None:
@@ -214,6 +227,7 @@ def summarise_shareable_failure(incident: Incident, audience: Audience) -> Failu
         summarise_failure(incident, audience),
         workload=str(incident.spec.target_ref if is_setting else top.object or incident.spec.target_ref),
         follows_change=follows_change,
+        has_own_cause=is_confirmed_local(top),
         revert_commands=tuple(list_revert_commands(incident)),
         started_at=onset,
         mode=top.facts.get("failureMode", ""),

@@ -3,32 +3,41 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from datetime import datetime
 from functools import partial
 
 from pydantic import ValidationError
 
 from incident_commander.api import kinds
+from incident_commander.api._failure import OutageMode
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.names import NOT_ARCHIVED
+from incident_commander.api.onset import FailureMode
+from incident_commander.api.statement import Hypothesis
 from incident_commander.coordinator._relations.calls import PeerCalls
 from incident_commander.coordinator._relations.failure import (
     Audience,
     Failure,
+    is_confirmed_local,
+    shares_error,
     summarise_failure,
     summarise_shareable_failure,
 )
-from incident_commander.coordinator._relations.peers import MAX_ONSET_DIFFERENCE, Peers
+from incident_commander.coordinator._relations.peers import MAX_ONSET_DIFFERENCE, Peers, may_share_cause
+from incident_commander.coordinator._relations.usual_rate import PastFailure, is_usual_count
 from incident_commander.coordinator._relations.workloads import (
     PeerMeasurement,
     PeerSearch,
     Workload,
+    may_be_slowdown,
     read_degraded_peers,
     read_unready_peers,
     read_workloads,
+    shares_host,
 )
 from incident_commander.errors import NotFound
 from incident_commander.evidence._workloads.calls import parse_service_host
@@ -51,6 +60,9 @@ class _Listing:
     """The failures whose cause may be shared."""
     undiagnosed: dict[str, str] = field(default_factory=dict)
     diagnosed: dict[str, str] = field(default_factory=dict)
+    undated: dict[str, datetime] = field(default_factory=dict)
+    """When a diagnosis began that gave neither an onset nor a confirmed cause, for workloads whose pods are ready."""
+    history: list[PastFailure] = field(default_factory=list)
 
 
 class PeerIndex:
@@ -83,7 +95,9 @@ class PeerIndex:
         unready = [peer async for peer in read_unready_peers(self._cluster, unexplained)]
         hosts = own.endpoints | await self._calls.list_hosts(own.workload)
         remote = frozenset(host for host in hosts if parse_service_host(host, own.namespace)[0] != own.namespace)
-        search = PeerSearch(own.namespace, own.started_at, remote, listing.undiagnosed, listing.diagnosed)
+        undated = {workload for workload, at in listing.undated.items() if at >= own.started_at - MAX_ONSET_DIFFERENCE}
+        alerting, explained = listing.undiagnosed.keys() | undated, listing.diagnosed.keys() - undated
+        search = PeerSearch(own.namespace, own.started_at, remote, alerting, explained)
         serving = [workload for workload in others if not workload.is_down]
         read = partial(read_degraded_peers, self._cluster, self._metrics, serving, search, self._clock.now())
         try:
@@ -112,7 +126,31 @@ class PeerIndex:
             for other in others
             if other.workload not in callers
         ]
-        return replace(found, others=peers)
+        counted = [peer for peer in peers if may_share_cause(own, peer)]
+        is_few = bool(counted) and is_usual_count(own, counted, listing.history)
+        return replace(found, others=peers, is_usual=is_few and await self._is_only_timing(own, counted))
+
+    async def _is_only_timing(self, own: Failure, peers: Sequence[Failure]) -> bool:
+        """Return True if no namespace, call, error, host or slowdown links a peer to the failure."""
+        workloads = await self._workloads.get(None, partial(read_workloads, self._cluster))
+        by_ref = {str(workload.ref): workload for workload in workloads}
+        if own.names_remote_host or any(failure.workload not in by_ref for failure in (own, *peers)):
+            return False
+        for peer in peers:
+            is_linked = peer.namespace == own.namespace or peer.is_dependency or shares_error(own, peer)
+            if is_linked or shares_host(by_ref[own.workload], by_ref[peer.workload], workloads):
+                return False
+        serving = [peer for peer in peers if peer.mode == own.mode == FailureMode.ALERT_ONLY]
+        return not serving or not await self._may_share_slowdown(own, serving, by_ref)
+
+    async def _may_share_slowdown(self, own: Failure, peers: Sequence[Failure], by_ref: Mapping[str, Workload]) -> bool:
+        """Return True if the target and a peer may both be slow. A slowdown logs no error that could link them."""
+        read = partial(may_be_slowdown, self._cluster, self._metrics, now=self._clock.now())
+        with suppress(TimeoutError):
+            async with asyncio.timeout(_MEASUREMENT_TIMEOUT_SECONDS):
+                reads = (read(by_ref[peer.workload], peer.started_at) for peer in peers)
+                return await read(by_ref[own.workload], own.started_at) and any(await asyncio.gather(*reads))
+        return True
 
     async def _mark_dependency(self, peer: Failure, listing: _Listing) -> Failure:
         """Mark a dependency. If only its pods or requests revealed it, add how far any Incident of its has come."""
@@ -140,11 +178,25 @@ class PeerIndex:
             return
         if phase not in (Phase.RESOLVED, Phase.CLOSED):
             listing.diagnosed[workload] = fields.name(obj)
-        if fields.text(status, "hypotheses", 0, "facts", "failingSince"):
+        top = fields.mapping(status, "hypotheses", 0)
+        if onset := fields.moment(top, "facts", "failingSince"):
+            listing.history.append(PastFailure(onset, fields.namespace(obj), fields.text(top, "facts", "failureMode")))
             with suppress(ValidationError):
                 incident = Incident.model_validate(obj)
                 if not _has_own_cause(incident) and (failure := summarise_shareable_failure(incident, self._audience)):
                     listing.failures.append(failure)
+        elif (started_at := fields.moment(status, "startedAt")) and _is_unexplained_degradation(status):
+            listing.undated[workload] = max(started_at, listing.undated.get(workload, started_at))
+            listing.history.append(PastFailure(started_at, fields.namespace(obj), FailureMode.ALERT_ONLY))
+
+
+def _is_unexplained_degradation(status: Object) -> bool:
+    """Return True if the pods are ready, and their failure has no confirmed cause of its own. A forecast is none."""
+    if fields.text(status, "failure", "identity", "mode") == OutageMode.ALERT_ONLY:
+        with suppress(ValidationError):
+            top = Hypothesis.model_validate(fields.mapping(status, "hypotheses", 0))
+            return top.cause is not Cause.EXHAUSTION_PREDICTED and not is_confirmed_local(top)
+    return False
 
 
 def _filter_simultaneous(own: Failure, others: Sequence[Failure]) -> list[Failure]:

@@ -41,6 +41,8 @@ class Peers:
     """Whether a likely peer could not be measured, so that only its alert can show its failure."""
     awaits_diagnosis: bool = False
     """Whether a workload that could not be measured has an Incident that is still being diagnosed."""
+    is_usual: bool = False
+    """Whether chance explains the others, at the cluster's usual rate of failures."""
 
 
 def is_proven_local(intent: Intent) -> bool:
@@ -57,10 +59,10 @@ def iter_peer_links(intent: Intent, peers: Peers) -> Iterator[Link]:
     own, view, plan = peers.own, intent.view, intent.plan
     # The change that is to be reverted may explain the failures of the workloads that it changed.
     written = {str(step.target) for step in plan.steps} if plan and plan.cause is Cause.HARMFUL_CHANGE else set()
-    others = [other for other in peers.others if other.workload not in written and _may_share_cause(own, other)]
+    others = [other for other in peers.others if other.workload not in written and may_share_cause(own, other)]
     # The workloads without an Incident are not read again for a member of a group.
     is_grouped = get_planning_reason(view.incident) == Reason.SHARED_CAUSE_GROUPED
-    breadth = Breadth.WIDE if is_grouped else measure_breadth(own, others)
+    breadth = Breadth.WIDE if is_grouped else Breadth.USUAL if peers.is_usual else measure_breadth(own, others)
     has_new_fault = has_later_release_failed(view.incident, own)
     for other in others:
         # A peer that waits may be waiting, through others, for this Incident.
@@ -115,14 +117,14 @@ def _conveys(peer: Failure, own: Failure) -> bool:
     return is_same and own.revert_commands in ((), peer.revert_commands)
 
 
-def _may_share_cause(own: Failure, other: Failure) -> bool:
-    """Return False for a caller that names the workload's namespace, and for a workload with a suspect of its own."""
+def may_share_cause(own: Failure, other: Failure) -> bool:
+    """Return False for a caller that names the workload's namespace, and for a workload with a cause of its own."""
     if other.namespace == own.namespace:
         return not (own.follows_change or other.follows_change)  # The diagnosis has compared these.
     if other.is_dependency or list_shared_hosts(own, other):
         return True
     is_caller = any(parse_service_host(host, other.namespace)[0] == own.namespace for host in other.endpoints)
-    return not (is_caller or (other.follows_change and not other.has_shared_cause))
+    return not (is_caller or (other.has_own_cause and not shares_error(own, other)))
 
 
 def _find_wait_end(intent: Intent, peers: Peers) -> datetime:

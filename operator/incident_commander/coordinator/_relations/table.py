@@ -37,6 +37,7 @@ class Rule(enum.Enum):
     WRITE_STARTING = "The same write is about to be made, and then becomes a shared fix."
     SHARED_APPROVAL = "One fix needs only one approval."
     ROOT = "The other Incident deals with the cause, and this one is its effect."
+    CHANCE = "This many unrelated workloads are usually failing, so they say nothing about the cause."
     FEW_PEERS = "A fix that takes no change back is stopped only by two workloads that fail alike."
     SHARED_OUTAGE_COVERED = "The common cause is being fixed, or this audience has been paged for it."
     WIDE_OUTAGE_COVERED = "A wide outage pages each audience once, unless a workload has a change to revert."
@@ -62,6 +63,7 @@ HOLD_TABLE: tuple[Row[Rule, Decision], ...] = (
     Row(Rule.SHARED_APPROVAL, Decision.SHARE_APPROVAL, *_SAME_WRITE, Peer.ASKING, Step.ASK),
     Row(Rule.ROOT, Decision.WAIT,
         Kind.DEPENDENCY | Kind.SAME_SUSPECT, Scope.NAMESPACE, _HANDLING, _ACTING, Stage.NEW),
+    Row(Rule.CHANCE, Decision.PROCEED, Kind.TIMING, Scope.CLUSTER, Breadth.USUAL),
     Row(Rule.FEW_PEERS, Decision.PROCEED, Kind.SHARED_ERROR | Kind.TIMING, Fix.OTHER, Breadth.ISOLATED | Breadth.PAIR),
     Row(Rule.SHARED_OUTAGE_COVERED, Decision.GROUP, _SHARED, Scope.CLUSTER, _HANDLING, _ACTING, _UNHANDLED),
     Row(Rule.WIDE_OUTAGE_COVERED, Decision.GROUP,

@@ -5,10 +5,11 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Collection, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from datetime import datetime, timedelta
 
 from incident_commander.api import kinds
+from incident_commander.api._effect import ServiceMeasure
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.onset import FailureMode
 from incident_commander.api.statement import Severity
@@ -16,7 +17,7 @@ from incident_commander.coordinator._paging.gather import try_read_service
 from incident_commander.coordinator._relations.failure import Failure
 from incident_commander.coordinator._relations.unready_workloads import iter_failure_onsets
 from incident_commander.errors import MetricsUnavailable
-from incident_commander.evidence._service.comparison import Trend, compare_service
+from incident_commander.evidence._service.comparison import Aspect, Trend, compare_service, has_slowed
 from incident_commander.evidence._service.history import ServiceHistory
 from incident_commander.evidence._workloads.calls import list_configured_hosts, parse_service_host
 from incident_commander.evidence._workloads.rollouts import desired_pods, ready_pods
@@ -28,7 +29,6 @@ from incident_commander.ports.cluster import iter_pages
 
 _MAX_MEASURED, _MAX_POD_LISTS = 12, 50
 _BASELINE, _MARGIN = timedelta(minutes=3), timedelta(minutes=1)
-_MAX_ROLLOUT_TIME = timedelta(minutes=5)
 _PENDING_ALERTS = Query("pending_alerts", 'count by (namespace) (ALERTS{alertstate="pending"})')
 
 
@@ -53,7 +53,7 @@ class PeerSearch:
     hosts: frozenset[str]
     """The hosts outside the namespace that the failing workload is configured to call or logs errors about."""
     alerting: Collection[str]
-    """Workloads whose Incidents have no diagnosis yet."""
+    """Workloads whose Incidents have no diagnosis yet, or only a suspected cause without an onset."""
     diagnosed: Collection[str]
 
     def is_linked(self, workload: Workload) -> bool:
@@ -125,11 +125,29 @@ async def read_degraded_peers(
     histories = await asyncio.gather(*(try_read_service(cluster, metrics, w.ref, start, now) for w in best))
     measured = {str(w.ref): h for w, h in zip(best, histories, strict=True) if h is not None and h.target.series}
     degraded = [
-        replace(_build_peer(workload, FailureMode.ALERT_ONLY, onset), follows_change=_was_released(history, onset))
+        _build_peer(workload, FailureMode.ALERT_ONLY, onset)
         for workload in best
         if (history := measured.get(str(workload.ref))) is not None and _got_worse(history, onset)
     ]
     return PeerMeasurement(degraded, [workload for workload in candidates if str(workload.ref) not in measured])
+
+
+async def may_be_slowdown(
+    cluster: Cluster, metrics: Metrics | None, workload: Workload, onset: datetime, now: datetime
+) -> bool:
+    """Return False only if the workload's requests are measured to fail without having become slow."""
+    history = await try_read_service(cluster, metrics, workload.ref, onset - _MARGIN - _BASELINE, now)
+    if history is None:
+        return True
+    before, after = _measure_around(history, onset)
+    has_errors = any(change.aspect is Aspect.ERRORS for change in compare_service(before, after).select(Trend.WORSE))
+    return not has_errors or has_slowed(before.target, after.target)
+
+
+def shares_host(own: Workload, other: Workload, workloads: Sequence[Workload]) -> bool:
+    """Return True if both are configured to call a remote host that most workloads do not call."""
+    common = (host for host in own.hosts & other.hosts if "." in host)
+    return any(2 * sum(host in workload.hosts for workload in workloads) <= len(workloads) for host in common)
 
 
 async def _read_pending_namespaces(metrics: Metrics, now: datetime) -> set[str]:
@@ -143,10 +161,9 @@ def _build_peer(workload: Workload, mode: FailureMode, began: datetime) -> Failu
 
 
 def _got_worse(history: ServiceHistory, onset: datetime) -> bool:
+    return compare_service(*_measure_around(history, onset)).trend is Trend.WORSE
+
+
+def _measure_around(history: ServiceHistory, onset: datetime) -> tuple[ServiceMeasure, ServiceMeasure]:
     before = history.measure(onset - _MARGIN - _BASELINE, onset - _MARGIN)
-    return compare_service(before, history.measure(onset, min(history.now, onset + 2 * _MARGIN))).trend is Trend.WORSE
-
-
-def _was_released(history: ServiceHistory, onset: datetime) -> bool:
-    released_at = history.target.released_at
-    return released_at is not None and -2 * _MARGIN <= onset - released_at <= _MAX_ROLLOUT_TIME
+    return before, history.measure(onset, min(history.now, onset + 2 * _MARGIN))

@@ -124,6 +124,12 @@ def has_fewer_errors(before: WorkloadService, after: WorkloadService) -> bool:
     )
 
 
+def has_slowed(before: WorkloadService, after: WorkloadService) -> bool:
+    """Return True if a source's latency rose, whether or not its errors did too."""
+    later = {counts.source: counts for counts in after.requests}
+    return any(_is_slower(new, old, MIN_EVIDENCE) for old in before.requests if (new := later.get(old.source)))
+
+
 def _compare_requests(old: RequestCounts, new: RequestCounts, min_evidence: float) -> tuple[Aspect, Trend]:
     if _fails_more(new, old, min_evidence):
         return Aspect.ERRORS, Trend.WORSE
