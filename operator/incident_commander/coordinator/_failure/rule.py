@@ -66,10 +66,13 @@ def follow_failure(view: View) -> Transition | None:
     if is_held(view.incident) or has_verdict_of_recovery(view.incident):
         change = symptoms.hidden_outage or _describe_change_while_held(view, failure.identity, symptoms)
         return restart_diagnosis(view, symptoms.identity, change) if change else None
-    change, job = (
-        symptoms.hidden_outage or _describe_clear_change(view, failure, symptoms),
-        find_running_job(view.incident),
-    )
+    return _follow_unfixed(view, failure, symptoms)
+
+
+def _follow_unfixed(view: View, failure: CurrentFailure, symptoms: Symptoms) -> Transition | None:
+    """Restart for a clear change, and have other new symptoms diagnosed first."""
+    change = symptoms.hidden_outage or _describe_clear_change(view, failure, symptoms)
+    job = find_running_job(view.incident)
     if change and job is None:
         return restart_diagnosis(view, symptoms.identity, change)
     if job is not None and failure.suspected is None and (not change or has_deferred_failure(view.incident)):
