@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import argparse
 import asyncio
+import gc
 import logging
 import random
 from collections import Counter
@@ -31,7 +32,7 @@ FAULTS = {
     "errors": replace(HEALTHY, error_ratio=0.5),
     "latency": replace(HEALTHY, delay_seconds=0.8),
     "hang": replace(HEALTHY, accepts_probes=lambda: False),
-    "crash": replace(HEALTHY, failing=lambda: Exit(1)),
+    "crash": replace(HEALTHY, exit_after=1.0, exit=Exit(1)),
 }
 
 
@@ -87,6 +88,8 @@ class Cluster:
 
     def _behave(self, outage: Outage, context: Context) -> Behaviour:
         is_failing = context.tag == "2" if outage.release == "bad" else self.world.clock.elapsed() >= outage.at
+        if outage.fault == "crash" and not is_failing:
+            return replace(FAULTS["crash"], exit_after=outage.at - self.world.clock.elapsed())
         return FAULTS[outage.fault] if is_failing else HEALTHY
 
     def _deploy(self, service: Service) -> None:
@@ -123,6 +126,7 @@ def main() -> None:
     parser.add_argument("--slowdowns", type=int, default=3, help="harmless releases while 1 to 3 others slow down too")
     options = parser.parse_args()
     structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(logging.CRITICAL))
+    gc.set_threshold(200_000, 50, 100)  # The simulation creates few cycles.
     cluster = Cluster(options.seed)
     asyncio.run(cluster.run(list(plan_outages(options.seed, options.per_hour, options.releases, options.slowdowns))))
     for (release, fault, result), count in sorted(cluster.results.items()):

@@ -33,7 +33,10 @@ def is_usual_count(own: Failure, peers: Sequence[Failure], history: Iterable[Pas
     total, alike = len({p.workload for p in peers}), len({p.workload for p in peers if p.mode == own.mode})
     if len(outages) < _MIN_OUTAGES or total > _MAX_PEERS or alike > _MAX_ALIKE:
         return False
-    return _is_likely(total, len(outages)) and _is_likely(alike, sum(past.mode == own.mode for past in outages))
+    # No outage is counted just after another, so that time was not observed.
+    observed = max(_HISTORY - len(outages) * MAX_ONSET_DIFFERENCE, MAX_ONSET_DIFFERENCE)
+    overlap, similar = 2 * MAX_ONSET_DIFFERENCE / observed, sum(past.mode == own.mode for past in outages)
+    return _is_likely(total, overlap * len(outages)) and _is_likely(alike, overlap * similar)
 
 
 def _select_outages(history: Iterable[PastFailure], end: datetime) -> list[PastFailure]:
@@ -46,7 +49,6 @@ def _select_outages(history: Iterable[PastFailure], end: datetime) -> list[PastF
     return list(outages.values())
 
 
-def _is_likely(count: int, outages: int) -> bool:
-    """Return True if a Poisson process at this rate often has at least ``count`` onsets around a given one."""
-    mean = outages * (2 * MAX_ONSET_DIFFERENCE / _HISTORY)
+def _is_likely(count: int, mean: float) -> bool:
+    """Return True if a Poisson distribution with this mean often gives at least ``count``."""
     return 1 - sum(math.exp(-mean) * mean**fewer / math.factorial(fewer) for fewer in range(count)) >= _MIN_CHANCE
