@@ -235,8 +235,12 @@ def _list_unrivalled(case: Case) -> list[Suspect]:
 
 
 def _list_measured(case: Case, outage: Outage) -> list[str]:
-    """Return the workloads on the path of an error or latency outage whose pods show no failure themselves."""
-    refs = sorted(outage.path.intersection(case.by_ref)) if outage.symptom.quantity.is_service_level else ()
+    """Return the workloads on the path of an error or latency outage whose pods show no failure themselves.
+
+    An estimate from five-minute rates merges successive outages, so it cannot overrule the analysers.
+    """
+    is_exact = outage.symptom.quantity.is_service_level and outage.symptom.estimate is None
+    refs = sorted(outage.path.intersection(case.by_ref)) if is_exact else ()
     return [ref for ref in refs if has_only_ready_pods(case, ref)]
 
 

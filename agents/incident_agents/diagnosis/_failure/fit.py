@@ -9,12 +9,14 @@ from collections.abc import Sequence
 from incident_agents.diagnosis._attribution.outages import find_outages
 from incident_agents.diagnosis._failure.messages import Message, find_start, is_state, list_messages, names_dependency
 from incident_agents.diagnosis._failure.requests import FailedRequests, count_failed_requests, is_working
-from incident_agents.diagnosis._failure.steady import find_linked_workloads, is_steady
+from incident_agents.diagnosis._failure.steady import find_linked_workloads, find_logged_onset, is_steady
 from incident_agents.diagnosis._failure.timing import (
     find_baseline_end,
     find_onset,
+    has_gradual_alert,
     has_telemetry,
     is_quiet,
+    limit_baseline,
 )
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.onset import MAX_ALERT_DELAY
@@ -29,6 +31,7 @@ from incident_commander.evidence.logs._errors import get_severity, parse_http_st
 from incident_commander.evidence.logs._rates import Trend, mask_variables
 from incident_commander.evidence.trim import event_time
 
+_UNDECIDED = Fit.RATE | Fit.UNKNOWN | Fit.WEAK
 _MAX_RATE_FACTOR = 3
 """Retries and sampling make an error up to this much more or less frequent than the requests that it fails."""
 _MAX_LEAD_SECONDS, _MAX_LAG_SECONDS = 120, 30
@@ -82,9 +85,38 @@ def list_fits(case: Case, workload: Workload) -> Sequence[tuple[Message, Fit]]:
     """Return each error message of the workload with its fit, including those that the case no longer searches."""
     if case.unfiltered is not None:
         return list_fits(case.unfiltered, case.unfiltered.by_ref[workload.ref])
-    fits = [(message, _assess_message(case, message)) for message in list_messages(case, workload)]
+    fits = [
+        (message, Fit.BACKGROUND if fit in _UNDECIDED and _is_harmless_elsewhere(case, message) else fit)
+        for message, fit in _list_own_fits(case, workload)
+    ]
     failed = count_failed_requests(case, workload)
     return _drop_coincidences(case, fits, failed) if failed else fits
+
+
+@cached_per_case
+def _list_own_fits(case: Case, workload: Workload) -> list[tuple[Message, Fit]]:
+    return [(message, _assess_message(case, message)) for message in list_messages(case, workload)]
+
+
+def _is_harmless_elsewhere(case: Case, message: Message) -> bool:
+    """Return True if another workload shows the same message to be chronic, and it is not tied to failed requests."""
+    failed = count_failed_requests(case, message.workload)
+    is_tied = parse_http_status(message.line) or (failed and _accompanies(message, failed))
+    return message.key in _list_chronic_keys(case) and not (is_tied or names_dependency(case, message))
+
+
+@cached_per_case
+def _list_chronic_keys(case: Case) -> set[str]:
+    """Return the messages that a workload logs at a flat rate while it works, or since before the failure."""
+    onset = min((o.onset[0] for o in find_outages(case)), default=find_onset(case) or find_logged_onset(case) or 0)
+    return {
+        message.key
+        for workload in (case.workloads if has_telemetry(case) else ())
+        for message in list_messages(case, workload)
+        if message.recurs and message.seen.is_flat()
+        if message.seen.assess_trend(onset) is Trend.CHRONIC
+        or (is_working(case, workload) and not has_gradual_alert(case))
+    }
 
 
 def _drop_coincidences(
@@ -124,6 +156,9 @@ def _assess_message(case: Case, message: Message) -> Fit:
         )
         if is_tolerated and message.seen.is_flat() and not is_state(case, message):
             return Fit.BACKGROUND
+        logged = find_logged_onset(case) if has_telemetry(case) and not is_request else None
+        if logged and message.seen.assess_trend(limit_baseline(case, workload, logged)) is Trend.CHRONIC:
+            return Fit.BACKGROUND
     elif trend is Trend.CHRONIC:
         return Fit.BACKGROUND
     elif trend is Trend.SPORADIC and not is_state(case, message):
@@ -136,7 +171,10 @@ def _assess_message(case: Case, message: Message) -> Fit:
         if workload.ref in find_linked_workloads(case):
             return Fit.WEAK
         return Fit.BACKGROUND if is_quiet(case) or find_onset(case) is not None else Fit.STEADY
-    return Fit.UNKNOWN if message.seen.is_flat() else Fit.ONSET
+    if not message.seen.is_flat():
+        return Fit.ONSET
+    is_unconnected = has_telemetry(case) and message.recurs and not names_dependency(case, message)
+    return Fit.WEAK if is_unconnected and not workload.recent_rollout else Fit.UNKNOWN
 
 
 def _compare_with_requests(case: Case, message: Message, failed: FailedRequests) -> Fit:

@@ -6,7 +6,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 
-from incident_agents.diagnosis._attribution.outages import find_outages
+from incident_agents.diagnosis._attribution.outages import Outage, find_outages, find_unalerted_outages
+from incident_agents.diagnosis._failure.messages import find_start
 from incident_agents.diagnosis._failure.timing import find_onset
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.onset import MAX_ALERT_DELAY
@@ -43,13 +44,17 @@ def count_failed_requests(case: Case, workload: Workload) -> FailedRequests | No
         return None
     if logged := _count_logged_failures(case, workload):
         return logged
-    for outage in find_outages(case):
+    for outage in _list_outages(case):
         if workload.ref in outage.path and (rate := outage.failed_per_second):
             return FailedRequests(rate / len(workload.ready), outage.onset)
     for caller in (case.by_ref[ref] for ref in sorted(transitive_callers(build_call_graph(case), workload.ref))):
         if caller.ready and (logged := _count_logged_failures(case, caller)):
             return FailedRequests(logged.per_pod_second * len(caller.ready) / len(workload.ready), logged.onset)
     return None
+
+
+def _list_outages(case: Case) -> list[Outage]:
+    return [*find_outages(case), *find_unalerted_outages(case)]
 
 
 @cached_per_case
@@ -73,9 +78,11 @@ def _count_logged_failures(case: Case, workload: Workload) -> FailedRequests | N
     max_pause = max(_MIN_PAUSE_SECONDS, _MAX_PAUSE_FACTOR * sorted(pauses)[len(pauses) // 2][0])
     start = next((at for pause, at in reversed(pauses) if pause > max_pause), seen.times[0])
     times = [at for at in seen.times if at >= start]
-    is_dated = any(first + max_pause < start for first, _ in seen.windows)
+    is_dated = any(first + max_pause < start for first, _ in seen.windows) or (
+        workload.recent_rollout and all(find_start(case, log) for log in logs)
+    )
     earliest = start if is_dated else min(start, find_onset(case) or start - MAX_ALERT_DELAY.total_seconds())
-    onset = next((outage.onset for outage in find_outages(case) if workload.ref in outage.path), (earliest, start))
+    onset = next((outage.onset for outage in _list_outages(case) if workload.ref in outage.path), (earliest, start))
     rate = seen.measure_rate(max(start, onset[1]))
     return (
         FailedRequests(rate, onset, times)
@@ -97,7 +104,7 @@ def _list_failed_responses(case: Case, log: IndexedLog) -> list[LineGroup]:
 def is_working(case: Case, workload: Workload) -> bool:
     """Return True if the workload or a caller serves requests, and none of them fails more than usual."""
     refs = {workload.ref, *transitive_callers(build_call_graph(case), workload.ref)}
-    if any(workload.ref in outage.path for outage in find_outages(case)):
+    if any(workload.ref in outage.path for outage in _list_outages(case)):
         return False
     states = {state for ref in refs for state in _list_serving_states(case, case.by_ref[ref])}
     return False not in states and (True in states or not refs.isdisjoint(_find_measured_working(case)))

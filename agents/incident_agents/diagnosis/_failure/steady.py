@@ -34,7 +34,7 @@ from incident_commander.evidence.logs._errors import parse_http_status
 from incident_commander.evidence.logs._rates import Trend
 from incident_commander.evidence.logs.transcript import IndexedLog
 
-_MIN_FREQUENT = 10
+_MIN_FREQUENT, _MAX_SILENCE_SECONDS = 10, 30
 _MIN_IDLE_TIME = timedelta(minutes=10)
 _IPV4 = re.compile(r"\b\d{1,3}(?:\.\d{1,3}){3}\b")
 
@@ -51,11 +51,23 @@ def is_undisturbed(case: Case) -> bool:
     """Return True if telemetry shows no failure, and no frequent error is new or is about a needed dependency."""
     if not has_telemetry(case) or case.evidence.since or find_onset(case) is not None or find_rejected_requests(case):
         return False
-    workloads = [workload for workload in case.workloads if case.is_in_scope(workload.ref, workload.namespace)]
-    frequent = (m for w in workloads for m in list_messages(case, w) if len(m.seen.times) >= _MIN_FREQUENT)
-    return not any(count_failed_requests(case, workload) for workload in workloads) and all(
-        m.seen.is_flat() and (is_working(case, m.workload) or not names_dependency(case, m)) for m in frequent
-    )
+    is_cut_off = any(names_dependency(case, m) and not is_working(case, m.workload) for m in _list_frequent(case))
+    return find_logged_onset(case) is None and not is_cut_off
+
+
+@cached_per_case
+def find_logged_onset(case: Case) -> float | None:
+    """Return the Unix time from which the logs show failing requests or a frequent new error, if they do."""
+    counted = (count_failed_requests(case, w) for w in case.workloads if case.is_in_scope(w.ref, w.namespace))
+    began = (message.seen.times[0] for message in _list_frequent(case) if not message.seen.is_flat())
+    return min([*(failed.onset[0] for failed in counted if failed), *began], default=None)
+
+
+def _list_frequent(case: Case) -> list[Message]:
+    """Return the errors in scope that are still being logged often."""
+    messages = (m for w in case.workloads if case.is_in_scope(w.ref, w.namespace) for m in list_messages(case, w))
+    recent = case.now.timestamp() - _MAX_SILENCE_SECONDS
+    return [m for m in messages if len(m.seen.times) >= _MIN_FREQUENT and m.seen.times[-1] >= recent]
 
 
 @cached_per_case

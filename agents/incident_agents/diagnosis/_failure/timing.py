@@ -47,14 +47,14 @@ def find_onset(case: Case) -> float | None:
 def find_baseline_end(case: Case, workload: Workload) -> float:
     """Return the Unix time before which the workload's logs are a baseline."""
     onset = find_onset(case)
-    return _limit_baseline(case, workload, (case.now - MAX_ALERT_DELAY).timestamp() if onset is None else onset)
+    return limit_baseline(case, workload, (case.now - MAX_ALERT_DELAY).timestamp() if onset is None else onset)
 
 
 def find_steady_start(case: Case, workload: Workload) -> float:
     """Return a Unix time long before the first alert or pod failure. An error that is flat since then is steady."""
     alerted = (alert.starts_at.timestamp() for alert, _ in list_alerts(case))
     first_report = min([case.now.timestamp(), *alerted, *_list_pod_onsets(case)])
-    return _limit_baseline(case, workload, first_report - _MIN_STEADY_SECONDS)
+    return limit_baseline(case, workload, first_report - _MIN_STEADY_SECONDS)
 
 
 def is_quiet(case: Case) -> bool:
@@ -96,7 +96,7 @@ def _is_gradual(case: Case, alert: Alert) -> bool:
     return not _STORAGE_LABELS.isdisjoint(alert.labels) or measure_of(alert.name) not in (None, *_REQUEST_MEASURES)
 
 
-def _limit_baseline(case: Case, workload: Workload, onset: float) -> float:
+def limit_baseline(case: Case, workload: Workload, onset: float) -> float:
     """Return the onset, or the time of the workload's recent rollout if that is earlier."""
     if workload.namespace == SYSTEM and case.unhealthy_pods:
         return 0.0  # an add-on can be broken for days before a new pod or node needs it
@@ -137,6 +137,8 @@ def _date_alert(case: Case, alert: Alert, ref: str) -> float:
     for symptom in case.evidence.symptoms:
         if symptom.fingerprint == alert.fingerprint and symptom.traffic is not None:
             return symptom.step.last_normal_at if symptom.step else 0.0
+    if measure in _REQUEST_MEASURES and (outage := next((o for o in find_outages(case) if ref in o.path), None)):
+        return min(alerted_at, outage.onset[0])
     failing = case.list_unhealthy_pods(case.by_ref[ref]) if ref in case.by_ref else []
     if is_status_or_scrape_alert(alert):
         return (
