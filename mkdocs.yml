@@ -78,6 +78,7 @@ nav:
           - reference/actions.md
           - reference/built-in-runbooks.md
           - reference/runbook-matching.md
+          - reference/cause-table.md
           - reference/attribution.md
           - reference/rollbacks.md
           - reference/restores.md

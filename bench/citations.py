@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator
 
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.evidence import citing
+from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
@@ -19,7 +20,8 @@ def unfounded(citation: Citation, evidence: Evidence) -> bool:
     if citation.path == "spans":
         return all(citation.ref != f"trace {span.trace_id}" for span in evidence.spans)
     if citation.kind is CitationKind.METRIC:
-        named = citation.path in evidence.series or any(
+        name = citation.ref if citation.path == SYMPTOM_QUERY else citation.path
+        named = name in evidence.series or any(
             measured.query.name == citation.path for measured in evidence.metrics.values()
         )
         return not (named and any(c.isdigit() for c in citation.value))

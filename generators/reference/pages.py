@@ -31,6 +31,7 @@ REFERENCE = ROOT / "docs" / "reference"
 _PAGES = {
     "actions": actions.page,
     "attribution": attribution.page,
+    "cause_table": attribution.page,
     "built-in-runbooks": builtin_runbooks.page,
     "causes": causes.page,
     "commands": commands.page,

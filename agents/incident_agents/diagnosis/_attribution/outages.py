@@ -21,6 +21,7 @@ from incident_commander.evidence._symptoms.steps import Step
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.evidence._symptoms.unalerted import estimate_failures, is_failure
 from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.kube import fields
 from incident_commander.evidence.series import inline
 from incident_commander.ports import Query
 
@@ -109,12 +110,20 @@ def find_unalerted_outages(case: Case) -> Iterator[Outage]:
     readings = list(_list_readings(case))
     measured = {(r.subject, r.symptom.quantity) for r in readings if r.symptom.traffic}
     estimated = (_resolve(case, symptom) for symptom in estimate_failures(case.evidence.series, case.now))
-    readings += [r for r in estimated if (r.subject, r.symptom.quantity) not in measured]
+    readings += [r for r in estimated if (r.subject, r.symptom.quantity) not in measured and not _only_lingers(case, r)]
     alerted = (outage for outage in _find_alerted_outages(case) if outage.symptom.quantity.is_service_level)
     covered = {reading.subject for outage in alerted for reading in outage.stepped}
     yield from _group_outages(
         case, readings, (r for r in readings if r.subject not in covered and is_failure(r.symptom))
     )
+
+
+def _only_lingers(case: Case, reading: Reading) -> bool:
+    """Return True if the workload's current pods are normal. Deleted pods' series outlast them by a rate's range."""
+    symptom, workload = reading.symptom, case.by_ref.get(reading.subject)
+    by_pod = symptom.splits.get("pod", {})
+    current = [points for pod in (workload.pods if workload else ()) if (points := by_pod.get(fields.name(pod)))]
+    return bool(current) and all(points[-1][1] < symptom.threshold for points in current)
 
 
 @cached_per_case

@@ -49,12 +49,12 @@ def assess_path(case: Case, finding: Finding, rivals: Sequence[Finding]) -> tupl
         return Path.DIRECT if outcome[0] else Path.NONE, outcome[1]
     if any(symptom.impact & finding.cause.record.produces for symptom in reached):
         return Path.DIRECT, "an object that it affects has a symptom"
+    if reached and str(finding.object) in case.by_ref:
+        return Path.OTHER_KIND, "it cannot produce this kind of failure"
     if fault := _describe_own_fault(case, finding, rivals):
         return Path.LOCAL, fault
     if _is_unmeasured(case, finding):
         return Path.UNMEASURED, f"{finding.object} cannot work as configured, and no metric shows that it does"
-    if reached:
-        return Path.OTHER_KIND, "it cannot produce this kind of failure"
     unexplained = _list_unexplained(case, rivals)
     if objection := _rule_out_hidden_path(case, finding, rivals, unexplained):
         return Path.NONE, objection
