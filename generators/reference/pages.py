@@ -10,6 +10,7 @@ from generators.reference import (
     approval_rules,
     attribution,
     builtin_runbooks,
+    cause_table,
     causes,
     commands,
     destinations,
@@ -31,7 +32,7 @@ REFERENCE = ROOT / "docs" / "reference"
 _PAGES = {
     "actions": actions.page,
     "attribution": attribution.page,
-    "cause_table": attribution.page,
+    "cause-table": cause_table.page,
     "built-in-runbooks": builtin_runbooks.page,
     "causes": causes.page,
     "commands": commands.page,
