@@ -13,9 +13,10 @@ from incident_commander.api.incident import Attempt, Check, Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ACTION_TRAITS, Plan
 from incident_commander.coordinator._served import list_firing_alerts, read_signals, read_undone_periods
-from incident_commander.coordinator._verification.credit import select_affected
+from incident_commander.coordinator._verification.credit import Effects, select_affected
 from incident_commander.coordinator._verification.timeline import Surroundings, get_write_time
 from incident_commander.errors import Forbidden, MetricsUnavailable, NotFound, QueryRefused
+from incident_commander.evidence._service.comparison import Trend
 from incident_commander.evidence._service.gather import read_service
 from incident_commander.evidence._service.history import ServiceHistory
 from incident_commander.evidence._service.pods import MEASURED_KINDS
@@ -28,14 +29,16 @@ from incident_commander.evidence._symptoms.tenancy import ADDRESSED_KINDS, Tenan
 from incident_commander.evidence.situation import read_situation
 from incident_commander.planning._change_steps import LAST_WORKING_STATE, MEASURED_HARM
 from incident_commander.ports import Cluster, Metrics, Object
-from incident_commander.verification._credit.steps import ServiceStep
+from incident_commander.verification._credit.doubts import Doubt
 from incident_commander.verification._outage.signals import adds_capacity
 from incident_commander.verification._service.harm import (
     LOOKBACK,
     Change,
     ServiceReason,
+    add_uncounted_harm,
     build_service_check,
     check_service,
+    describe_past_harm,
     measure_before,
     measure_latest,
 )
@@ -66,21 +69,23 @@ async def observe_service(
     health: Check | None,
     surroundings: Surroundings | None,
     now: datetime,
-) -> tuple[Observation, list[ServiceStep]]:
+) -> tuple[Observation, Effects]:
     """Compare the requests of the fix's workload and its callers with those before the fix. Raises ``ClusterError``.
 
     ``health`` is the target's own check, which has the runs of a Job. Also returns the steps in the requests.
     """
     plan, verification = incident.status.plan, incident.status.verification
     if plan is None or verification is None:
-        return Observation(()), []
+        return Observation(()), Effects()
     if surroundings is None:
-        return Observation((_check_runs(incident, plan, attempt, health),) if plan.is_proposed_fix else ()), []
+        return Observation((_check_runs(incident, plan, attempt, health),) if plan.is_proposed_fix else ()), Effects()
     workloads, began_at = list_workloads(incident, plan, attempt), get_write_time(attempt, verification)
-    steps: list[ServiceStep] = []
+    effects = Effects()
     observation, problem, is_blind = Observation(()), "Prometheus no longer has their series", False
     undone = await read_undone_periods(cluster, incident, attempt)
     start = began_at - LOOKBACK - undone.duration
+    times = await _read_times(cluster, plan, attempt, is_overtaken=False)
+    delivered_at = times.delivered_at and max(times.delivered_at, began_at)
     try:
         history = await read_service(
             cluster, metrics, workloads[0], start, now, dependants=workloads[1:], changed_at=began_at
@@ -88,19 +93,20 @@ async def observe_service(
         if plan.is_proposed_fix and history and not history.target.series:  # Failing pods export no metrics.
             current = await read_service(cluster, metrics, workloads[0], began_at, now, with_callers=False)
             history = replace(history, target=replace(history.target, series=current.target.series if current else ()))
+        is_scale_up = history is not None and adds_capacity(attempt.before, history.target.pods, attempt.steps)
+        change = Change(began_at, delivered_at, attempt.before, is_scale_up, times.rolled_out_at)
         if history and metrics:
             tenant, history = await read_tenant(cluster, incident), undone.cut_history(history)
-            history, steps = await select_affected(cluster, metrics, tenant, surroundings, history, str(plan.object))
+            history, effects = await select_affected(
+                cluster, metrics, tenant, surroundings, history, change, str(plan.object)
+            )
     except MetricsUnavailable as error:
         history, problem, is_blind = None, str(error), not isinstance(error, QueryRefused)
     served = (build_unknown_check(f"requests cannot be counted: {problem}"),) if plan.is_proposed_fix else ()
     if history is not None:
         written = {step.target.short_ref for step in plan.steps}  # The fix's own rollouts are no later releases.
         callers = [replace(c, released_at=None) if c.pods.workload.short_ref in written else c for c in history.callers]
-        times = await _read_times(cluster, plan, attempt, is_overtaken=False)
-        delivered_at = times.delivered_at and max(times.delivered_at, began_at)
-        is_scale_up = adds_capacity(attempt.before, history.target.pods, attempt.steps)
-        change = Change(began_at, delivered_at, attempt.before, is_scale_up, times.rolled_out_at)
+        effects.doubts += _list_costs(plan, surroundings, history, change)
         # Only a rollout shows when the fix took effect. Other changes keep their whole window.
         is_down = any(step.changes_pod_template for step in plan.steps) and is_outage_lasting(
             history, change, {plan.object.short_ref}
@@ -110,12 +116,22 @@ async def observe_service(
         )
         if served or is_down:
             served = (await _observe_served(cluster, metrics, incident, plan, history, change),)
-        if check := check_service(replace(history, callers=callers), change):
-            return replace(observation, checks=(check, *served)), steps
+        counted = check_service(replace(history, callers=callers), change)
+        if check := add_uncounted_harm(counted, change, effects.uncounted_harm):
+            return replace(observation, checks=(check, *served)), effects
     if is_blind or (verification.before and any(counts.requests for counts in verification.before.target.requests)):
         unknown = build_service_check(ServiceReason.UNKNOWN, f"requests cannot be counted: {problem}")
-        return Observation((unknown, *served)), steps
-    return replace(observation, checks=served), steps
+        return Observation((unknown, *served)), effects
+    return replace(observation, checks=served), effects
+
+
+def _list_costs(plan: Plan, surroundings: Surroundings, history: ServiceHistory, change: Change) -> list[Doubt]:
+    """Doubt a recovery that followed an outage of the fix's own making, unless its approver accepted that."""
+    workload = str(history.target.pods.workload)
+    is_accepted = plan.blast_radius is not None and plan.blast_radius.min_ready_pods is not None
+    is_explained = any(d.workload == workload and d.trend is Trend.WORSE for d in surroundings.timeline.doubts)
+    harm = "" if is_accepted or is_explained else describe_past_harm(history, change)
+    return [Doubt(workload, Trend.BETTER, harm)] if harm else []
 
 
 def _check_runs(incident: Incident, plan: Plan, attempt: Attempt, health: Check | None) -> Check:

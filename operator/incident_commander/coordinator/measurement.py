@@ -18,7 +18,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import PromQLCheck, Verb, VerificationPlan
 from incident_commander.coordinator._fix_proposals.siblings import confirm_served
 from incident_commander.coordinator._symptom_check import list_workloads, observe_service, observe_symptoms
-from incident_commander.coordinator._verification.credit import find_owners
+from incident_commander.coordinator._verification.credit import Effects, find_owners
 from incident_commander.coordinator._verification.timeline import read_surroundings
 from incident_commander.coordinator.alerts import check_alerts_resolved
 from incident_commander.errors import ClusterError, MetricsUnavailable, Refusal
@@ -46,7 +46,6 @@ from incident_commander.history.words.plans import describe_manual_undo
 from incident_commander.history.words.text import format_count
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics, Object
-from incident_commander.verification._credit.steps import ServiceStep
 from incident_commander.verification._new_outage import find_relapse, has_lasting_outage
 from incident_commander.verification._outage.signals import Signal, read_checks
 from incident_commander.verification._service.jobs import has_completed_run, is_earlier_job_failure
@@ -118,7 +117,8 @@ async def observe(
     if attempt is not None and is_due:
         observation, alerts = await _add_measurements(cluster, metrics, history, clock, incident, attempt, observation)
     if since is None or clock.now() >= since + window:
-        checks = [*observation.checks, *await _run_metric_checks(metrics, clock, plan, target, since, alerts)]
+        ready_at = incident.status.verification.well_since if incident.status.verification else None
+        checks = [*observation.checks, *await _run_metric_checks(metrics, clock, plan, target, since, alerts, ready_at)]
         if attempt is not None and incident.status.plan is not None and is_preventive(incident, incident.status.plan):
             runway = await read_runway(cluster, metrics, clock, incident)
             checks.insert(0, check_runway(incident.status.forecast, runway, attempt.started_at))
@@ -148,7 +148,7 @@ async def _add_measurements(
     """Add the checks of the service and the symptom. Also return the alerts that their series do not outdate."""
     alerts, plan, record, now = incident.spec.alerts, incident.status.plan, incident.status.verification, clock.now()
     is_overtaken, service, surroundings = bool(observation.changed_since), Observation(()), None
-    steps: list[ServiceStep] = []
+    effects = Effects()
     symptoms: list[Symptom] = []
     health = next((check for check in observation.checks if check.name == WORKLOAD_HEALTHY), None)
     if has_completed_run(health):
@@ -156,7 +156,7 @@ async def _add_measurements(
     if not (is_overtaken or observation.scaled_to_zero or CHANGE_IN_PLACE in observation.failing):
         if plan and record and (workloads := list_workloads(incident, plan, attempt)):
             surroundings = await read_surroundings(cluster, history, clock, workloads[0], plan, attempt, record)
-        service, steps = await observe_service(cluster, metrics, incident, attempt, health, surroundings, now)
+        service, effects = await observe_service(cluster, metrics, incident, attempt, health, surroundings, now)
     checks = service.checks
     has_failed = observation.failed_permanently or service.failed_permanently or Signal.HARM in read_checks(checks)
     symptom = None
@@ -172,7 +172,7 @@ async def _add_measurements(
         outdated = {alert.name for alert in alerts if alert.fingerprint in symptom.outdated_alerts}
         alerts = [alert for alert in alerts if alert.name not in outdated]
     if surroundings:
-        observation = replace(observation, owners=find_owners(surroundings, incident, attempt, steps, symptoms, now))
+        observation = replace(observation, owners=find_owners(surroundings, incident, attempt, effects, symptoms, now))
     served = next((check for check in checks if check.name == USERS_SERVED), None)
     is_passing = not (observation.failing or Observation(checks).failing)
     if served and is_passing:
@@ -199,8 +199,9 @@ async def _run_metric_checks(
     target: TargetRef | None,
     since: datetime | None,
     alerts: Sequence[Alert],
+    ready_at: datetime | None = None,
 ) -> list[Check]:
-    """Check the alerts and the plan's queries."""
+    """Check the alerts and the plan's queries. ``ready_at`` is when the pods became healthy with the fix."""
     checks: list[Check] = []
     if plan.alert_resolved and alerts:
         checks.append(await check_alerts_resolved(metrics, alerts, target, clock.now()))
@@ -217,7 +218,7 @@ async def _run_metric_checks(
                 result.result is CheckResult.FAIL
                 and since
                 and is_final
-                and await _is_improving(metrics, check, since, clock.now())
+                and await _is_improving(metrics, check, since, ready_at or since, clock.now())
             ):
                 result = result.model_copy(
                     update={"reason": Course.BETTER.value, "message": f"{result.message}, but improving"}
@@ -228,7 +229,9 @@ async def _run_metric_checks(
     return checks
 
 
-async def _is_improving(metrics: Metrics, check: PromQLCheck, since: datetime, now: datetime) -> bool:
+async def _is_improving(
+    metrics: Metrics, check: PromQLCheck, since: datetime, ready_at: datetime, now: datetime
+) -> bool:
     """Return True if a series of a failed check is closer to passing than it would be without the fix."""
     query, fixed_at = queries.expression(check.name, check.query), since.timestamp()
     for series in await metrics.query_range(query, since - _TREND_LOOKBACK, now, _TREND_STEP_SECONDS):
@@ -236,8 +239,10 @@ async def _is_improving(metrics: Metrics, check: PromQLCheck, since: datetime, n
         before = [point for point in points if point[0] <= fixed_at]
         if before and check_promql(check, [before[-1][1]]).result is CheckResult.FAIL:
             after, sign = points[len(before) :], 1 if before[-1][1] >= float(check.threshold) else -1
-            # The fix may take a while to show, so only the second half of the window counts.
-            if is_improving(before, after[len(after) // 2 :], sign, is_backlog=not measure_lookback(check.query)):
+            # The fix may take a while to show, so the second half of the window counts, or its part with ready pods.
+            half, is_backlog = after[len(after) // 2 :], not measure_lookback(check.query)
+            periods = (half, [point for point in half if point[0] >= ready_at.timestamp() - _TREND_STEP_SECONDS])
+            if any(is_improving(before, period, sign, is_backlog=is_backlog) for period in periods):
                 return True
     return False
 

@@ -32,6 +32,7 @@ from incident_commander.planning.replacement._undo import (
 )
 from incident_commander.planning.replacement.order import list_active_pods
 from incident_commander.ports import ChangeHistory, Cluster
+from incident_commander.verification._credit.load import only_adds_capacity
 from incident_commander.verification._outage.assess import assess_effect
 from incident_commander.verification._outage.facts import (
     Destination,
@@ -106,7 +107,7 @@ async def explain_unsafe_undo(
         Hold.HELD if hold else Hold.NONE,
         _assess_destination(change),
         _assess_disruption(change, plan, signals, pods if is_accepted else None),
-        Support.NONE if plan.is_proposed_fix and verification.result in _JUDGED else Support.POSSIBLE,
+        _assess_support(plan, verification, signals),
     )
     row = find_row(UNDO_TABLE, state)
     return "" if row.decision is UndoDecision.UNDO else _explain_refusal(row.rule, hold, change, verification)
@@ -132,6 +133,14 @@ def _assess_effect(verification: Verification, signals: Signal) -> Effect:
     effect = assess_effect(signals if verification.checks else signals & ~Signal.PODS_BETTER)
     has_ended_failure = verification.result is CheckResult.PASS and Signal.NOTHING_FAILED not in signals
     return Effect.BETTER if has_ended_failure and effect is not Effect.WORSE else effect
+
+
+def _assess_support(plan: Plan, verification: Verification, signals: Signal) -> Support:
+    """Return what speaks for the fix. Larger pods that have never served are no added capacity."""
+    is_needless = signals & (Signal.NOTHING_FAILED | Signal.ONLY_OLD_PODS_SERVE)
+    if verification.result is CheckResult.FAIL and only_adds_capacity(plan) and not is_needless:
+        return Support.CAPACITY
+    return Support.NONE if plan.is_proposed_fix and verification.result in _JUDGED else Support.POSSIBLE
 
 
 def _assess_destination(change: StateChange) -> Destination:
@@ -163,6 +172,7 @@ def _explain_refusal(rule: UndoRule, hold: str, change: StateChange, verificatio
         UndoRule.MANUAL: "its Runbook sets undo: Manual",
         UndoRule.HELPS: "it would restore the failure that the fix ended" if is_verified else "the fix has helped",
         UndoRule.UNMEASURED: f"its effect is unknown: {missing}",
+        UndoRule.CAPACITY: explain_unsafe_change(change) or "it would remove capacity while the symptom lasts",
         UndoRule.DISRUPTIVE: change.disruption,
     }
     return explanations.get(rule) or explain_unsafe_change(change) or "the fix cannot be undone"

@@ -404,12 +404,20 @@ def _iter_new_events(
         event = next((event for event in events if event in notify.events), None)
         if Event.ACTING in events and {*ACTIONABLE_EVENTS} <= {*notify.events} and _is_automatic_rollback(incident):
             event = Event.ACTING  # The owners would otherwise assume that their release is running.
+        if {*ACTIONABLE_EVENTS} <= {*notify.events} and notify.follow_up and _leaves_unverified_fix(incident, entry):
+            event = Event.ENDED  # Nothing else reports the outage, whose cause may return.
         redundant = state.page is PageState.RESOLVED and entry.outcome is Outcome.SELF_HEALED
         if event is None and notify.follow_up and was_notified and Event.ENDED in events and not redundant:
             event = Event.ENDED
         if event is not None:
             was_notified = True
             yield entry, event
+
+
+def _leaves_unverified_fix(incident: Incident, entry: TimelineEntry) -> bool:
+    """Return True if the entry closes the Incident with a fix that stays applied without credit."""
+    is_unverified = entry.phase is Phase.CLOSED and entry.reason == Reason.VERIFICATION_INCONCLUSIVE
+    return is_unverified and incident.status.verification is not None
 
 
 def _is_automatic_rollback(incident: Incident) -> bool:

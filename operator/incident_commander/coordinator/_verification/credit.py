@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 
 from incident_commander.api._effect import MAX_MEASURED_CALLERS
@@ -19,15 +19,31 @@ from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence._symptoms.tenancy import Tenant
 from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.ports import Cluster, Metrics
+from incident_commander.verification._credit.demand import has_grown, measure_alert_traffic, measure_traffic
+from incident_commander.verification._credit.doubts import Doubt
+from incident_commander.verification._credit.load import Load
 from incident_commander.verification._credit.steps import (
     ServiceStep,
+    locate_backlog_steps,
+    locate_breakdown,
     locate_pod_steps,
     locate_request_steps,
     locate_symptom_steps,
 )
+from incident_commander.verification._credit.timeline import Timeline
 from incident_commander.verification._outage.facts import Attribution
-from incident_commander.verification._service.harm import LOOKBACK
+from incident_commander.verification._service.harm import LOOKBACK, Change, describe_new_harm
 from incident_commander.verification.observation import Owners
+
+
+@dataclass(slots=True)
+class Effects:
+    """The steps in the workloads that judge a fix, and the doubts that their requests raise."""
+
+    steps: list[ServiceStep] = field(default_factory=list)
+    doubts: list[Doubt] = field(default_factory=list)
+    uncounted_harm: str = ""
+    """Lasting harm to a neighbour that only its pods or its alerts' series show."""
 
 
 async def select_affected(
@@ -36,50 +52,60 @@ async def select_affected(
     tenant: Tenant,
     surroundings: Surroundings,
     history: ServiceHistory,
+    change: Change,
     subject: str,
-) -> tuple[ServiceHistory, list[ServiceStep]]:
-    """Return the workloads that judge the fix, and their steps. Raises ``ClusterError`` or ``MetricsUnavailable``.
+) -> tuple[ServiceHistory, Effects]:
+    """Return the workloads that judge the fix, and its effects. Raises ``ClusterError`` or ``MetricsUnavailable``.
 
     A caller that another change has harmed is left to its own alerts, unless it is the plan's ``subject``. A neighbour
-    that an undiagnosed fix has harmed is measured like a caller.
+    that the fix's load has harmed is measured like a caller.
     """
-    timeline, now = surroundings.timeline, history.now
-    written_at = timeline.fix.at
+    timeline, now, written_at = surroundings.timeline, history.now, change.began_at
 
-    async def locate(workload: WorkloadHistory) -> list[ServiceStep]:
-        if workload.series or timeline.is_diagnosed:
-            return list(locate_request_steps(workload, written_at, now))
+    async def locate(workload: WorkloadHistory, *, with_alerts: bool = not timeline.is_diagnosed) -> Effects:
+        ref = str(workload.pods.workload)
+        if workload.series or not with_alerts:
+            doubts = timeline.list_demand_doubts(ref, measure_traffic(workload, written_at, now))
+            return Effects(list(locate_request_steps(workload, written_at, now)), doubts)
         alerts = await list_uncounted_alerts(metrics, tenant, ServiceHistory(now, workload))
         symptoms, _ = await measure_symptoms(metrics, alerts, tenant, now, split=False)
-        return list(locate_symptom_steps(str(workload.pods.workload), symptoms, written_at, now))
+        return replace(
+            _locate_in_alerts(timeline, ref, symptoms, now), uncounted_harm=describe_new_harm(symptoms, change, now)
+        )
 
-    def list_harm(steps: list[ServiceStep], link: Link) -> list[Attribution]:
-        return [timeline.attribute_step(step, link).attribution for step in steps if step.trend is Trend.WORSE]
-
-    steps, affected = await locate(history.target), list[WorkloadHistory]()
+    own = await locate(history.target)
+    effects, affected = Effects(own.steps, own.doubts), list[WorkloadHistory]()
     for caller in history.callers:
         located = await locate(caller)
-        if set(list_harm(located, Link.PATH)) != {Attribution.OTHER} or str(caller.pods.workload) == subject:
-            steps, affected = [*steps, *located], [*affected, caller]
-    for neighbour in () if timeline.is_diagnosed else await _read_neighbours(cluster, metrics, surroundings, history):
-        located = await locate(neighbour)
-        if Attribution.THIS_FIX in list_harm(located, Link.NEIGHBOUR):
-            steps, affected = [*steps, *located], [neighbour, *affected]
-    return replace(history, callers=affected[:MAX_MEASURED_CALLERS]), steps
+        owners = {timeline.attribute_step(step).attribution for step in located.steps if step.trend is Trend.WORSE}
+        if owners != {Attribution.OTHER} or str(caller.pods.workload) == subject:
+            effects.steps += located.steps
+            effects.doubts += located.doubts
+            affected.append(caller)
+    for neighbour in await _read_neighbours(cluster, metrics, surroundings, history):
+        if harm := _find_harm(surroundings, neighbour, await locate(neighbour, with_alerts=True), now):
+            effects.steps += harm.steps
+            effects.doubts += harm.doubts
+            effects.uncounted_harm = effects.uncounted_harm or harm.uncounted_harm
+            affected.insert(0, neighbour)
+    return replace(history, callers=affected[:MAX_MEASURED_CALLERS]), effects
 
 
 def find_owners(
     surroundings: Surroundings,
     incident: Incident,
     attempt: Attempt,
-    steps: Sequence[ServiceStep],
+    effects: Effects,
     symptoms: Sequence[Symptom],
     now: datetime,
 ) -> Owners:
     """Attribute the steps in requests and pods. The alerts' series are less exact, so they are the fallback."""
-    timeline, record = surroundings.timeline, incident.status.verification
+    timeline, record = surroundings.timeline.add_doubts(effects.doubts), incident.status.verification
     workload, written_at = timeline.fix.main_edit.object, timeline.fix.at
-    steps = steps or list(locate_symptom_steps(str(incident.spec.target_ref or workload), symptoms, written_at, now))
+    if not effects.steps:
+        effects = _locate_in_alerts(timeline, str(incident.spec.target_ref or workload), symptoms, now)
+        timeline = timeline.add_doubts(effects.doubts)
+    steps = effects.steps or locate_backlog_steps(str(workload), symptoms, written_at)
     pod_steps = locate_pod_steps(
         str(workload),
         surroundings.list_pods(workload),
@@ -88,6 +114,30 @@ def find_owners(
         were_failing=attempt.before is not None and not attempt.before.is_healthy,
     )
     return timeline.find_owners(str(workload), [*steps, *pod_steps], now)
+
+
+def _locate_in_alerts(timeline: Timeline, workload: str, symptoms: Sequence[Symptom], now: datetime) -> Effects:
+    traffic = (measure_alert_traffic(symptom, timeline.fix.at) for symptom in symptoms)
+    doubts = [doubt for periods in traffic for doubt in timeline.list_demand_doubts(workload, periods)]
+    return Effects(list(locate_symptom_steps(workload, symptoms, timeline.fix.at, now)), doubts)
+
+
+def _find_harm(
+    surroundings: Surroundings, neighbour: WorkloadHistory, located: Effects, now: datetime
+) -> Effects | None:
+    """Return the neighbour's failure if the fix's load fits it best."""
+    timeline, ref = surroundings.timeline.add_doubts(located.doubts), neighbour.pods.workload
+    steps, harm, written_at = located.steps, located.uncounted_harm, timeline.fix.at
+    if timeline.load is Load.ADDED:
+        if breakdown := locate_breakdown(str(ref), surroundings.list_pods(ref), written_at, now):
+            steps, harm = [*steps, breakdown], "most pods have failed since the fix"
+    elif str(ref) in timeline.dependencies and not has_grown(measure_traffic(neighbour, written_at, now), written_at):
+        return None
+    worse = (step for step in steps if step.trend is Trend.WORSE)
+    own = [step for step in worse if timeline.attribute_step(step, Link.NEIGHBOUR).attribution is Attribution.THIS_FIX]
+    message = f"{ref.short_ref} got worse, although the fix only restored an earlier state"
+    doubts = [Doubt(str(ref), Trend.WORSE, message)] if timeline.load is Load.RESTORED else []
+    return Effects(own, doubts, harm and f"{ref.short_ref}: {harm}") if own else None
 
 
 async def _read_neighbours(

@@ -5,17 +5,21 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
+from incident_commander.actions._patch.effects import is_low_risk
 from incident_commander.api import kinds
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import Attempt, Verification
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Citation, CitationKind
+from incident_commander.coordinator._verification.capacity import find_capacity_doubts, read_suspect_nodes
+from incident_commander.evidence._workloads.calls import list_configured_hosts
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, Interval, ObjectEdit, list_all_changes
 from incident_commander.evidence._workloads.possible_calls import PossibleCalls
 from incident_commander.evidence.collect.gaps import JOURNAL, Gap
 from incident_commander.evidence.collect.gatherer import gather
 from incident_commander.evidence.collect.scope import Scope
+from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.health.crashing import MAX_RECORDING_DELAY
 from incident_commander.evidence.kube import fields, pods
@@ -25,6 +29,8 @@ from incident_commander.evidence.kube.owners import Objects
 from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS, Topology
 from incident_commander.evidence.situation import read_config_maps
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Object
+from incident_commander.verification._credit.capacity import is_node_lost
+from incident_commander.verification._credit.load import Load, assess_load, may_change_demand
 from incident_commander.verification._credit.timeline import Timeline
 
 _SCOPE = Scope(
@@ -34,6 +40,9 @@ _SCOPE = Scope(
 )
 _SYNC_NOTICE_DELAY = timedelta(minutes=1)
 """How long a merged fix may have been deployed before the executor notices."""
+_LOCAL_HOSTS = ("127.", "0.0.0.0")
+_MAX_TERMINATION = timedelta(minutes=2)
+"""A StatefulSet replaces a pod only after it has terminated."""
 _MAX_LEAD = timedelta(minutes=1)
 """A change that was written longer than this before the fix belongs to the state that the fix found."""
 
@@ -44,10 +53,12 @@ class Surroundings:
 
     timeline: Timeline
     topology: Topology
+    lost_nodes: frozenset[str]
 
     def list_pods(self, workload: TargetRef) -> list[Object]:
-        """Return a workload's pods."""
-        return _list_pods(self.topology, str(workload))
+        """Return a workload's pods, except those on lost nodes, which say nothing about the fix."""
+        members = _list_pods(self.topology, str(workload))
+        return [pod for pod in members if fields.text(pod, "spec", "nodeName") not in self.lost_nodes]
 
 
 def get_write_time(attempt: Attempt, verification: Verification) -> datetime:
@@ -75,19 +86,33 @@ async def read_surroundings(
         scope=_SCOPE,
         history=history,
     )
-    topology = Topology(evidence.objects)
-    if plan.is_proposed_fix:  # Its neighbours and backends are measured too, so their addresses are worth the reads.
+    topology, load, now = Topology(evidence.objects), assess_load(plan), evidence.captured_at
+    if plan.is_proposed_fix or load is not Load.NONE:  # Its neighbours are measured, so their addresses are needed.
         topology = await read_configured_topology(cluster, workload.namespace, evidence.objects)
     written_at = get_write_time(attempt, verification)
     written = Interval(written_at, verification.started_at or written_at)
     own, others = _split_changes(evidence, plan, workload, written)
-    fix = _describe_fix(plan, workload, written, own)
+    acts_through_pods = all(map(is_low_risk, plan.steps))
+    starts = _list_starts(_list_pods(topology, str(workload)), plan, written, now) if acts_through_pods else []
+    fix = _describe_fix(plan, workload, written, own, starts)
     rolled_out = (str(step.target) for step in plan.steps if step.changes_pod_template)
     members = [pod for ref in rolled_out for pod in _list_pods(topology, ref) if not pods.is_terminating(pod)]
     are_older = ((fields.created(pod) or written_at) < written_at - CREATION_WINDOW for pod in members)
     has_older_pods = any(are_older) and all(map(pods.is_ready, members))
-    timeline = Timeline(fix, others, PossibleCalls(topology).callees, not plan.is_proposed_fix, has_older_pods)
-    return Surroundings(replace(timeline, is_complete=_has_all_changes(evidence)), topology)
+    timeline = Timeline(
+        fix,
+        others,
+        _list_callees(topology),
+        is_diagnosed=not plan.is_proposed_fix,
+        has_older_pods=has_older_pods,
+        is_complete=_has_all_changes(evidence),
+        load=load,
+        may_change_demand=may_change_demand(plan),
+        acts_through_pods=acts_through_pods,
+    )
+    nodes = await read_suspect_nodes(cluster, topology.list_objects(kinds.POD), written_at - _MAX_LEAD)
+    timeline = timeline.add_doubts(find_capacity_doubts(timeline, topology, nodes, attempt, now))
+    return Surroundings(timeline, topology, frozenset(name for name, node in nodes.items() if is_node_lost(node)))
 
 
 async def read_configured_topology(cluster: Cluster, namespace: str | None, objects: Objects) -> Topology:
@@ -95,6 +120,26 @@ async def read_configured_topology(cluster: Cluster, namespace: str | None, obje
     sources = dict.fromkeys(source for workload in Topology(objects).workloads for source in get_sources(workload))
     config_maps = await read_config_maps(cluster, namespace, list(sources))
     return Topology({**objects, kinds.CONFIG_MAP.resource: list(filter(None, config_maps.values()))})
+
+
+def _list_callees(topology: Topology) -> dict[str, set[str]]:
+    """Return each workload's possible callees, with the hosts that it may share with others, such as a database."""
+    callees = PossibleCalls(topology).callees
+    for workload in topology.workloads:
+        hosts = list_configured_hosts(fields.mapping(workload, "spec", "template"))
+        callees[reference(workload)] |= {host for host in hosts if "." in host and not host.startswith(_LOCAL_HOSTS)}
+    return callees
+
+
+def _list_starts(members: list[Object], plan: Plan, written: Interval, now: datetime) -> list[Interval]:
+    """Return the start-ups of the pods that a fix has added or replaced. An autoscaler may add them at any time."""
+    is_autoscaled = any(step.target.kind == kinds.HORIZONTAL_POD_AUTOSCALER.kind for step in plan.steps)
+    latest = now if is_autoscaled else written.end + _MAX_TERMINATION
+    return [
+        Interval(max(created, written.start), (readiness_changed_at(pod) if pods.is_ready(pod) else None) or now)
+        for pod in members
+        if (created := fields.created(pod)) and written.start - CREATION_WINDOW <= created <= latest
+    ]
 
 
 def _has_all_changes(evidence: Evidence) -> bool:
@@ -125,7 +170,9 @@ def _split_changes(
     return own, others
 
 
-def _describe_fix(plan: Plan, workload: TargetRef, written: Interval, own: list[ObjectEdit]) -> Change:
+def _describe_fix(
+    plan: Plan, workload: TargetRef, written: Interval, own: list[ObjectEdit], starts: list[Interval]
+) -> Change:
     """Describe the fix as one edit. The timeline has none for a deleted pod, a Job or a node."""
     loads = [load for edit in own for load in edit.effective]
     settled_at = written.end + timedelta(seconds=plan.verification.settle_seconds)
@@ -139,7 +186,7 @@ def _describe_fix(plan: Plan, workload: TargetRef, written: Interval, own: list[
         detail="",
         citation=Citation(kind=CitationKind.OBJECT, ref=str(workload)),
         workloads=frozenset({str(workload)}.union(*(edit.workloads for edit in own))),
-        effective=(written, *loads) if loads else (Interval(written.start, settled_at),),
+        effective=(written if loads else Interval(written.start, settled_at), *loads, *starts),
         is_current=True,
     )
     return Change((edit,))

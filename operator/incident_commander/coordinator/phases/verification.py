@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from incident_commander.actions._deployers.leftovers import append_leftovers
+from incident_commander.actions.helm_drift import describe_outdated_releases
 from incident_commander.api._decision_table import find_row
 from incident_commander.api._effect import FixEffect
 from incident_commander.api.conditions import ConditionType
@@ -206,6 +208,10 @@ def _finish_inconclusive(draft: Draft, decision: Decision, doubt: str) -> Transi
         message = (
             f"the fix could not be verified: {doubt[:700]}; the change was left in place. "
             f"Check the target manually{_offer_undo(draft.incident)}"
+        )
+    else:
+        message = append_leftovers(
+            ". ".join(filter(None, [message, describe_outdated_releases(draft.incident)])), draft.incident
         )
     draft.condition(ConditionType.VERIFIED, None, reason, doubt)
     return draft.end(phase, Outcome.INCONCLUSIVE, reason, message, resolved=False).build()

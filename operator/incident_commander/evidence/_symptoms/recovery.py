@@ -55,7 +55,8 @@ def assess_recovery(symptom: Symptom, fixed_at: datetime, settled_at: datetime, 
     value, bad, baseline = map(symptom.format_value, (current, level.value, step.before))
     message = f"{symptom.noun} is {value} ({bad} before the fix, normally {baseline})"
     # A rate that was still climbing at the fix understates the outage.
-    climb = (sample for at, sample in symptom.points if 0 <= at - step.first_bad_at <= symptom.window_seconds)
+    climb_seconds = symptom.window_seconds + symptom.scrape_seconds
+    climb = (sample for at, sample in symptom.points if 0 <= at - step.first_bad_at <= climb_seconds)
     position = step.scale(current)
     if position > _BETTER:
         peak = max(1.0, step.scale(outage[-1][1]), *map(step.scale, climb))

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from itertools import accumulate
 
+from incident_commander.api.onset import sum_backoff_seconds
 from incident_commander.evidence._attribution.facts import Harm
 from incident_commander.evidence._service.comparison import Trend, compare_service, score_requests
 from incident_commander.evidence._service.history import RequestSeries, ServiceHistory, WorkloadHistory
@@ -14,9 +15,11 @@ from incident_commander.evidence._symptoms.recovery import Course, assess_recove
 from incident_commander.evidence._symptoms.steps import Points
 from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence.config_state import readiness_changed_at
+from incident_commander.evidence.health.crashing import FAILURE_GRACE_PERIOD
 from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.kube.pod_history import is_flapping
 from incident_commander.ports import Object
-from incident_commander.verification._service.harm import BASELINE
+from incident_commander.verification._service.harm import BASELINE, MAX_ONSET_DELAY
 
 _MINUTE, _SECOND = timedelta(minutes=1), timedelta(seconds=1)
 _BEGUN, _COMPLETE = 0.25, 0.75
@@ -24,6 +27,8 @@ _BEGUN, _COMPLETE = 0.25, 0.75
 _MAX_ABRUPT_SECONDS = 60
 _MAX_PROBE_DELAY = timedelta(minutes=1)
 """How long a pod's readiness and the poll that reads it may lag behind the pod's state."""
+_MAX_TURN_SECONDS = 120
+"""How long a backlog may go on growing after a right fix, for example while consumers rebalance."""
 _SYMPTOM_TRENDS = {Course.RECOVERED: Trend.BETTER, Course.WORSE: Trend.WORSE}
 
 
@@ -37,6 +42,7 @@ class ServiceStep:
     """The Unix times between which it began."""
     is_abrupt: bool = False
     harm: Harm = Harm.REQUESTS
+    """``INDIRECT`` if neither a series nor a pod dates the step."""
 
 
 def locate_request_steps(workload: WorkloadHistory, written_at: datetime, now: datetime) -> Iterator[ServiceStep]:
@@ -66,6 +72,35 @@ def locate_symptom_steps(
             start = worst if trend is Trend.BETTER else before[-1]
             since = points[points.index(start) :]
             yield from _locate(workload, trend, since, start[1], points[-1][1], symptom.window_seconds)
+
+
+def locate_backlog_steps(workload: str, symptoms: Iterable[Symptom], written_at: datetime) -> Iterator[ServiceStep]:
+    """Yield the turning point of each queue or rate that has returned within its alert's threshold."""
+    for symptom in (symptom for symptom in symptoms if not symptom.quantity.is_service_level):
+        points = [(symptom.sign * value, at) for at, value in symptom.points if at >= written_at.timestamp()]
+        if points and symptom.threshold is not None:
+            peak, at = max(points)
+            if points[-1][0] < symptom.sign * symptom.threshold < peak:
+                onset = (at - symptom.window_seconds - _MAX_TURN_SECONDS, at + symptom.scrape_seconds)
+                yield ServiceStep(workload, Trend.BETTER, onset, is_abrupt=True)
+
+
+def locate_breakdown(
+    workload: str, members: Sequence[Object], written_at: datetime, now: datetime
+) -> ServiceStep | None:
+    """Return a step if most pods ran before the write, and have failed for a while since soon after it."""
+    live = [pod for pod in members if not (pods.is_terminating(pod) or pods.is_finished(pod))]
+    onsets = []
+    for pod in (pod for pod in live if not pods.is_ready(pod) and (fields.created(pod) or now) < written_at):
+        # A crash loop hides its first exit, which is at least the sum of its back-offs ago.
+        restarts = max((container.restarts for container in pods.containers(pod)), default=0)
+        looped = sum_backoff_seconds(restarts - 1) if restarts and is_flapping(pod, now) else 0
+        onset = (readiness_changed_at(pod) or now) - timedelta(seconds=looped)
+        if written_at < onset <= min(now - FAILURE_GRACE_PERIOD, written_at + MAX_ONSET_DELAY):
+            onsets.append(onset)
+    return (
+        _build_pod_step(workload, Trend.WORSE, min(onsets), _MAX_PROBE_DELAY) if 2 * len(onsets) > len(live) else None
+    )
 
 
 def locate_pod_steps(

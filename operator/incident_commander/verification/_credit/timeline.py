@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 
-from incident_commander.evidence._attribution.facts import Alternative, ChangeFacts, Content, Harm, Link, Revert
+from incident_commander.evidence._attribution.facts import Alternative, ChangeFacts, Content, Harm, Link, Revert, Timing
 from incident_commander.evidence._attribution.table import Decision, attribute_change, rank_change
 from incident_commander.evidence._attribution.timing import compare_with_step
 from incident_commander.evidence._service.comparison import Trend
 from incident_commander.evidence._workloads.changes import Change, ChangeKind
 from incident_commander.evidence._workloads.writes import find_scaling
 from incident_commander.evidence.reachability import find_reachable
+from incident_commander.verification._credit.demand import Traffic, find_demand_changes
+from incident_commander.verification._credit.doubts import Doubt
+from incident_commander.verification._credit.load import Load
 from incident_commander.verification._credit.steps import ServiceStep
 from incident_commander.verification._outage.facts import Attribution
 from incident_commander.verification.observation import Owner, Owners
@@ -31,18 +34,40 @@ class Timeline:
     fix: Change
     others: Sequence[Change]
     callees: Mapping[str, Collection[str]]
-    """The workloads that each workload may call."""
+    """The workloads and outside hosts that each workload may call."""
     is_diagnosed: bool = True
     has_older_pods: bool = False
     """Whether pods from before the write run the fix's revision, as after a rollback in mid-rollout."""
     is_complete: bool = True
     """False if a read failed, so that ``others`` may lack a change."""
+    load: Load = Load.NONE
+    may_change_demand: bool = False
+    acts_through_pods: bool = False
+    """Whether the fix only adds, resizes or replaces pods, so that it helps as soon as they serve."""
+    doubts: Sequence[Doubt] = ()
+
+    @property
+    def dependencies(self) -> set[str]:
+        """Everything that the fix's workloads may call, directly or not."""
+        return {ref for own in self.fix.workloads for ref in self._find_path(own)} - self.fix.workloads
+
+    def add_doubts(self, doubts: Iterable[Doubt]) -> Timeline:
+        """Return a copy with further doubts."""
+        return replace(self, doubts=(*self.doubts, *doubts))
 
     def list_neighbours(self) -> list[str]:
-        """Return the workloads that share a dependency with those of the fix."""
-        shared = self._list_callees(self.fix.workloads)
+        """Return the workloads that the fix can load: the dependencies of its own, and their other clients."""
+        shared = set() if self.load is Load.NONE else self.dependencies
         others = (ref for ref in self.callees if ref not in self.fix.workloads)
-        return sorted(ref for ref in others if not shared.isdisjoint(self.callees[ref]))
+        return sorted(ref for ref in others if ref in shared or not shared.isdisjoint(self.callees[ref]))
+
+    def list_demand_doubts(self, workload: str, traffic: Sequence[Traffic]) -> list[Doubt]:
+        """Return the changes in a workload's traffic, unless the fix may have made them."""
+        if self.may_change_demand or workload in self.dependencies:
+            return []
+        # A fix of one workload may relieve another through calls that no setting shows.
+        is_own = self.fix.workloads == {workload}
+        return [d for d in find_demand_changes(workload, traffic, self.fix.at) if is_own or d.trend is Trend.WORSE]
 
     def find_owners(self, workload: str, steps: Sequence[ServiceStep], now: datetime) -> Owners:
         """Attribute the present failure and the present recovery. One step of its own is enough for the fix.
@@ -53,16 +78,17 @@ class Timeline:
 
         def find_owner(trend: Trend) -> Owner:
             dated = [s for s in steps if s.trend is trend and (trend is Trend.BETTER or s.onset[1] > written_at)]
-            owners = map(self.attribute_step, dated or [ServiceStep(workload, trend, (written_at, now.timestamp()))])
+            undated = ServiceStep(workload, trend, (written_at, now.timestamp()), harm=Harm.INDIRECT)
+            owners = map(self.attribute_step, dated or [undated])
             return min(owners, key=lambda owner: owner.attribution.value)
 
         return Owners(find_owner(Trend.WORSE), find_owner(Trend.BETTER))
 
     def attribute_step(self, step: ServiceStep, link: Link = Link.PATH) -> Owner:
         """Return the change that fits a step best. ``link`` connects the fix with the step's workload."""
-        is_request_harm = step.trend is Trend.WORSE and step.harm is Harm.REQUESTS
+        is_request_harm = step.trend is Trend.WORSE and step.harm is not Harm.PODS
         own = ChangeFacts(
-            compare_with_step(self.fix, step.onset, is_abrupt=step.is_abrupt),
+            self._date_fix(step),
             link,
             alternative=Alternative.LIKELY if is_request_harm and self.has_older_pods else Alternative.NONE,
         )
@@ -73,11 +99,20 @@ class Timeline:
             rank, change = max(rivals, key=lambda rival: (rival[0], rival[1].at))
             message = f"a change at {change.at:%H:%M:%S} UTC may be the reason: {change.description}"
             return Owner(Attribution.OTHER if rank > rank_change(own) else Attribution.DOUBTFUL, message)
+        path = self._find_path(step.workload)
+        if doubt := next((doubt for doubt in self.doubts if doubt.covers(step, path)), None):
+            return Owner(Attribution.DOUBTFUL, doubt.message)
         if not self.is_complete:
             return Owner(Attribution.DOUBTFUL, "the other changes in the namespace could not be read")
         if self._is_enough(attribute_change(own).decision, step, link):
             return Owner()
         return Owner(Attribution.DOUBTFUL, _UNEXPLAINED[step.trend])
+
+    def _date_fix(self, step: ServiceStep) -> Timing:
+        """Date the fix against a step. New pods may use up a resource minutes later, but they help at once."""
+        timing = compare_with_step(self.fix, step.onset, is_abrupt=step.is_abrupt)
+        is_sudden_recovery = step.trend is Trend.BETTER and step.is_abrupt
+        return Timing.EARLIER if timing is Timing.DELAYED and is_sudden_recovery and self.acts_through_pods else timing
 
     def _is_enough(self, decision: Decision, step: ServiceStep, link: Link) -> bool:
         """Return True if a step that no other change fits as well is the fix's own.
@@ -95,10 +130,13 @@ class Timeline:
         return ChangeFacts(timing, self._find_link(change, step.workload), content=_get_content(change), revert=revert)
 
     def _find_link(self, change: Change, workload: str) -> Link:
-        path = {workload} | find_reachable(workload, lambda ref: self.callees.get(ref, ()))
+        path = self._find_path(workload)
         if not (change.workloads | change.callers).isdisjoint(path):
             return Link.PATH
         return Link.NONE if self._list_callees(change.workloads).isdisjoint(path) else Link.NEIGHBOUR
+
+    def _find_path(self, workload: str) -> set[str]:
+        return {workload} | find_reachable(workload, lambda ref: self.callees.get(ref, ()))
 
     def _list_callees(self, workloads: Iterable[str]) -> set[str]:
         return {callee for ref in workloads for callee in self.callees.get(ref, ())}

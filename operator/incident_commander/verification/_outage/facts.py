@@ -65,7 +65,7 @@ class Attribution(Flag):
     UNCLEAR = auto()
     """The service recovered in between, or the fix only added capacity under a growing load."""
     DOUBTFUL = auto()
-    """Another change fits as well or could not be read, or the step did not begin when the fix took effect."""
+    """Another change, traffic or capacity [fits as well](verification.md#credit-and-blame), or the timing does not."""
     OTHER = auto()
     """Another change fits better, or has scaled the workload to zero."""
 
@@ -203,6 +203,8 @@ class Support(Flag):
 
     POSSIBLE = auto()
     """A diagnosis supports it, or verification has not judged it."""
+    CAPACITY = auto()
+    """It only added replicas, CPU or memory, and the symptom lasts."""
     NONE = auto()
     """It is a proposed fix that verification has failed, or has passed before its author withdrew it."""
 

@@ -32,6 +32,7 @@ class UndoRule(Enum):
     HARMFUL = "Measured harm justifies the disruption that the fix itself was allowed, however long ago."
     HELPS = "An undo would take an improvement away."
     UNMEASURED = "Missing data never causes a write."
+    CAPACITY = "While a symptom lasts, added capacity is removed only for measured harm."
     USELESS = "Returning to the state before a useless fix is no worse than never having applied it."
     FAILED_STATE = "A diagnosed fix gives way to a state that was seen to fail only if it is worse still."
     DISRUPTIVE = "The undo would cost serving pods."
@@ -52,6 +53,7 @@ UNDO_TABLE = (
     Row(UndoRule.HARMFUL, UndoDecision.UNDO, Effect.WORSE, ~Disruption.OUTAGE),
     Row(UndoRule.HELPS, UndoDecision.KEEP, Effect.BETTER | Effect.PODS_ONLY | Effect.TEMPORARY),
     Row(UndoRule.UNMEASURED, UndoDecision.KEEP, Effect.UNKNOWN),
+    Row(UndoRule.CAPACITY, UndoDecision.KEEP, Support.CAPACITY),
     Row(UndoRule.USELESS, UndoDecision.UNDO, Support.NONE, _AFFORDABLE),
     Row(UndoRule.FAILED_STATE, UndoDecision.KEEP, Destination.FAILED, Support.POSSIBLE),
     Row(UndoRule.DISRUPTIVE, UndoDecision.KEEP, ~Disruption.NONE),

@@ -51,7 +51,7 @@ class Rule(Enum):
     OVERWRITTEN = "Another client has overwritten the fix, and a check does not pass."
     IDLE = "The workload was scaled to zero, so only its next pod can test the fix."
     OVERTAKEN = "A fix is not blamed for a failure that is not its own."
-    NO_CREDIT = "Without a diagnosis, a fix gets credit only for a recovery that is clearly its own."
+    UNCONTAINED = "A containment pages even if something else has ended the failure."
     SUPERSEDED = "The service has recovered, but through another change."
     BLOCKED = "Failing old pods keep the fix from rolling out."
     ARRIVING = "The rollout still advances, or no failing pod has run the fix."
@@ -62,6 +62,8 @@ class Rule(Enum):
     DOUBT = "A firing alert, missing data, an idle backend or harm of unclear origin is no proof against the fix."
     UNLOADED = "Nothing was failing, and a reader of the changed ConfigMap has yet to start with it."
     CAUSE_UNREAD = "All checks pass, but old pods, a restart or low traffic can hide a cause."
+    NO_CREDIT = "A fix gets credit only for a recovery that is clearly its own, but a recovered service pages no one."
+    NO_CREDIT_WITH_FINDING = "A side finding does not page after a measured recovery, whatever has caused it."
     SIDE_FINDING = "A side finding does not overrule a measured recovery, so the verdict only mentions it."
     FINDING = "Requests show no failure, but the diagnosis found errors in the logs or another cause."
     UNCONFIRMED = "The diagnosis agent did not respond, or could not read the logs."
@@ -87,7 +89,7 @@ VERDICT_TABLE = (
     Row(Rule.OVERWRITTEN, Decision.PAGE, Change.OVERWRITTEN),
     Row(Rule.IDLE, Decision.CLOSE, Change.IDLE, Service.HEALTHY | Service.UNKNOWN, ~Basis.CONTAINMENT),
     Row(Rule.OVERTAKEN, Decision.PAGE, _NOT_OWN, ~Service.HEALTHY),
-    Row(Rule.NO_CREDIT, Decision.PAGE, _NOT_OWN, ~Basis.DIAGNOSED, ~Evidence.NOTHING_FAILED),
+    Row(Rule.UNCONTAINED, Decision.PAGE, _NOT_OWN, Basis.CONTAINMENT, ~Evidence.NOTHING_FAILED),
     Row(Rule.SUPERSEDED, Decision.CLOSE, Attribution.OTHER, Basis.DIAGNOSED),
     Row(Rule.BLOCKED, Decision.PAGE, Change.BLOCKED, _FAILS),
     Row(Rule.ARRIVING, Decision.PAGE, Change.ARRIVING, Service.RECOVERING),
@@ -98,6 +100,8 @@ VERDICT_TABLE = (
     Row(Rule.DOUBT, Decision.PAGE, _WORSE | _DOUBTFUL),
     Row(Rule.UNLOADED, Decision.PAGE, Change.UNLOADED, Evidence.NOTHING_FAILED),
     Row(Rule.CAUSE_UNREAD, Decision.DIAGNOSE, FollowUp.PENDING, ~Basis.CONTAINMENT),
+    Row(Rule.NO_CREDIT, Decision.CLOSE, _NOT_OWN, FollowUp.CLEAR, ~Evidence.NOTHING_FAILED),
+    Row(Rule.NO_CREDIT_WITH_FINDING, Decision.CLOSE, _NOT_OWN, FollowUp.SIDE_FINDING, Evidence.MEASURED),
     Row(Rule.SIDE_FINDING, Decision.PASS, FollowUp.SIDE_FINDING, Evidence.MEASURED),
     Row(Rule.FINDING, Decision.PAGE, _FINDINGS, Evidence.MEASURED | Evidence.NOTHING_FAILED),
     Row(Rule.UNCONFIRMED, Decision.PAGE, FollowUp.UNCONFIRMED),

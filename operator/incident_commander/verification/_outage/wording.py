@@ -19,6 +19,8 @@ _TEMPLATES = {
     Rule.IDLE: IDLE,
     Rule.OVERTAKEN: "{overtaken:.400} ({failure})",
     Rule.NO_CREDIT: "the service has recovered, but {credited}",
+    Rule.NO_CREDIT_WITH_FINDING: "the service has recovered, but {credited}. The diagnosis notes: {finding:.400}",
+    Rule.UNCONTAINED: "the service has recovered, but {credited}",
     Rule.SUPERSEDED: "the service has recovered, but {credited}",
     Rule.ARRIVING: "{arriving}: {failed}",
     Rule.RELAPSED: "the workload recovered after the change, then failed again ({failed}); {relapse}",

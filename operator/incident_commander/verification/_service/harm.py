@@ -20,11 +20,11 @@ LOOKBACK = timedelta(minutes=10)
 _MINUTE, _STEP, BASELINE = timedelta(minutes=1), timedelta(seconds=30), timedelta(minutes=3)
 _MAX_DIP, _MAX_WARM_UP = timedelta(seconds=90), timedelta(minutes=4)
 """How long after a rollout errors, and latency or a lack of traffic, may still be caused by the restart."""
-_MAX_ONSET_DELAY = timedelta(minutes=3)
+MAX_ONSET_DELAY = timedelta(minutes=3)
 _MIN_DRIFT = 1.2
 """The factor by which harm must change in a minute to count as fading or growing."""
 _FADED_FRACTION = 0.5
-_MIN_LOAD_GROWTH = 1.25
+MIN_LOAD_GROWTH = 1.25
 _OUTAGE_ERROR_RATIO = 0.9
 
 
@@ -97,6 +97,35 @@ def check_service(history: ServiceHistory, change: Change) -> Check | None:
     return build_service_check(ServiceReason.UNCHANGED, differences[0].message) if differences else None
 
 
+def add_uncounted_harm(check: Check | None, change: Change, harm: str) -> Check | None:
+    """Add harm that no request counts show. It cannot be weighed against a gain, which therefore leaves a doubt."""
+    if not harm or (check and check.reason == ServiceReason.WORSE):
+        return check
+    has_helped = (check and check.reason == ServiceReason.BETTER) or (change.pods_before and change.pods_before.failure)
+    return build_service_check(ServiceReason.DEGRADED if has_helped else ServiceReason.WORSE, harm)
+
+
+def describe_past_harm(history: ServiceHistory, change: Change) -> str:
+    """Describe errors that began with a write to healthy pods and outlasted a rollout's dip, even if they are over."""
+    if change.pods_before is None or not change.pods_before.is_healthy:
+        return ""
+    history, at = replace(history, callers=()), change.began_at
+    baselines = _list_baselines(history, change, BASELINE)
+
+    def find_errors(start: datetime, end: datetime) -> Difference | None:
+        during = history.measure(start, end)
+        rises = [next(filter(_is_more_errors, _compare_requests(old, during)), None) for old in baselines]
+        return rises[0] if all(rises) else None
+
+    for start in (at, at + _STEP, at + _MINUTE):
+        end = start
+        while end < history.now and find_errors(end, end + _STEP):
+            end += _STEP
+        if end - start > _MAX_DIP and (errors := find_errors(start, end)):
+            return f"the fix first made it worse for about {(end - start).total_seconds():.0f} s: {errors.message}"
+    return ""
+
+
 def describe_new_harm(symptoms: Iterable[Symptom], change: Change, now: datetime) -> str:
     """Describe errors or latency in alerts' series that began or grew with the write, and outlast a restart's dip."""
     if (delivered_at := change.delivered_at) is None:
@@ -111,7 +140,7 @@ def describe_new_harm(symptoms: Iterable[Symptom], change: Change, now: datetime
         if recovery := assess_recovery(symptom, change.began_at, delivered_at, now):
             if recovery.course is Course.WORSE:
                 return recovery.message
-        elif change.began_at.timestamp() < symptom.step.first_bad_at <= (delivered_at + _MAX_ONSET_DELAY).timestamp():
+        elif change.began_at.timestamp() < symptom.step.first_bad_at <= (delivered_at + MAX_ONSET_DELAY).timestamp():
             return f"with the fix, {symptom.describe()}"
     return ""
 
@@ -120,6 +149,22 @@ def _compare_requests(before: ServiceMeasure, after: ServiceMeasure, *, is_exact
     """Return the differences in requests. ``is_exact`` takes the counts at face value, however small they are."""
     comparison = compare_service(before, after, 0) if is_exact else compare_service(before, after)
     return [difference for difference in comparison.differences if difference.aspect is not Aspect.PODS]
+
+
+def _is_more_errors(difference: Difference) -> bool:
+    return difference.aspect is Aspect.ERRORS and difference.trend is Trend.WORSE
+
+
+def _list_baselines(history: ServiceHistory, change: Change, period: timedelta) -> list[ServiceMeasure]:
+    """Measure the levels before the write. The failure may have been intermittent, and the traffic a spike.
+
+    A failure that had only just begun shows its full level in the first scrape after the write.
+    """
+    at, last = change.began_at, measure_before(history, change, _STEP)
+    earlier = [history.measure(at - (n + 1) * _MINUTE, at - n * _MINUTE) for n in range(1, period // _MINUTE)]
+    previous, newest = history.measure(at - _MINUTE, at - _STEP), history.measure(at - _STEP, at)
+    is_spreading = any(difference.trend is Trend.WORSE for difference in _compare_requests(previous, newest))
+    return [last, *earlier, *([history.measure(at, at + _STEP)] if is_spreading else ())]
 
 
 def _follow(
@@ -133,9 +178,7 @@ def _follow(
 def _judge_suspect(history: ServiceHistory, change: Change, suspect: Difference) -> tuple[ServiceReason, str] | None:
     """Decide what a bad last minute means, or return None if chance or the service's usual variation explains it."""
     now, latest, is_lost = history.now, measure_latest(history), suspect.aspect is Aspect.TRAFFIC
-    # The failure may have been intermittent or still spreading, and the traffic may have been a spike.
-    ends = (change.began_at - n * _MINUTE for n in range(1, (LOOKBACK if is_lost else BASELINE) // _MINUTE))
-    baselines = [measure_before(history, change, _STEP), *(history.measure(end - _MINUTE, end) for end in ends)]
+    baselines = _list_baselines(history, change, LOOKBACK if is_lost else BASELINE)
     if any((other := _follow(suspect, old, latest)) and other.trend is not suspect.trend for old in baselines):
         return None
     has_idled = any(old.target.requests and not any(c.requests for c in old.target.requests) for old in baselines)
@@ -194,7 +237,7 @@ def _measure_previous_cost(history: ServiceHistory, change: Change, harm: Differ
 def _explain_late_onset(change: Change, onset: datetime, earlier: Sequence[Difference | None]) -> str:
     if any(difference and difference.trend is Trend.BETTER for difference in earlier):
         return "it had improved after the fix"
-    return "that began minutes after the fix" if onset - (change.delivered_at or onset) > _MAX_ONSET_DELAY else ""
+    return "that began minutes after the fix" if onset - (change.delivered_at or onset) > MAX_ONSET_DELAY else ""
 
 
 def _explain_doubt(history: ServiceHistory, change: Change, harm: Difference) -> str:
@@ -210,7 +253,7 @@ def _explain_doubt(history: ServiceHistory, change: Change, harm: Difference) ->
         if gain.trend is Trend.BETTER and gain.workload != harm.workload and -gain.cost > harm.cost:
             return f"the fix helped more requests: {gain.message}"
     old_rate, new_rate = (max((counts.rate for counts in m.target.requests), default=0) for m in (before, latest))
-    if change.adds_capacity and new_rate > _MIN_LOAD_GROWTH * old_rate:
+    if change.adds_capacity and new_rate > MIN_LOAD_GROWTH * old_rate:
         return "its load has grown too"
     drift = _follow(harm, history.measure(change.began_at - 2 * _MINUTE, change.began_at - _MINUTE), before)
     growth = harm.cost - _measure_previous_cost(history, change, harm)

@@ -1,0 +1,78 @@
+"""Read the changes in capacity on a fix's path that the fix did not make."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
+from datetime import datetime, timedelta
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import Attempt
+from incident_commander.errors import Forbidden, NotFound
+from incident_commander.evidence._workloads.rollouts import desired_pods
+from incident_commander.evidence.config_state import readiness_changed_at
+from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.health.crashing import MAX_RECORDING_DELAY
+from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.kube.topology import Topology
+from incident_commander.ports import Cluster, Object
+from incident_commander.verification._credit import capacity
+from incident_commander.verification._credit.doubts import Doubt
+from incident_commander.verification._credit.load import Load
+from incident_commander.verification._credit.timeline import Timeline
+
+_MAX_NODES = 10
+_MIN_ABSENCE = timedelta(seconds=40)
+"""A node is marked unreachable only after this long, so a pod that became Ready sooner has merely started."""
+
+
+async def read_suspect_nodes(cluster: Cluster, members: Iterable[Object], since: datetime) -> dict[str, Object]:
+    """Read the nodes of the pods that are unready, or may be Ready again, since a time. Raises ``ClusterError``."""
+    suspects = (
+        pod
+        for pod in members
+        if (at := readiness_changed_at(pod) or since) > since and pods.phase(pod) in ("Running", "Unknown")
+        if not pods.is_ready(pod) or at - (fields.created(pod) or at) > _MIN_ABSENCE
+    )
+    # A lost kubelet leaves its containers' last status, so pods with a reported problem come last.
+    ranked = sorted(suspects, key=lambda pod: (pods.is_ready(pod), bool(pods.find_container_problems(pod))))
+    names = dict.fromkeys(filter(None, (fields.text(pod, "spec", "nodeName") for pod in ranked)))
+    nodes = {}
+    for name in list(names)[:_MAX_NODES]:
+        with suppress(NotFound, Forbidden):
+            nodes[name] = await cluster.get(kinds.NODE, None, name)
+    return nodes
+
+
+def find_capacity_doubts(
+    timeline: Timeline, topology: Topology, nodes: Mapping[str, Object], attempt: Attempt, now: datetime
+) -> Iterator[Doubt]:
+    """Yield the doubts that the pods of the namespace's workloads raise."""
+    written_at = timeline.fix.at
+    for workload in topology.workloads:
+        ref, members = reference(workload), topology.list_owned(workload, kinds.POD)
+        yield from capacity.find_node_changes(ref, members, nodes, written_at)
+        if ref in timeline.fix.workloads:
+            yield from capacity.find_failed_start(ref, members, written_at)
+            yield from _find_own_changes(timeline, workload, members, attempt, now)
+        else:
+            yield from capacity.find_lost_pods(ref, capacity.list_later_pods(workload, members, written_at), now)
+
+
+def _find_own_changes(
+    timeline: Timeline, workload: Object, members: list[Object], attempt: Attempt, now: datetime
+) -> Iterator[Doubt]:
+    """Separate the pods that the fix has started from those that an autoscaler has added or a drain has replaced."""
+    ref, before = reference(workload), attempt.before
+    # A later pod is the fix's own if its autoscaler was edited, or if it is the first to load a ConfigMap.
+    if any(step.target.kind in ("HorizontalPodAutoscaler", "ConfigMap") for step in attempt.steps):
+        return
+    # Only a Deployment creates its pods at once and records the end of its rollout.
+    is_direct = workload["kind"] == kinds.DEPLOYMENT.kind and not attempt.is_in_git
+    since = (attempt.finished_at if is_direct else None) or timeline.fix.effective[-1].end
+    later = capacity.list_later_pods(workload, members, since + MAX_RECORDING_DELAY)
+    has_grown = before is not None and str(before.workload) == ref and desired_pods(workload) > before.desired
+    if not has_grown:
+        yield from capacity.find_lost_pods(ref, later, now)
+    elif timeline.load is not Load.ADDED:
+        yield from capacity.find_added_pods(ref, later)

@@ -1,0 +1,85 @@
+"""Find the changes in a workload's traffic that can explain its failure or its recovery."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Sequence
+from datetime import datetime, timedelta
+from itertools import takewhile
+from typing import NamedTuple
+
+from incident_commander.evidence._attribution.facts import Harm
+from incident_commander.evidence._service.comparison import MIN_ERROR_INCREASE, MIN_TRAFFIC_RATIO, Trend, score_requests
+from incident_commander.evidence._service.history import WorkloadHistory
+from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_commander.verification._credit.doubts import Doubt
+from incident_commander.verification._service.harm import LOOKBACK, MIN_LOAD_GROWTH
+
+_PERIOD, _STEP = timedelta(minutes=1), timedelta(seconds=30)
+_MIN_DEVIATIONS, _MIN_REQUESTS = 4, 10
+_RETRY_MARGIN = 0.9
+"""Retries raise the rate of requests, but not that of successes. This factor allows for noise in the latter."""
+
+
+class Traffic(NamedTuple):
+    """The requests and successes per second between two Unix times, and how well they were served from 0 to 1."""
+
+    start: float
+    end: float
+    rate: float
+    success_rate: float
+    score: float
+
+
+def measure_traffic(workload: WorkloadHistory, written_at: datetime, now: datetime) -> list[Traffic]:
+    """Measure overlapping minutes of the workload's busiest source, oldest first."""
+    series = max(workload.series, key=lambda s: sum(interval.requests for interval in s.intervals), default=None)
+    ends = (written_at + n * _STEP for n in range((_PERIOD - LOOKBACK) // _STEP, (now - written_at) // _STEP + 1))
+    return [
+        Traffic((end - _PERIOD).timestamp(), end.timestamp(), counts.rate, counts.success_rate, score_requests(counts))
+        for end in ends
+        if series and (counts := series.count(end - _PERIOD, end))
+    ]
+
+
+def measure_alert_traffic(symptom: Symptom, written_at: datetime) -> list[Traffic]:
+    """Measure the requests behind an alert's series, for a workload whose own are not counted."""
+    errors = dict(symptom.points) if symptom.quantity is Quantity.ERROR_RATIO else {}
+    return [
+        Traffic(at - symptom.window_seconds, at, rate, rate * (1 - errors.get(at, 0)), 1 - errors.get(at, 0))
+        for at, rate in symptom.traffic or ()
+        if at >= (written_at - LOOKBACK).timestamp()
+    ]
+
+
+def find_demand_changes(workload: str, traffic: Sequence[Traffic], written_at: datetime) -> Iterator[Doubt]:
+    """Yield a doubt for each effect of a lasting rise or fall in traffic since the write."""
+    before = [period for period in traffic if period.end <= written_at.timestamp()]
+    newest_first = traffic[len(before) :][::-1]
+    if not before or not newest_first:
+        return
+    old, new, peak = before[-1], newest_first[0], max(period.rate for period in before)
+    rates = f"from {old.rate:,.1f} to {new.rate:,.1f} requests/s"
+    risen = list(takewhile(lambda period: _exceeds(period.rate, peak), newest_first))
+    if risen and peak and new.success_rate >= _RETRY_MARGIN * old.success_rate:
+        yield Doubt(workload, Trend.WORSE, f"the traffic of {workload} rose {rates}", risen[-1].start)
+    fallen = list(takewhile(lambda period: _exceeds(old.rate, period.rate), newest_first))
+    if not fallen or new.rate >= _RETRY_MARGIN * old.success_rate:
+        return
+    message = f"the traffic of {workload} fell {rates}"
+    yield Doubt(workload, Trend.BETTER, message, fallen[-1].start, fallen[-1].end, Harm.REQUESTS)
+    # The checks count lost traffic as a failure, but a fix that drops requests does not serve the rest better.
+    is_served = new.rate * _PERIOD.seconds >= _MIN_REQUESTS and new.score - old.score >= MIN_ERROR_INCREASE
+    if is_served and new.rate < MIN_TRAFFIC_RATIO * old.rate:
+        yield Doubt(workload, Trend.WORSE, f"{message}, and the remaining ones are served better", harms=Harm.INDIRECT)
+
+
+def has_grown(traffic: Sequence[Traffic], written_at: datetime) -> bool:
+    """Return True if more requests arrive than at the write, for whatever reason."""
+    before = [period for period in traffic if period.end <= written_at.timestamp()]
+    return bool(before) and _exceeds(traffic[-1].rate, before[-1].rate)
+
+
+def _exceeds(high: float, low: float) -> bool:
+    """Compare two rates, allowing for the chance variation in a minute of independent requests."""
+    return high > max(MIN_LOAD_GROWTH * low, low + _MIN_DEVIATIONS * math.sqrt((high + low) / _PERIOD.seconds))
