@@ -14,6 +14,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ACTION_TRAITS, Plan
 from incident_commander.coordinator._served import list_firing_alerts, read_signals, read_undone_periods
 from incident_commander.coordinator._verification.credit import Effects, select_affected
+from incident_commander.coordinator._verification.handover import Handover, follow_handover
 from incident_commander.coordinator._verification.timeline import Surroundings, get_write_time
 from incident_commander.errors import Forbidden, MetricsUnavailable, NotFound, QueryRefused
 from incident_commander.evidence._service.comparison import Trend
@@ -68,6 +69,7 @@ async def observe_service(
     attempt: Attempt,
     health: Check | None,
     surroundings: Surroundings | None,
+    handover: Handover | None,
     now: datetime,
 ) -> tuple[Observation, Effects]:
     """Compare the requests of the fix's workload and its callers with those before the fix. Raises ``ClusterError``.
@@ -90,7 +92,9 @@ async def observe_service(
         history = await read_service(
             cluster, metrics, workloads[0], start, now, dependants=workloads[1:], changed_at=began_at
         )
-        if plan.is_proposed_fix and history and not history.target.series:  # Failing pods export no metrics.
+        if handover and history:
+            history = await follow_handover(cluster, metrics, handover, history, began_at)
+        elif plan.is_proposed_fix and history and not history.target.series:  # Failing pods export no metrics.
             current = await read_service(cluster, metrics, workloads[0], began_at, now, with_callers=False)
             history = replace(history, target=replace(history.target, series=current.target.series if current else ()))
         is_scale_up = history is not None and adds_capacity(attempt.before, history.target.pods, attempt.steps)

@@ -13,12 +13,13 @@ from incident_commander.actions.send import fetch_object
 from incident_commander.actions.write import is_done, is_undone, written_address
 from incident_commander.api import kinds
 from incident_commander.api.gitops import Delivery, PullRequestState
-from incident_commander.api.incident import Alert, Attempt, Check, CheckResult, Incident, StepOutcome
+from incident_commander.api.incident import Alert, AlertStatus, Attempt, Check, CheckResult, Incident, StepOutcome
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import PromQLCheck, Verb, VerificationPlan
 from incident_commander.coordinator._fix_proposals.siblings import confirm_served
 from incident_commander.coordinator._symptom_check import list_workloads, observe_service, observe_symptoms
 from incident_commander.coordinator._verification.credit import Effects, find_owners
+from incident_commander.coordinator._verification.handover import Handover, find_handover
 from incident_commander.coordinator._verification.timeline import read_surroundings
 from incident_commander.coordinator.alerts import check_alerts_resolved
 from incident_commander.errors import ClusterError, MetricsUnavailable, Refusal
@@ -90,6 +91,8 @@ async def observe(
     """
     observation = await _check_change_in_place(cluster, attempt) if attempt is not None else Observation(())
     window = timedelta(seconds=plan.window_seconds)
+    handover = await find_handover(cluster, history, attempt) if attempt is not None else None
+    target = handover.successor if handover and str(target) == str(handover.abandoned) else target
     if plan.workload_healthy and target is not None:
         namespace = incident.metadata.namespace or ""
         evidence = await poll_target(cluster, clock, target, target.namespace or namespace)
@@ -115,7 +118,9 @@ async def observe(
     is_concluding = observation.failed_permanently or is_cause_check_requested(incident.status.verification)
     is_due = since is not None and (is_concluding or is_measurement_due(plan, clock.now() - since))
     if attempt is not None and is_due:
-        observation, alerts = await _add_measurements(cluster, metrics, history, clock, incident, attempt, observation)
+        observation, alerts = await _add_measurements(
+            cluster, metrics, history, clock, incident, attempt, handover, observation
+        )
     if since is None or clock.now() >= since + window:
         ready_at = incident.status.verification.well_since if incident.status.verification else None
         checks = [*observation.checks, *await _run_metric_checks(metrics, clock, plan, target, since, alerts, ready_at)]
@@ -143,6 +148,7 @@ async def _add_measurements(
     clock: Clock,
     incident: Incident,
     attempt: Attempt,
+    handover: Handover | None,
     observation: Observation,
 ) -> tuple[Observation, list[Alert]]:
     """Add the checks of the service and the symptom. Also return the alerts that their series do not outdate."""
@@ -156,7 +162,9 @@ async def _add_measurements(
     if not (is_overtaken or observation.scaled_to_zero or CHANGE_IN_PLACE in observation.failing):
         if plan and record and (workloads := list_workloads(incident, plan, attempt)):
             surroundings = await read_surroundings(cluster, history, clock, workloads[0], plan, attempt, record)
-        service, effects = await observe_service(cluster, metrics, incident, attempt, health, surroundings, now)
+        service, effects = await observe_service(
+            cluster, metrics, incident, attempt, health, surroundings, handover, now
+        )
     checks = service.checks
     has_failed = observation.failed_permanently or service.failed_permanently or Signal.HARM in read_checks(checks)
     symptom = None
@@ -167,6 +175,9 @@ async def _add_measurements(
         observation = replace(observation, new_failure=failure)
         if failure and failure.is_outage and WORKLOAD_HEALTHY in observation.failing:
             checks = add_new_outage(checks, failure.message)
+    if handover and Signal.REQUESTS_BETTER in read_checks(checks):  # The abandoned workload's series end with the fix.
+        alerts = [alert for alert in alerts if alert.status is AlertStatus.FIRING]
+        symptom = None if symptom and symptom.check.reason == Course.UNKNOWN else symptom
     if symptom:
         checks, has_failed = (symptom.check, *checks), has_failed or symptom.is_decisive
         outdated = {alert.name for alert in alerts if alert.fingerprint in symptom.outdated_alerts}
@@ -176,7 +187,8 @@ async def _add_measurements(
     served = next((check for check in checks if check.name == USERS_SERVED), None)
     is_passing = not (observation.failing or Observation(checks).failing)
     if served and is_passing:
-        confirmed = await confirm_served(cluster, metrics, incident, attempt, served, now)
+        unconnected = surroundings.timeline.list_unconnected() if surroundings else []
+        confirmed = await confirm_served(cluster, metrics, incident, attempt, served, now, unconnected)
         checks = tuple(confirmed if check is served else check for check in checks)
     elif is_passing and service.service and (doubt := check_residual_errors(service.service)):
         checks = (*checks, doubt)

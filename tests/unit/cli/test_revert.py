@@ -228,6 +228,30 @@ def test_one_workloads_recovery_does_not_excuse_the_alert_of_another():
     assert results == [Result.INCONCLUSIVE, Result.RECOVERED]
 
 
+@pytest.mark.parametrize(
+    ("crashes_again", "minutes", "result"),
+    [(True, 5, Result.NOT_RECOVERED), (False, 5, Result.RECOVERED), (False, 2, Result.INCONCLUSIVE)],
+)
+async def test_pods_must_outlast_their_time_between_crashes(monkeypatch, crashes_again, minutes, result):
+    times, crashed = [WRITE], {"seconds_until_crash": 180}
+
+    async def read_service(*_, **__):
+        has_crashed = crashes_again and times[-1] > WRITE + timedelta(seconds=180)
+        return ServiceHistory(
+            times[-1], WorkloadHistory(build_pods().model_copy(update=crashed if has_crashed else {}))
+        )
+
+    sleep = AsyncMock(side_effect=lambda seconds: times.append(times[-1] + timedelta(seconds=seconds)))
+    monkeypatch.setattr(recovery, "asyncio", SimpleNamespace(sleep=sleep))
+    monkeypatch.setattr(recovery, "read_service", read_service)
+    before = build_pods(serving=0, failure="Restarting").model_copy(update=crashed)
+    ctx, baseline = (
+        SimpleNamespace(now=lambda: times[-1], cluster=None),
+        recovery.Baseline(before.workload, pods=before),
+    )
+    assert (await recovery.wait_for_recovery(ctx, None, [baseline], [], timedelta(minutes=minutes)))[0] is result
+
+
 def test_the_preview_warns_about_a_file_that_cannot_be_restored(site):
     site.world.edit(kinds.CONFIG_MAP, "shop", "settings", data={"app.yaml": "admin: ops@acme.com", "log": "info"})
     site.world.clock.advance(60)

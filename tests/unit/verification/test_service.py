@@ -185,3 +185,7 @@ def test_a_young_outage_that_continues_is_not_made_worse_by_the_fix(scrape, age)
 @pytest.mark.parametrize(("age", "level"), [(60, 0.4), (30, 0.05)])
 def test_a_fix_can_still_worsen_a_young_outage(age, level):
     assert follow(serve(lambda t: 0 if t <= -age else level if t <= 0 else 1))[0] == "Worse"
+
+
+def test_a_total_outage_that_one_scrape_had_partly_shown_is_unchanged():
+    assert follow(serve(lambda t: 1 if t > 0 else 0.43 * (t == 0)))[0] == "Unchanged"

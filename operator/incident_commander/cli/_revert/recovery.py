@@ -22,7 +22,7 @@ from incident_commander.evidence._service.gather import read_service
 from incident_commander.evidence._service.history import ServiceHistory
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Metrics, Object
-from incident_commander.verification._outage.assess import Fix, assess
+from incident_commander.verification._outage.assess import Fix, assess, get_crash_soak
 from incident_commander.verification._outage.facts import Basis, Effect, Evidence, Window
 from incident_commander.verification._outage.follow_up import Findings
 from incident_commander.verification._outage.verdict import VERDICT_TABLE, Decision
@@ -117,9 +117,10 @@ async def wait_for_recovery(
     incidents: Sequence[Object],
     max_wait: timedelta,
 ) -> tuple[Result, str]:
-    """Poll until a recovery has lasted a minute, the verdict is final, or time is up."""
+    """Poll until a recovery has lasted, the verdict is final, or time is up."""
     written_at = since = ctx.now()
     previous, progress, rolled_out = None, create_console(stderr=True), dict[str, datetime]()
+    soak = max([_MIN_RECOVERY, *(get_crash_soak(baseline.pods) for baseline in baselines)])
 
     def observe(baseline: Baseline, history: ServiceHistory) -> tuple[Change, Observation]:
         if 0 < history.target.pods.serving == history.target.pods.updated_serving:
@@ -145,5 +146,8 @@ async def wait_for_recovery(
             previous, since = report.result, now
             progress.print(styled(f"Waiting: {report.message}"), soft_wrap=True)
         is_recovered = report.result is Result.RECOVERED
-        if report.is_final or (now - since >= _MIN_RECOVERY if is_recovered else now - written_at >= max_wait):
+        if report.is_final or (now - since >= soak if is_recovered else now - written_at >= max_wait):
             return report.result, report.message
+        if now - written_at >= max_wait and now - since >= _MIN_RECOVERY:
+            doubt = f"pods ran between crashes before, so only {soak.total_seconds():.0f} s without one show a recovery"
+            return Result.INCONCLUSIVE, f"{report.message}, but {doubt}"

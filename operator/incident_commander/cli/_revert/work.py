@@ -40,6 +40,7 @@ from incident_commander.cli.work.session import CommandContext
 from incident_commander.cli.work.span import parse_duration_option
 from incident_commander.errors import ClusterError, Forbidden, MetricsUnavailable, NotFound
 from incident_commander.evidence._service.pods import MEASURED_KINDS
+from incident_commander.evidence._workloads.ownership import selects_template
 from incident_commander.evidence.dependants import find_dependants
 from incident_commander.evidence.edited import ObjectChange, list_edits
 from incident_commander.evidence.evidence import build_target_ref, reference
@@ -218,6 +219,9 @@ def _list_affected(
     refs = [TargetRef.model_validate(ref) for i in incidents if (ref := fields.mapping(i, "spec", "targetRef"))]
     refs += map(build_target_ref, (*written, *(follow_up.workload for follow_up in follow_ups), *dependants))
     stopped = {reference(obj) for obj in written if fields.integer(obj, "spec", "replicas") == 0}
+    for old, new in ((r.live, r.result) for r in restores if r.kind == kinds.SERVICE and r.live and r.result):
+        backends = (dependant.workload for dependant in find_dependants(old, objects))
+        stopped |= {reference(obj) for obj in backends if selects_template(old, obj) and not selects_template(new, obj)}
     workloads = {str(ref): ref for ref in refs if ref.kind in MEASURED_KINDS and str(ref) not in stopped}
     return list(workloads.values())[:_MAX_MEASURED_WORKLOADS]
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Sequence
 from datetime import datetime, timedelta
 
 from incident_commander.api import kinds
@@ -17,6 +18,7 @@ from incident_commander.coordinator.alerts import check_alerts_resolved
 from incident_commander.errors import MetricsUnavailable
 from incident_commander.evidence import queries
 from incident_commander.evidence._incidents import iter_incidents
+from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.ports import Cluster, Metrics
 from incident_commander.verification._service.jobs import is_earlier_job_failure
 from incident_commander.verification._service.served import ServedReason
@@ -26,9 +28,18 @@ _UNEXPLAINED = (Cause.UNKNOWN, Cause.NETWORK_LATENCY)
 
 
 async def confirm_served(
-    cluster: Cluster, metrics: Metrics | None, incident: Incident, attempt: Attempt, served: Check, now: datetime
+    cluster: Cluster,
+    metrics: Metrics | None,
+    incident: Incident,
+    attempt: Attempt,
+    served: Check,
+    now: datetime,
+    unconnected: Collection[str] = (),
 ) -> Check:
-    """Lower a passing UsersServed check if a sibling fails or a backend is idle. Raises ``ClusterError``."""
+    """Lower a passing UsersServed check if a sibling fails or a backend is idle. Raises ``ClusterError``.
+
+    ``unconnected`` has the workloads that neither call those of the fix nor are called by them.
+    """
     if served.result is not CheckResult.PASS or served.reason == ServedReason.NOTHING_FAILED:
         return served
     # Resolved Incidents are included, because an alert also resolves when requests stop.
@@ -49,9 +60,11 @@ async def confirm_served(
         if _reports_earlier_job(other, attempt.started_at):
             continue
         spec = incident.spec.model_copy(update={"alerts": other.spec.alerts, "target_ref": other.spec.target_ref})
-        symptom, *_ = await observe_symptoms(
+        symptom, _, series = await observe_symptoms(
             cluster, metrics, incident.model_copy(update={"spec": spec}), attempt, now, is_overtaken=False
         )
+        if str(spec.target_ref) in unconnected and other.status.cascade is None and _is_separate(attempt, series):
+            continue
         outdated = {alert.name for alert in spec.alerts if symptom and alert.fingerprint in symptom.outdated_alerts}
         alerts = [alert for alert in spec.alerts if alert.name not in outdated]
         resolved = await check_alerts_resolved(metrics, alerts, spec.target_ref, now)
@@ -60,6 +73,13 @@ async def confirm_served(
         message = f"Incident {other.metadata.name} appears to be the same outage: {resolved.message}"
         served = served.model_copy(update={"result": CheckResult.INCONCLUSIVE, "message": message[:1024]})
     return served
+
+
+def _is_separate(attempt: Attempt, series: Sequence[Symptom]) -> bool:
+    """Return True if an unconnected workload's failure began after the write, or the outage was one of failing pods."""
+    onsets = [symptom.step.first_bad_at for symptom in series if symptom.step]
+    is_later = bool(onsets) and min(onsets) > attempt.started_at.timestamp()
+    return is_later or bool(attempt.before and attempt.before.failure)
 
 
 def _reports_earlier_job(incident: Incident, written_at: datetime) -> bool:

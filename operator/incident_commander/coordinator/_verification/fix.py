@@ -11,14 +11,11 @@ from incident_commander.api.statement import Diagnosis
 from incident_commander.coordinator.view import View
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
-from incident_commander.verification._outage.assess import Fix
+from incident_commander.verification._outage.assess import MIN_HEALTHY_TIME, Fix, get_crash_soak
 from incident_commander.verification._outage.facts import Basis
 from incident_commander.verification._outage.follow_up import Findings, read_follow_up
 from incident_commander.verification.cause import is_cause_check_requested
 from incident_commander.verification.observation import WORKLOAD_HEALTHY, Observation
-
-_MIN_HEALTHY_TIME = timedelta(seconds=90)
-"""A workload that stays healthy this long after a change is considered to have been helped by it."""
 
 
 def update_record(view: View, verification: Verification, plan: Plan, observation: Observation) -> Verification:
@@ -84,14 +81,14 @@ def get_crash_period(incident: Incident) -> timedelta:
 
 
 def _has_stayed_healthy(view: View, since: datetime | None) -> bool:
-    return since is not None and view.now - since >= _MIN_HEALTHY_TIME + get_crash_period(view.incident)
+    return since is not None and view.now - since >= MIN_HEALTHY_TIME + get_crash_period(view.incident)
 
 
 def _get_soak_time(incident: Incident, plan: Plan) -> timedelta:
-    """Return how long pods must stay healthy after a FixProposal, so that a pause in their failure does not pass."""
-    if period := get_crash_period(incident):
-        return period + _MIN_HEALTHY_TIME
+    """Return how long pods must stay healthy after a fix, so that a pause in their failure does not pass."""
     attempt = find_last_attempt(incident)
+    if soak := get_crash_soak(attempt.before if attempt else None):
+        return soak
     were_failing = attempt and attempt.fix_proposal and attempt.before and attempt.before.failure
     keeps_pods = not any(step.changes_pod_template or step.target.kind in ("Pod", "ConfigMap") for step in plan.steps)
     return timedelta(seconds=plan.verification.window_seconds if were_failing and keeps_pods else 0)

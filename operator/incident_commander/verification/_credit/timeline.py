@@ -61,6 +61,11 @@ class Timeline:
         others = (ref for ref in self.callees if ref not in self.fix.workloads)
         return sorted(ref for ref in others if ref in shared or not shared.isdisjoint(self.callees[ref]))
 
+    def list_unconnected(self) -> list[str]:
+        """Return the workloads that neither call those of the fix nor are called by them, even indirectly."""
+        called = self.dependencies
+        return [r for r in self.callees if r not in called and self.fix.workloads.isdisjoint(self._find_path(r))]
+
     def list_demand_doubts(self, workload: str, traffic: Sequence[Traffic]) -> list[Doubt]:
         """Return the changes in a workload's traffic, unless the fix may have made them."""
         if self.may_change_demand or workload in self.dependencies:

@@ -27,6 +27,8 @@ from incident_commander.verification.observation import CHANGE_IN_PLACE, WORKLOA
 
 INCONCLUSIVE_GRACE_PERIOD = timedelta(minutes=5)
 """Extra time for inconclusive checks, for example while Prometheus restarts."""
+MIN_HEALTHY_TIME = timedelta(seconds=90)
+"""A workload that stays healthy this long after a change is considered to have been helped by it."""
 _Value = TypeVar("_Value")
 
 # In each list, the first entry whose signals are all present gives the fact.
@@ -135,6 +137,12 @@ def assess(observation: Observation, fix: Fix, now: datetime) -> Assessment:
 def assess_effect(signals: Signal) -> Effect:
     """Return the effect of a fix on requests and dependants, the measured symptom and the pods, in that order."""
     return _select(_EFFECT, signals)
+
+
+def get_crash_soak(before: WorkloadState | None) -> timedelta:
+    """Return how long pods that ran between crashes must stay healthy. Any rollout hides the crashes for one run."""
+    seconds = before.seconds_until_crash if before else None
+    return timedelta(seconds=seconds) + MIN_HEALTHY_TIME if seconds else timedelta()
 
 
 def _select(entries: Sequence[tuple[Signal, _Value]], signals: Signal) -> _Value:

@@ -23,6 +23,8 @@ _MAX_DIP, _MAX_WARM_UP = timedelta(seconds=90), timedelta(minutes=4)
 MAX_ONSET_DELAY = timedelta(minutes=3)
 _MIN_DRIFT = 1.2
 """The factor by which harm must change in a minute to count as fading or growing."""
+_MIN_SEEN_FRACTION = 0.25
+"""How much of a new failure's level the last scrape before the write must show for the rest to be the same failure."""
 _FADED_FRACTION = 0.5
 MIN_LOAD_GROWTH = 1.25
 _OUTAGE_ERROR_RATIO = 0.9
@@ -162,9 +164,11 @@ def _list_baselines(history: ServiceHistory, change: Change, period: timedelta) 
     """
     at, last = change.began_at, measure_before(history, change, _STEP)
     earlier = [history.measure(at - (n + 1) * _MINUTE, at - n * _MINUTE) for n in range(1, period // _MINUTE)]
-    previous, newest = history.measure(at - _MINUTE, at - _STEP), history.measure(at - _STEP, at)
-    is_spreading = any(difference.trend is Trend.WORSE for difference in _compare_requests(previous, newest))
-    return [last, *earlier, *([history.measure(at, at + _STEP)] if is_spreading else ())]
+    previous, newest, first = (history.measure(at + (n - 1) * _STEP, at + n * _STEP) for n in (-1, 0, 1))
+    seen, full = (
+        sum(d.cost for d in _compare_requests(previous, later) if d.trend is Trend.WORSE) for later in (newest, first)
+    )
+    return [last, *earlier, *([first] if seen > _MIN_SEEN_FRACTION * full else ())]
 
 
 def _follow(

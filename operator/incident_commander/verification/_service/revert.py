@@ -22,7 +22,9 @@ def observe_revert(
     message = f"{latest.target.name} has {pods.updated_serving} of {pods.desired} pods serving"
     message += f" ({before.updated_serving if before else 0} before)"
     message += f", and its newest pods fail ({pods.failure})" if pods.failure else ""
-    is_failing = pods.failure or pods.updated_serving < pods.desired
+    has_crashed_again = bool(before and before.seconds_until_crash and pods.seconds_until_crash)
+    message += f", and a pod has crashed again after {pods.seconds_until_crash} s" if has_crashed_again else ""
+    is_failing = has_crashed_again or pods.failure or pods.updated_serving < pods.desired
     checks = [
         Check(name=WORKLOAD_HEALTHY, result=CheckResult.FAIL if is_failing else CheckResult.PASS, message=message)
     ]
