@@ -26,6 +26,7 @@ matches decides**. For the short version, see the [rules and examples](verificat
 After *fail*, the undo table decides whether the fix stays. After *diagnose again*, this table is read again with the
 new Follow-up. A pass is `Remediated`, or `NoHarm` if nothing was failing. A fix that is kept is `Inconclusive`, or
 `Escalated` if a failure is recorded, and a FixProposal is then `Unverified`. Its page gives the undo command.
+An Incident that closes sends an ordinary notification instead.
 
 ## Undo
 

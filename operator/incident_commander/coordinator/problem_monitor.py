@@ -11,7 +11,7 @@ from pydantic import ValidationError
 
 from incident_commander.api import kinds
 from incident_commander.api.detection import is_detected
-from incident_commander.api.incident import AlertStatus, CheckResult, Incident
+from incident_commander.api.incident import AlertStatus, Check, Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.paging import Problem
@@ -19,6 +19,7 @@ from incident_commander.coordinator._attention.decision import add_attention
 from incident_commander.coordinator._attention.impact import LOOKBACK, measure_impact
 from incident_commander.coordinator._paging.gather import try_read_service
 from incident_commander.coordinator.alerts import check_alerts_resolved
+from incident_commander.coordinator.measurement import health_check
 from incident_commander.coordinator.phases.execution import nothing_written
 from incident_commander.coordinator.phases.prediction import is_forecast_followed
 from incident_commander.coordinator.problem import (
@@ -44,6 +45,8 @@ from incident_commander.intake.silences import is_silenced
 from incident_commander.ports import Clock, Cluster, Metrics
 from incident_commander.ports._status import write_incident_status
 from incident_commander.ports.alert_states import AlertStates, Silences
+from incident_commander.verification._outage.recovery import judge_recovery
+from incident_commander.verification._service.harm import ServiceReason, build_service_check
 
 POLL_SECONDS, SLOW_POLL_SECONDS = 30.0, 120.0
 SLOW_POLL_AFTER = timedelta(hours=1)
@@ -155,22 +158,20 @@ class ProblemMonitor:
             # A silenced alert resolves without a webhook: it only disappears from Alertmanager.
             resolved = {"status": AlertStatus.RESOLVED}
             alerts = [alert if alert.fingerprint in states else alert.model_copy(update=resolved) for alert in alerts]
-        result = (
-            (await check_alerts_resolved(self._metrics, alerts, target, self._clock.now())).result if alerts else None
-        )
-        firing = any(alert.status is AlertStatus.FIRING for alert in alerts)
-        if result is CheckResult.FAIL or (firing and result is CheckResult.INCONCLUSIVE):
+        checks = [await check_alerts_resolved(self._metrics, alerts, target, self._clock.now())] if alerts else []
+        are_resolved = judge_recovery(checks)
+        if are_resolved is False or (are_resolved is None and any(a.status is AlertStatus.FIRING for a in alerts)):
             return None
         if target is None:
-            return _ALERTS_ONLY if result is CheckResult.PASS else None
-        return await self._check_target(incident, target, result, problem.healthy_since)
+            return _ALERTS_ONLY if checks and are_resolved else None
+        return await self._check_target(incident, target, checks, problem.healthy_since)
 
     async def _check_target(
-        self, incident: Incident, target: TargetRef, alerts: CheckResult | None, since: datetime | None
+        self, incident: Incident, target: TargetRef, alerts: list[Check], since: datetime | None
     ) -> Recovery | None:
         """Return evidence of recovery if the target is healthy or deleted, otherwise None.
 
-        ``alerts`` is the result of the AlertResolved check. The UID is ignored, because recreating the target is a
+        ``alerts`` has the AlertResolved check, if any. The UID is ignored, because recreating the target is a
         valid fix.
         """
         target = TargetRef.model_validate({key: value for key, value in target.to_json().items() if key != "uid"})
@@ -181,28 +182,29 @@ class ProblemMonitor:
             since = incident.status.started_at
         health = assess_workload_health(target, evidence.objects, since=since)
         if health.reason == "KindNotJudged":
-            return _ALERTS_ONLY if alerts is CheckResult.PASS else None
+            return _ALERTS_ONLY if alerts and judge_recovery(alerts) else None
         if health.reason == "NotFound":
             return Recovery(f"{target.short_ref} no longer exists and no alert is firing.", may_flap=False)
-        if not health.healthy or alerts is CheckResult.INCONCLUSIVE or (incident.spec.predicted and alerts is None):
+        if not judge_recovery([*alerts, health_check(health)]) or (incident.spec.predicted and not alerts):
             return None
-        if await self._is_still_worse(incident, target):
+        if not judge_recovery(await self._check_service(incident, target)):
             return None
         kind = kinds.find_kind(target.api_version, target.kind)
         workload = find(evidence.objects, kind, target.namespace, target.name) if kind is not None else None
         may_flap = summarise_incident(incident.to_json()).covers_revision(revision_digest(workload or {}))
         return Recovery(f"{target.short_ref} is healthy and no alert is firing.", may_flap)
 
-    async def _is_still_worse(self, incident: Incident, target: TargetRef) -> bool:
-        """Return True if a fix has ended the alerts, but left the service worse than before them.
+    async def _check_service(self, incident: Incident, target: TargetRef) -> list[Check]:
+        """Return a failed check if a fix has ended the alerts, but left the service worse than before them.
 
         An hour after the Incident, the new level counts as normal, so that the page can resolve.
         """
         now, began = self._clock.now(), began_at(incident)
         if began is None or nothing_written(incident) or now - (incident.status.finished_at or now) > SLOW_POLL_AFTER:
-            return False
+            return []
         history = await try_read_service(self._cluster, self._metrics, target, began - LOOKBACK, now, with_callers=True)
-        return bool(measure_impact(history, began).harm)
+        harm = measure_impact(history, began).harm
+        return [build_service_check(ServiceReason.WORSE, harm)] if harm else []
 
     async def _store(self, incident: Incident, problem: Problem) -> None:
         """Patch the Incident's ``status.problem`` if it has changed, with the page decision that follows from it."""

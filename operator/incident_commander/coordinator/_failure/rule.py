@@ -7,13 +7,12 @@ the phase, so that a second alert about the same cause voids no approval and sen
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 from datetime import datetime, timedelta
 
 from incident_commander.api._failure import CurrentFailure, FailureIdentity, OutageMode
 from incident_commander.api.causes import Cause
 from incident_commander.api.detection import is_detected
-from incident_commander.api.incident import CheckResult, Incident, Outcome, Phase, Verification
+from incident_commander.api.incident import CheckResult, Incident, Outcome, Phase
 from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, Diagnosis, Hypothesis
@@ -46,7 +45,7 @@ _ALERT_WAIT = timedelta(minutes=3)
 """How long a finished Incident leaves a failing release to an alert, which opens an Incident of its own."""
 _MIN_ALERT_DELAY = timedelta(seconds=30)
 """An alert that starts sooner after a release was evaluated on the previous revision's samples."""
-_FAILING_RELEASE = "a new revision is failing"
+FAILING_RELEASE = "a new revision is failing"
 MAX_HARM_DELAY = timedelta(minutes=15)
 """Harm that shows later than this after a release needs a diagnosis to be a different failure."""
 _MEMORY_CAUSES = frozenset({Cause.MEMORY_LEAK, Cause.MEMORY_LIMIT_TOO_LOW})
@@ -104,18 +103,12 @@ def find_suspected_causes(view: View) -> Sequence[Hypothesis] | None:
     return diagnosis.hypotheses if diagnosis and is_current else None
 
 
-def diagnose_failing_release(view: View, verification: Verification) -> Transition | None:
-    """Diagnose a user's failing release that has left the fix unverified. Return None if there is none.
-
-    An escalation would be followed by the release's own alert, which opens a second Incident and pages again.
-    """
-    status, symptoms = view.incident.status, view.symptoms
-    if status.failure is None or symptoms is None or not symptoms.is_release_failing:
-        return None
-    if symptoms.identity.revision in (status.failure.identity.revision, status.failure.fix_revision):
-        return None
-    checked = view.incident.model_copy(update={"status": status.model_copy(update={"verification": verification})})
-    return restart_diagnosis(replace(view, incident=checked), symptoms.identity, _FAILING_RELEASE)
+def has_failing_release(view: View) -> bool:
+    """Return True if a revision fails that is neither the diagnosed one nor the fix's."""
+    failure, symptoms = view.incident.status.failure, view.symptoms
+    if failure is None or symptoms is None or not symptoms.is_release_failing:
+        return False
+    return symptoms.identity.revision not in (failure.identity.revision, failure.fix_revision)
 
 
 def _adopt_alerts(draft: Draft, failure: CurrentFailure, observed: FailureIdentity) -> Transition | None:
@@ -146,7 +139,7 @@ def _describe_clear_change(view: View, failure: CurrentFailure, symptoms: Sympto
     """Describe a change that needs no diagnosis to be a different failure, or return an empty string."""
     status, known, observed = view.incident.status, failure.identity, symptoms.identity
     if observed.revision not in (known.revision, failure.fix_revision) and _has_release_failed(view, symptoms):
-        return f"{_FAILING_RELEASE}: {symptoms.new_harm}" if symptoms.new_harm else _FAILING_RELEASE
+        return f"{FAILING_RELEASE}: {symptoms.new_harm}" if symptoms.new_harm else FAILING_RELEASE
     if status.phase is Phase.VERIFYING:
         return ""  # The fix may have done the harm, in which case verification undoes it.
     if (known.mode, observed.mode) == (OutageMode.ALERT_ONLY, OutageMode.DOWN):
@@ -284,7 +277,7 @@ def _describe_diagnosed_change(
     if is_verifying:
         return ""
     if is_same_cause and status.cause == Cause.HARMFUL_CHANGE and _has_alert_outlasted_release(view):
-        return _FAILING_RELEASE
+        return FAILING_RELEASE
     is_acknowledged = _is_acknowledged(view)
     # A rejection acknowledges the page too, and only a higher severity would trigger it again.
     has_spread = status.outcome is Outcome.REJECTED and suspected.mode.rank > known.mode.rank

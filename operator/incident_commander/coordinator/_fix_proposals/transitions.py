@@ -19,7 +19,6 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.reasons import Reason
 from incident_commander.coordinator._failure.identity import list_firing
-from incident_commander.coordinator._failure.restart import restart_diagnosis
 from incident_commander.coordinator._fix_proposals.limits import GUARD_HOLDS
 from incident_commander.coordinator._fix_proposals.result import find_written_attempt, judge_run
 from incident_commander.coordinator._results.hypotheses import has_lost_suspect
@@ -38,7 +37,6 @@ from incident_commander.errors import Refusal
 from incident_commander.guards.claim import describe_claim
 from incident_commander.planning._fix_proposals.steps import build_reference
 from incident_commander.planning._fix_proposals.withdrawal import REVERT_NEEDS_APPROVER
-from incident_commander.verification._outage.facts import Attribution
 
 _KEPT_ENDS = (
     Reason.UNDONE,
@@ -95,7 +93,7 @@ def cancel_fix(view: View, reason: Reason, message: str) -> Transition | None:
 
 def yield_to_alert(view: View) -> Transition | None:
     """Cancel a change to a healthy workload if an alert fires before it is applied, so that the alert is diagnosed."""
-    if not _has_undiagnosed_alert(view.incident):
+    if not has_undiagnosed_alert(view.incident):
         return None
     message = f"alert {list_firing(view.incident)[0].name} began to fire; propose the fix again if it still applies"
     return cancel_fix(view, Reason.FAILURE_CHANGED, message)
@@ -158,8 +156,6 @@ def finish_fix(view: View, step: Transition) -> Transition:
     if end is None:
         return step
     view = replace(view, incident=view.incident.model_copy(update={"status": status}))
-    if end.phase is Phase.ESCALATED and status.failure and _is_failure_foreign(view):
-        return restart_diagnosis(view, status.failure.identity, run.message[:900])
     if _resumes_incident(view, run, attempt, end.reason):
         resumed = _resume_incident(view, run, end.reason)
         return replace(
@@ -179,13 +175,6 @@ def _resumes_incident(view: View, run: FixRun, attempt: Attempt | None, reason: 
     if run.reason == Reason.APPROVAL_EXPIRED:
         return run.interrupted is not None
     return run.reason == UNDO_REFUSED and run.verdict is FixVerdict.NO_HARM
-
-
-def _is_failure_foreign(view: View) -> bool:
-    """Return True if an alert that no diagnosis has seen fires for a failure that is not the fix's own."""
-    seen = view.observation
-    is_foreign = seen is not None and seen.owners.failure.attribution is not Attribution.THIS_FIX
-    return is_foreign and _has_undiagnosed_alert(view.incident)
 
 
 def _resume_incident(view: View, run: FixRun, reason: Reason) -> Transition:
@@ -218,7 +207,7 @@ def _resume_incident(view: View, run: FixRun, reason: Reason) -> Transition:
     if is_written:
         escalated = escalate(draft, reason, message)
         # Alerts that began with the fix remain new, so they are diagnosed if they outlast its undo.
-        handled = 0 if _has_undiagnosed_alert(incident) else escalated.status.handled_alerts
+        handled = 0 if has_undiagnosed_alert(incident) else escalated.status.handled_alerts
         return replace(escalated, status=escalated.status.model_copy(update={"handled_alerts": handled}))
     if not any(attempt.round > run.after_round for attempt in status.execution.attempts):
         plan = run.earlier_plan
@@ -240,7 +229,8 @@ def _is_escalation(entry: TimelineEntry | None) -> bool:
     return entry is not None and entry.phase is Phase.ESCALATED
 
 
-def _has_undiagnosed_alert(incident: Incident) -> bool:
+def has_undiagnosed_alert(incident: Incident) -> bool:
+    """Return True if an alert fires on an Incident that was opened for a proposed fix."""
     run = incident.status.fix_run
     return run is not None and run.interrupted is None and bool(list_firing(incident))
 

@@ -8,11 +8,13 @@ from incident_commander.api.incident import Attempt, CheckResult, Incident, Veri
 from incident_commander.api.plan import ActionName, Plan, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Diagnosis
+from incident_commander.coordinator._failure.rule import has_failing_release
+from incident_commander.coordinator._fix_proposals.transitions import has_undiagnosed_alert
 from incident_commander.coordinator.view import View
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 from incident_commander.verification._outage.assess import MIN_HEALTHY_TIME, Fix, get_crash_soak
-from incident_commander.verification._outage.facts import Basis
+from incident_commander.verification._outage.facts import Basis, Failure
 from incident_commander.verification._outage.follow_up import Findings, read_follow_up
 from incident_commander.verification.cause import is_cause_check_requested
 from incident_commander.verification.observation import WORKLOAD_HEALTHY, Observation
@@ -60,6 +62,7 @@ def describe_fix(view: View, verification: Verification, plan: Plan, started_at:
         has_recovered=any(e.reason == Reason.RECOVERED and e.at >= started_at for e in incident.status.timeline),
         has_same_cause=findings.has_same_cause,
         soaks_until=healthy_since and healthy_since + _get_soak_time(incident, plan),
+        failure=_assess_failure(view),
     )
 
 
@@ -78,6 +81,14 @@ def get_crash_period(incident: Incident) -> timedelta:
     attempt = find_last_attempt(incident)
     before = attempt.before if attempt and attempt.fix_proposal else None
     return timedelta(seconds=(before.seconds_until_crash or 0) if before else 0)
+
+
+def _assess_failure(view: View) -> Failure:
+    if has_failing_release(view):
+        return Failure.NEW_RELEASE
+    status = view.incident.status
+    is_new = status.fix_proposal and status.failure and has_undiagnosed_alert(view.incident)
+    return Failure.NEW_ALERT if is_new else Failure.KNOWN
 
 
 def _has_stayed_healthy(view: View, since: datetime | None) -> bool:

@@ -11,7 +11,7 @@ from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.verification._outage.assess import Assessment
 from incident_commander.verification._outage.facts import Window
-from incident_commander.verification._service.recovered import report_recovery
+from incident_commander.verification._outage.recovery import report_recovery
 from incident_commander.verification.cause import is_cause_check_requested
 from incident_commander.verification.observation import WORKLOAD_HEALTHY, Observation
 

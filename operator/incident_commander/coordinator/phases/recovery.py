@@ -9,7 +9,8 @@ from incident_commander.api.statement import AlertState, Assessment, Diagnosis
 from incident_commander.coordinator.phases.execution import nothing_written
 from incident_commander.coordinator.view import View
 from incident_commander.history.reports.verdicts import is_manual
-from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY
+from incident_commander.verification._outage.recovery import judge_recovery
+from incident_commander.verification.observation import WORKLOAD_HEALTHY, Observation
 
 
 def are_alerts_resolved(incident: Incident) -> bool:
@@ -45,10 +46,9 @@ def has_symptom_cleared(view: View) -> bool:
     gone = gone or (view.is_final_check and bool(incident.spec.alerts))
     if not (ended or gone) or (incident.spec.omitted_alerts and not ended):
         return False
-    results = _get_check_results(view)
-    if results.get(ALERT_RESOLVED, CheckResult.PASS) is not CheckResult.PASS:
-        return False
-    return ended if incident.spec.target_ref is None else results.get(WORKLOAD_HEALTHY) is CheckResult.PASS
+    seen = view.observation or Observation(())
+    has_evidence = ended if incident.spec.target_ref is None else seen.result(WORKLOAD_HEALTHY) is not None
+    return has_evidence and bool(judge_recovery(seen.checks))
 
 
 def describe_healthy_target(view: View) -> str:
@@ -60,7 +60,7 @@ def describe_healthy_target(view: View) -> str:
     diagnosis = view.get_statement(Role.DIAGNOSIS, Diagnosis)
     if diagnosis is None or not diagnosis.healthy:
         return ""
-    healthy = _get_check_results(view).get(WORKLOAD_HEALTHY) is CheckResult.PASS
+    healthy = view.observation is not None and view.observation.result(WORKLOAD_HEALTHY) is CheckResult.PASS
     return (
         diagnosis.hypotheses[0].summary
         if are_alerts_harmless(view) or (healthy and is_manual_incident(view.incident))
@@ -82,7 +82,3 @@ def are_alerts_harmless(view: View) -> bool:
             if statement.role == Role.DIAGNOSIS.value
         )
     )
-
-
-def _get_check_results(view: View) -> dict[str, CheckResult]:
-    return {check.name: check.result for check in view.observation.checks} if view.observation is not None else {}

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from incident_commander.actions._deployers.leftovers import append_leftovers
 from incident_commander.actions.helm_drift import describe_outdated_releases
 from incident_commander.api._decision_table import find_row
@@ -11,7 +13,8 @@ from incident_commander.api.incident import Check, CheckResult, Incident, Outcom
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.stored_text import format_checks
-from incident_commander.coordinator._failure.rule import diagnose_failing_release
+from incident_commander.coordinator._failure.restart import restart_diagnosis
+from incident_commander.coordinator._failure.rule import FAILING_RELEASE
 from incident_commander.coordinator._results.verdict import record_revert_result
 from incident_commander.coordinator._verification.fix import (
     can_recover,
@@ -32,6 +35,7 @@ from incident_commander.verification._outage.facts import (
     Destination,
     Effect,
     Evidence,
+    Failure,
     FollowUp,
     Hold,
     OutageState,
@@ -90,8 +94,6 @@ def verify(view: View) -> Transition:
     if row.decision is Decision.FAIL:
         update["effect"] = _EFFECTS[state.effect][0]
     verification = verification.model_copy(update=update)
-    if row.decision is Decision.PAGE and (restarted := diagnose_failing_release(view, verification)):
-        return restarted
     draft.set(verification=verification)
     record_revert_result(view, draft, verification, state)
     match row.decision:
@@ -101,6 +103,8 @@ def verify(view: View) -> Transition:
             return _request_undo(view, draft, state, message)
         case Decision.FAIL:
             return _keep_failed_fix(draft, undo.rule, state.effect, message)
+        case Decision.REOPEN:
+            return _diagnose_new_failure(view, verification, state.failure)
         case Decision.REFUTE:
             return _escalate_remaining_cause(draft, plan, findings)
     if state.change is Change.OVERWRITTEN:
@@ -139,6 +143,17 @@ def _await_diagnosis(view: View, verification: Verification, observation: Observ
         deadline=view.after(view.settings.diagnosis_seconds + view.settings.start_seconds),
     )
     return draft.build(_POLL_SECONDS)
+
+
+def _diagnose_new_failure(view: View, verification: Verification, failure: Failure) -> Transition:
+    """Return to Diagnosing. After an escalation, the failure's own alert would open a second Incident and page."""
+    status = view.incident.status.model_copy(update={"verification": verification})
+    view = replace(view, incident=view.incident.model_copy(update={"status": status}))
+    is_release = failure is Failure.NEW_RELEASE
+    if (current := view.symptoms if is_release else status.failure) is None:
+        raise ValueError(f"{failure} was assessed without a failure's identity")
+    unverified = f"the fix could not be verified: {verification.message[:700]}; the change was left in place"
+    return restart_diagnosis(view, current.identity, FAILING_RELEASE if is_release else unverified)
 
 
 def _finish_passed(view: View, draft: Draft, plan: Plan, state: OutageState, message: str) -> Transition:

@@ -17,6 +17,7 @@ from incident_commander.verification._outage.facts import (
     Change,
     Effect,
     Evidence,
+    Failure,
     FollowUp,
     OutageState,
     Service,
@@ -107,6 +108,7 @@ class Fix:
     """Whether the follow-up diagnosis found the plan's own cause again."""
     soaks_until: datetime | None = None
     """Until when healthy pods may only be between two failures."""
+    failure: Failure = Failure.KNOWN
 
 
 @dataclass(frozen=True, slots=True)
@@ -122,16 +124,21 @@ class Assessment:
 def assess(observation: Observation, fix: Fix, now: datetime) -> Assessment:
     """Assess the outage at one poll."""
     signals = _read_signals(observation, fix)
-    service, effect = _select(_SERVICE, signals), assess_effect(signals)
+    service, effect = assess_service(signals), assess_effect(signals)
     if observation.failed_permanently and (service is Service.FAILING or Signal.REVERTED in signals):
         service = Service.FAILED
     change = _assess_change(observation, fix, signals)
     window, ends_at = _assess_window(observation, fix, signals, now)
     attribution = _assess_attribution(observation, fix, signals, service, effect)
     evidence = _select(_EVIDENCE, signals)
-    state = OutageState(window, service, effect, attribution, change, evidence, fix.basis, fix.follow_up)
+    state = OutageState(window, service, effect, attribution, change, evidence, fix.basis, fix.follow_up, fix.failure)
     remaining = ends_at - now
     return Assessment(state, remaining, max(min(float(fix.plan.poll_seconds), remaining.total_seconds()), 0.05))
+
+
+def assess_service(signals: Signal) -> Service:
+    """Return how users are served. Every judgement of recovery, with or without a fix, reads this fact."""
+    return _select(_SERVICE, signals)
 
 
 def assess_effect(signals: Signal) -> Effect:

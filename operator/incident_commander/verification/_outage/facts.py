@@ -132,6 +132,17 @@ class FollowUp(Flag):
     """Another likely cause still holds."""
 
 
+class Failure(Flag):
+    """Whether a failure has appeared that no diagnosis has seen."""
+
+    KNOWN = auto()
+    """None has."""
+    NEW_RELEASE = auto()
+    """A user's release since the fix is failing."""
+    NEW_ALERT = auto()
+    """An alert has begun during a proposed change to a workload that had no Incident."""
+
+
 @dataclass(frozen=True, slots=True)
 class OutageState:
     """The inputs of the verdict table."""
@@ -144,6 +155,7 @@ class OutageState:
     evidence: Evidence
     basis: Basis
     follow_up: FollowUp
+    failure: Failure = Failure.KNOWN
 
 
 class Reversal(Flag):

@@ -12,6 +12,7 @@ from incident_commander.verification._outage.facts import (
     Change,
     Effect,
     Evidence,
+    Failure,
     FollowUp,
     Service,
     Window,
@@ -28,6 +29,7 @@ class Decision(Enum):
     """The undo table decides whether the fix stays."""
     PAGE = "keep the fix and page"
     CLOSE = "keep the fix and close"
+    REOPEN = "keep the fix and diagnose the new failure"
     REFUTE = "keep the fix, record a failure and page"
 
     @property
@@ -48,8 +50,10 @@ class Rule(Enum):
     MAY_CLEAR = "A starting pod, a lagging alert, fading harm or missing data gets more time."
     AWAITING_EDIT = "The edit that has overwritten the fix gets a second window."
     REPLACED = "Another client has overwritten the fix, and all checks pass."
+    FAILING_RELEASE = "The release that has overwritten the fix fails, and may have a fix of its own."
     OVERWRITTEN = "Another client has overwritten the fix, and a check does not pass."
     IDLE = "The workload was scaled to zero, so only its next pod can test the fix."
+    NEW_FAILURE = "A new failure that is not the fix's own is diagnosed before it pages."
     OVERTAKEN = "A fix is not blamed for a failure that is not its own."
     UNCONTAINED = "A containment pages even if something else has ended the failure."
     SUPERSEDED = "The service has recovered, but through another change."
@@ -86,8 +90,10 @@ VERDICT_TABLE = (
     Row(Rule.MAY_CLEAR, Decision.WAIT, Window.EXTENDED, _DOUBTFUL | Service.UNSETTLED | Service.RECOVERING),
     Row(Rule.AWAITING_EDIT, Decision.WAIT, Window.EXTENDED, Change.OVERWRITTEN, Service.FAILING),
     Row(Rule.REPLACED, Decision.CLOSE, Change.OVERWRITTEN, Service.HEALTHY),
+    Row(Rule.FAILING_RELEASE, Decision.REOPEN, Change.OVERWRITTEN, Failure.NEW_RELEASE),
     Row(Rule.OVERWRITTEN, Decision.PAGE, Change.OVERWRITTEN),
     Row(Rule.IDLE, Decision.CLOSE, Change.IDLE, Service.HEALTHY | Service.UNKNOWN, ~Basis.CONTAINMENT),
+    Row(Rule.NEW_FAILURE, Decision.REOPEN, _NOT_OWN, ~Service.HEALTHY, ~Failure.KNOWN),
     Row(Rule.OVERTAKEN, Decision.PAGE, _NOT_OWN, ~Service.HEALTHY),
     Row(Rule.UNCONTAINED, Decision.PAGE, _NOT_OWN, Basis.CONTAINMENT, ~Evidence.NOTHING_FAILED),
     Row(Rule.SUPERSEDED, Decision.CLOSE, Attribution.OTHER, Basis.DIAGNOSED),

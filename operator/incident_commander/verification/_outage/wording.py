@@ -17,6 +17,8 @@ _TEMPLATES = {
     Rule.REPLACED: "{overwritten}",
     Rule.OVERWRITTEN: "{overwritten}",
     Rule.IDLE: IDLE,
+    Rule.FAILING_RELEASE: "{overwritten}",
+    Rule.NEW_FAILURE: "{overtaken:.400} ({failure})",
     Rule.OVERTAKEN: "{overtaken:.400} ({failure})",
     Rule.NO_CREDIT: "the service has recovered, but {credited}",
     Rule.NO_CREDIT_WITH_FINDING: "the service has recovered, but {credited}. The diagnosis notes: {finding:.400}",

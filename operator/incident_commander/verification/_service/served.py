@@ -86,7 +86,7 @@ class _Limits:
     def describe_failures(self, measure: ServiceMeasure, longer: ServiceMeasure) -> str:
         """Describe the failing workloads. A ``longer`` period can show that a few failures are not chance."""
         errors = (
-            _describe_errors(w, self._find_limit(w, other))
+            describe_errors(w, self._find_limit(w, other))
             for w, other in zip(measure.workloads, longer.workloads, strict=True)
         )
         return "; ".join(filter(None, errors))
@@ -159,7 +159,7 @@ def check_served(history: ServiceHistory, change: Change, signals: Signals) -> C
         pairs = zip(baseline.workloads, recent.workloads, strict=True)
         if repaired or any(has_fewer_errors(old, new) for old, new in pairs if old.name in subjects):
             return build_served_check(CheckResult.FAIL, ServedReason.BETTER, failures)
-        is_down = any(_describe_errors(w, _OUTAGE_ERROR_RATIO) for w in whole.workloads if w.name in subjects)
+        is_down = any(describe_errors(w, _OUTAGE_ERROR_RATIO) for w in whole.workloads if w.name in subjects)
         if is_down or (signals.readiness_doubt and not _describe_successes(whole, subjects)):
             return _build_not_served(failures, not was_failing)
         is_new = history.target.pods.failure and all(_has_lost_most_requests(before, m) for m in (whole, latest))
@@ -177,7 +177,7 @@ def check_served(history: ServiceHistory, change: Change, signals: Signals) -> C
 
 def check_residual_errors(latest: ServiceMeasure) -> Check | None:
     """Doubt a diagnosed fix whose workload fails more requests than any usual level, although no check fails."""
-    failures = _describe_errors(latest.target, _MAX_USUAL_ERROR_RATIO)
+    failures = describe_errors(latest.target, _MAX_USUAL_ERROR_RATIO)
     return build_unknown_check(failures) if failures else None
 
 
@@ -221,7 +221,7 @@ def _describe_blind_spot(signals: Signals, has_gains: bool, has_successes: bool,
 def _has_lost_most_requests(before: ServiceMeasure, after: ServiceMeasure) -> bool:
     """Return True if the workload's error ratio has risen by at least half of all requests."""
     ratios = [counts.error_ratio for counts in before.target.requests if counts.requests]
-    return bool(ratios and _describe_errors(after.target, max(ratios) + _MAJOR_ERROR_RATIO))
+    return bool(ratios and describe_errors(after.target, max(ratios) + _MAJOR_ERROR_RATIO))
 
 
 def _build_not_served(message: str, was_serving: bool) -> Check:
@@ -237,7 +237,7 @@ def _iter_losses(
     baselines = [history.measure(end - _MINUTE, end) for end in ends]
     for index, workload in enumerate(after.workloads):
         before = baselines[0].workloads[index]
-        if workload.name in subjects or _describe_errors(before, _MAJOR_ERROR_RATIO):
+        if workload.name in subjects or describe_errors(before, _MAJOR_ERROR_RATIO):
             for source in (counts.source for counts in before.requests):
                 earlier = (_select_source(baseline.workloads[index], source) for baseline in baselines)
                 later = _select_source(workload, source)
@@ -252,7 +252,8 @@ def _select_source(workload: WorkloadService, source: str) -> ServiceMeasure:
     return ServiceMeasure(target=WorkloadService(name=workload.name, requests=requests))
 
 
-def _describe_errors(workload: WorkloadService, min_ratio: float) -> str:
+def describe_errors(workload: WorkloadService, min_ratio: float) -> str:
+    """Describe an error ratio of at least ``min_ratio``, or return an empty string."""
     ratio = max((counts.error_ratio for counts in workload.requests if (counts.failures or 0) > 1), default=0)
     return f"{workload.name} fails {ratio:.0%} of requests" if ratio >= min_ratio else ""
 
