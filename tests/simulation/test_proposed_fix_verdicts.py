@@ -91,7 +91,7 @@ CASES = {
     "useless for crashing pods": ("crash", "Undone", USELESS),
     "useless for late crashes": ("late crash", "Undone", USELESS),
     "right for late crashes": ("late crash", "Remediated", set_variable("ok")),
-    "useless replicas": ("errors", "Undone", patch("Deployment", spec={"replicas": 3})),
+    "useless replicas": ("errors", "Unverified", patch("Deployment", spec={"replicas": 3})),
     "stuck rollout": ("errors", "Undone", set_variable("unready")),
     "right probe removed": ("unready", "Undone", NO_PROBE),
     "failing traffic dropped": ("errors", "Undone", DIVERT),
