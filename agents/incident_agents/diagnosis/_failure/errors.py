@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from incident_agents.diagnosis._attribution.outages import build_request_graph
 from incident_agents.diagnosis._failure.fit import assess_fit, list_fits
 from incident_agents.diagnosis._failure.messages import EXCEPTION, Message
-from incident_agents.diagnosis._failure.requests import count_failed_requests
+from incident_agents.diagnosis._failure.requests import FailedRequests, count_failed_requests
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.complaints._relevance import list_actionable, list_relevant, score_message
 from incident_agents.diagnosis.complaints.collection import Complaint, Source
@@ -44,7 +44,8 @@ def choose_error(
     it, and the wording decides. Among the errors that qualify, one that is already ``cited`` is preferred.
     For given objects, wording alone selects a message only above ``min_score``.
     """
-    counted = _list_counted(case, refs)
+    path = _list_path(case, refs)
+    counted = next(filter(None, (count_failed_requests(case, workload) for workload in path)), None)
     has_failing_pods = any(
         case.is_in_scope(w.ref, w.namespace) if refs is None else w.ref in refs for w, _ in case.unhealthy_pods
     )
@@ -53,7 +54,7 @@ def choose_error(
         fit = assess_fit(case, error.citation)
         if not counted or has_failing_pods:
             return fit not in Fit.SPORADIC | Fit.BACKGROUND
-        is_on_path = any(workload.ref in error.refs for workload in counted)
+        is_on_path = any(workload.ref in error.refs for workload in path)
         return fit in FITS or (
             fit is Fit.UNKNOWN and (error.citation in cited or (is_on_path and error.source is not Source.LOG))
         )
@@ -63,7 +64,7 @@ def choose_error(
     )
     if error := next(filter(qualifies, (_describe(case, citation) for citation in quotable)), None):
         return error
-    if not has_failing_pods and (error := _choose_request_error(case, counted)):
+    if counted and not has_failing_pods and (error := _choose_request_error(case, path, counted)):
         return error
     if refs is None:
         candidates = list_relevant(case)
@@ -72,27 +73,27 @@ def choose_error(
     return max(filter(qualifies, candidates), key=lambda error: score_message(case, error), default=None)
 
 
-def _list_counted(case: Case, refs: frozenset[str] | None) -> list[Workload]:
-    """Return the workloads and their dependencies through which a known number of requests fail."""
+def _list_path(case: Case, refs: frozenset[str] | None) -> list[Workload]:
+    """Return the workloads and their dependencies."""
     roots = {w.ref for w in case.workloads if (case.is_in_scope(w.ref, w.namespace) if refs is None else w.ref in refs)}
     path = roots.union(*(transitive_callees(build_request_graph(case), ref) for ref in roots))
-    return [w for w in case.workloads if w.ref in path and count_failed_requests(case, w)]
+    return [w for w in case.workloads if w.ref in path]
 
 
-def _choose_request_error(case: Case, workloads: Sequence[Workload]) -> Complaint | None:
+def _choose_request_error(case: Case, workloads: Sequence[Workload], failed: FailedRequests) -> Complaint | None:
     """Return the most informative of the errors that fit the failed requests."""
     fitting = [message for w in workloads for message, fit in list_fits(case, w) if fit in FITS]
-    for message in sorted(fitting, key=lambda message: _rank_message(case, message), reverse=True):
+    for message in sorted(fitting, key=lambda message: _rank_message(case, message, failed), reverse=True):
         log, groups = next(iter(message.groups.items()))
         if _is_quotable(citation := citing.cite_log(log.log, groups[-1].line)):
             return _describe(case, citation)
     return None
 
 
-def _rank_message(case: Case, message: Message) -> tuple[float, ...]:
+def _rank_message(case: Case, message: Message, failed: FailedRequests) -> tuple[float, ...]:
     """Prefer a reason to a response or a stack frame, and the deepest workload, whose error its callers pass on."""
-    line, failed = message.line, count_failed_requests(case, message.workload)
-    ratio = message.variants.measure_rate(failed.onset[1]) / failed.per_pod_second if failed else 0
+    line, failed = message.line, count_failed_requests(case, message.workload) or failed
+    ratio = message.variants.measure_rate(failed.onset[1]) / failed.per_pod_second
     is_exception = EXCEPTION.search(line) is not None
     return (
         not (parse_http_status(line) and not has_error_wording(line)) and not line[:1].isspace(),

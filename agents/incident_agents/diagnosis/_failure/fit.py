@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 from bisect import bisect_left
 from collections.abc import Sequence
@@ -35,7 +36,7 @@ _UNDECIDED = Fit.RATE | Fit.UNKNOWN | Fit.WEAK
 _MAX_RATE_FACTOR = 3
 """Retries and sampling make an error up to this much more or less frequent than the requests that it fails."""
 _MAX_LEAD_SECONDS, _MAX_LAG_SECONDS = 120, 30
-_MIN_QUIET_SECONDS = 120
+_MIN_QUIET_SECONDS, _MIN_QUIET_INTERVALS = 120, 5
 """How long a log must have been without a rare error, for its first occurrence to be a beginning."""
 _SAME_REQUEST_SECONDS, _MAX_FIRST_ERROR_LEAD_SECONDS = 0.1, 5
 _MIN_ACCOMPANIED_RATIO, _MIN_REPEATS = 0.8, 5
@@ -85,38 +86,35 @@ def list_fits(case: Case, workload: Workload) -> Sequence[tuple[Message, Fit]]:
     """Return each error message of the workload with its fit, including those that the case no longer searches."""
     if case.unfiltered is not None:
         return list_fits(case.unfiltered, case.unfiltered.by_ref[workload.ref])
+    own = ((message, _assess_message(case, message)) for message in list_messages(case, workload))
     fits = [
         (message, Fit.BACKGROUND if fit in _UNDECIDED and _is_harmless_elsewhere(case, message) else fit)
-        for message, fit in _list_own_fits(case, workload)
+        for message, fit in own
     ]
     failed = count_failed_requests(case, workload)
     return _drop_coincidences(case, fits, failed) if failed else fits
-
-
-@cached_per_case
-def _list_own_fits(case: Case, workload: Workload) -> list[tuple[Message, Fit]]:
-    return [(message, _assess_message(case, message)) for message in list_messages(case, workload)]
 
 
 def _is_harmless_elsewhere(case: Case, message: Message) -> bool:
     """Return True if another workload shows the same message to be chronic, and it is not tied to failed requests."""
     failed = count_failed_requests(case, message.workload)
     is_tied = parse_http_status(message.line) or (failed and _accompanies(message, failed))
-    return message.key in _list_chronic_keys(case) and not (is_tied or names_dependency(case, message))
+    others = _find_tolerating(case).get(message.key, set()) - {message.workload.ref}
+    return bool(others) and not (is_tied or names_dependency(case, message))
 
 
 @cached_per_case
-def _list_chronic_keys(case: Case) -> set[str]:
-    """Return the messages that a workload logs at a flat rate while it works, or since before the failure."""
-    onset = min((o.onset[0] for o in find_outages(case)), default=find_onset(case) or find_logged_onset(case) or 0)
-    return {
-        message.key
-        for workload in (case.workloads if has_telemetry(case) else ())
-        for message in list_messages(case, workload)
-        if message.recurs and message.seen.is_flat()
-        if message.seen.assess_trend(onset) is Trend.CHRONIC
-        or (is_working(case, workload) and not has_gradual_alert(case))
-    }
+def _find_tolerating(case: Case) -> dict[str, set[str]]:
+    """Return, by message, the workloads that log it at a flat rate while they work, or since before the failure."""
+    measured = min((outage.onset[0] for outage in find_outages(case)), default=None)
+    tolerating: dict[str, set[str]] = {}
+    for workload in case.workloads if has_telemetry(case) else ():
+        for message in (m for m in list_messages(case, workload) if m.recurs and m.seen.is_flat()):
+            onset = measured or limit_baseline(case, workload, find_onset(case) or find_logged_onset(case) or 0)
+            is_unharmed = is_working(case, workload) and not has_gradual_alert(case)
+            if is_unharmed or message.seen.assess_trend(onset) is Trend.CHRONIC:
+                tolerating.setdefault(message.key, set()).add(workload.ref)
+    return tolerating
 
 
 def _drop_coincidences(
@@ -192,7 +190,9 @@ def _compare_with_requests(case: Case, message: Message, failed: FailedRequests)
         return Fit.RATE if factor <= _MAX_RATE_FACTOR or _accompanies(message, failed) else Fit.WEAK
     first = seen.times[0]
     if earliest - _MAX_LEAD_SECONDS <= first <= latest + _MAX_LAG_SECONDS:
-        was_quiet = any(min(end, first) - start >= _MIN_QUIET_SECONDS for start, end in seen.windows)
+        interval = 1 / seen.measure_rate(first) if message.recurs else math.inf
+        min_quiet = min(_MIN_QUIET_SECONDS, _MIN_QUIET_INTERVALS * interval)
+        was_quiet = any(min(end, first) - start >= min_quiet for start, end in seen.windows)
         lead = _SAME_REQUEST_SECONDS if message.is_from_startup else _MAX_FIRST_ERROR_LEAD_SECONDS
         is_first_error = not message.recurs and any(
             -_SAME_REQUEST_SECONDS <= at - first <= lead for at in failed.times[:1]

@@ -15,7 +15,7 @@ from incident_agents.diagnosis._failure.timing import has_telemetry
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.complaints._relevance import is_routine_database_message
 from incident_agents.diagnosis.symptoms._membership import list_standalone_messages
-from incident_agents.diagnosis.symptoms.known_errors import advise_on_message
+from incident_agents.diagnosis.symptoms.known_errors import ROUTINE_ERRORS, match_known_error
 from incident_agents.diagnosis.symptoms.log_errors import assess_lines, is_cleared, is_permanent, locate_quote
 from incident_agents.diagnosis.symptoms.log_highlights import is_vague_error
 from incident_agents.diagnosis.symptoms.present import Symptom
@@ -163,11 +163,15 @@ def _is_recognised(case: Case, log: IndexedLog, line: str) -> bool:
     if (
         not has_telemetry(case)
         and is_error(line)
-        and (parse_http_status(line) in _PROXY_FAILURES or advise_on_message(line))
+        and (parse_http_status(line) in _PROXY_FAILURES or match_known_error(ROUTINE_ERRORS, line))
     ):
         return True  # these also occur in normal operation, but no metric shows how often
     call = None if is_below_warning(line) or CLOSED.search(line.lower()) else match_failure(line)
-    return call is not None and bool(is_error(line) or EXCEPTION.search(line) or call.kind is FailureKind.TLS)
+    return call is not None and bool(
+        (is_error(line) and call.kind is not FailureKind.PERMISSION)
+        or EXCEPTION.search(line)
+        or call.kind is FailureKind.TLS
+    )
 
 
 def _is_last_attempt(case: Case, citation: Citation) -> bool:
@@ -188,7 +192,11 @@ def _is_last_attempt(case: Case, citation: Citation) -> bool:
 def _iter_lasting_errors(case: Case) -> Iterator[Symptom]:
     """Yield the recognised errors that recur and are neither chronic nor resolved, but have no known impact."""
     for workload in _list_applications(case):
-        current = (c for c in _cite_recognised_errors(case, workload) if assess_lines(case, [c]) is not Course.ENDED)
+        current = (
+            c
+            for c in _cite_recognised_errors(case, workload)
+            if parse_http_status(c.value) or assess_lines(case, [c]) is not Course.ENDED
+        )
         for cited in (c for c in current if _is_lasting(case, workload, c) and not _is_handled(case, workload, c)):
             description = f"{workload.ref} has an unresolved error ({_quote(cited)})"
             yield Symptom(description, citations=(cited,), suspect=workload.target)
