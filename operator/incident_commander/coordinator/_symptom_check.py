@@ -32,6 +32,7 @@ from incident_commander.planning._change_steps import LAST_WORKING_STATE, MEASUR
 from incident_commander.ports import Cluster, Metrics, Object
 from incident_commander.verification._credit.doubts import Doubt
 from incident_commander.verification._outage.signals import adds_capacity
+from incident_commander.verification._service.baseline import UndonePeriods
 from incident_commander.verification._service.harm import (
     LOOKBACK,
     Change,
@@ -39,6 +40,7 @@ from incident_commander.verification._service.harm import (
     add_uncounted_harm,
     build_service_check,
     check_service,
+    describe_new_harm,
     describe_past_harm,
     measure_before,
     measure_latest,
@@ -51,6 +53,7 @@ from incident_commander.verification._symptom import (
     build_check,
     discount_earlier_recoveries,
     find_new_failure,
+    is_outweighed,
     judge_symptoms,
     judge_thresholds,
 )
@@ -102,7 +105,7 @@ async def observe_service(
         if history and metrics:
             tenant, history = await read_tenant(cluster, incident), undone.cut_history(history)
             history, effects = await select_affected(
-                cluster, metrics, tenant, surroundings, history, change, str(plan.object)
+                cluster, metrics, tenant, surroundings, history, change, str(plan.object), undone
             )
     except MetricsUnavailable as error:
         history, problem, is_blind = None, str(error), not isinstance(error, QueryRefused)
@@ -121,7 +124,10 @@ async def observe_service(
         if served or is_down:
             served = (await _observe_served(cluster, metrics, incident, plan, history, change),)
         counted = check_service(replace(history, callers=callers), change)
-        if check := add_uncounted_harm(counted, change, effects.uncounted_harm):
+        harm = effects.uncounted_harm or await _weigh_callers(
+            cluster, metrics, incident, effects.symptoms, change, undone, now
+        )
+        if check := add_uncounted_harm(counted, change, harm):
             return replace(observation, checks=(check, *served)), effects
     if is_blind or (verification.before and any(counts.requests for counts in verification.before.target.requests)):
         unknown = build_service_check(ServiceReason.UNKNOWN, f"requests cannot be counted: {problem}")
@@ -136,6 +142,29 @@ def _list_costs(plan: Plan, surroundings: Surroundings, history: ServiceHistory,
     is_explained = any(d.workload == workload and d.trend is Trend.WORSE for d in surroundings.timeline.doubts)
     harm = "" if is_accepted or is_explained else describe_past_harm(history, change)
     return [Doubt(workload, Trend.BETTER, harm)] if harm else []
+
+
+async def _weigh_callers(
+    cluster: Cluster,
+    metrics: Metrics | None,
+    incident: Incident,
+    callers: list[Symptom],
+    change: Change,
+    undone: UndonePeriods,
+    now: datetime,
+) -> str:
+    """Describe harm in the callers' alerts that is measured to exceed the gain in the Incident's own alerts."""
+    if metrics is None or not describe_new_harm(callers, change, now):
+        return ""
+    try:
+        tenant = await read_tenant(cluster, incident)
+        own, _ = await measure_symptoms(metrics, incident.spec.alerts, tenant, now, split=False)
+    except MetricsUnavailable:
+        return ""
+    gains = [undone.cut_symptom(symptom) for symptom in own if symptom.quantity.is_service_level]
+    losses = [loss for loss in callers if not any(is_outweighed(loss, gain, change.began_at) for gain in gains)]
+    harm = describe_new_harm(losses, change, now) if gains else ""
+    return harm and f"at a caller, {harm}"
 
 
 def _check_runs(incident: Incident, plan: Plan, attempt: Attempt, health: Check | None) -> Check:

@@ -77,7 +77,7 @@ def judge_symptoms(
     for symptom in symptoms:
         recovery = _assess(symptom, times, now)
         is_harm = recovery is None and not symptom.is_refusal and _began_with_fix(symptom, times, now)
-        if is_harm and not any(_is_outweighed(symptom, other, times) for other in symptoms):
+        if is_harm and not any(is_outweighed(symptom, other, times.written_at) for other in symptoms):
             return SymptomVerdict(build_check(Course.WORSE, f"with the fix, {symptom.describe()}"), is_decisive=True)
         if recovery is None or not (symptom.quantity.is_service_level or recovery.course is Course.RECOVERED):
             continue
@@ -229,9 +229,9 @@ def _began_with_fix(symptom: Symptom, times: FixTimes, now: datetime, ranges: fl
     return step.last_normal_at <= visible_at and is_lasting and symptom.is_ongoing(now)
 
 
-def _is_outweighed(errors: Symptom, other: Symptom, times: FixTimes) -> bool:
+def is_outweighed(errors: Symptom, other: Symptom, written_at: datetime) -> bool:
     """Return True if the other symptom's improvement since the fix is worth at least the new errors."""
-    at = times.written_at.timestamp()
+    at = written_at.timestamp()
     loss, gain = -_measure_gain(errors, at), _measure_gain(other, at)
     harmed, helped = (average(s.traffic or (), at - s.window_seconds, at) for s in (errors, other))
     return gain > 0 and (gain * helped >= loss * harmed if harmed and helped else gain >= loss)

@@ -32,6 +32,7 @@ from incident_commander.verification._credit.steps import (
 )
 from incident_commander.verification._credit.timeline import Timeline
 from incident_commander.verification._outage.facts import Attribution
+from incident_commander.verification._service.baseline import UndonePeriods
 from incident_commander.verification._service.harm import LOOKBACK, Change, describe_new_harm
 from incident_commander.verification.observation import Owners
 
@@ -44,6 +45,8 @@ class Effects:
     doubts: list[Doubt] = field(default_factory=list)
     uncounted_harm: str = ""
     """Lasting harm to a neighbour that only its pods or its alerts' series show."""
+    symptoms: list[Symptom] = field(default_factory=list)
+    """The alerts' series of callers whose requests are not counted."""
 
 
 async def select_affected(
@@ -54,6 +57,7 @@ async def select_affected(
     history: ServiceHistory,
     change: Change,
     subject: str,
+    undone: UndonePeriods,
 ) -> tuple[ServiceHistory, Effects]:
     """Return the workloads that judge the fix, and its effects. Raises ``ClusterError`` or ``MetricsUnavailable``.
 
@@ -69,8 +73,11 @@ async def select_affected(
             return Effects(list(locate_request_steps(workload, written_at, now)), doubts)
         alerts = await list_uncounted_alerts(metrics, tenant, ServiceHistory(now, workload))
         symptoms, _ = await measure_symptoms(metrics, alerts, tenant, now, split=False)
+        symptoms = list(map(undone.cut_symptom, symptoms))
         return replace(
-            _locate_in_alerts(timeline, ref, symptoms, now), uncounted_harm=describe_new_harm(symptoms, change, now)
+            _locate_in_alerts(timeline, ref, symptoms, now),
+            uncounted_harm=describe_new_harm(symptoms, change, now),
+            symptoms=symptoms,
         )
 
     own = await locate(history.target)
@@ -81,6 +88,7 @@ async def select_affected(
         if owners != {Attribution.OTHER} or str(caller.pods.workload) == subject:
             effects.steps += located.steps
             effects.doubts += located.doubts
+            effects.symptoms += located.symptoms if owners == {Attribution.THIS_FIX} else ()
             affected.append(caller)
     for neighbour in await _read_neighbours(cluster, metrics, surroundings, history):
         if harm := _find_harm(surroundings, neighbour, await locate(neighbour, with_alerts=True), now):
