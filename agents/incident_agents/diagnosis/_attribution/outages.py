@@ -123,7 +123,7 @@ def _only_lingers(case: Case, reading: Reading) -> bool:
     symptom, workload = reading.symptom, case.by_ref.get(reading.subject)
     by_pod = symptom.splits.get("pod", {})
     current = [points for pod in (workload.pods if workload else ()) if (points := by_pod.get(fields.name(pod)))]
-    return bool(current) and all(points[-1][1] < symptom.threshold for points in current)
+    return bool(current) and all(points[-1][1] < (symptom.threshold or 0) for points in current)
 
 
 @cached_per_case

@@ -59,7 +59,6 @@ def _iter_failed_requests(case: Case) -> Iterator[Symptom]:
                 f"{workload.ref} logged {len(failed.times)} failed requests",
                 frozenset({workload.ref}),
                 case.is_in_scope(workload.ref, workload.namespace),
-                suspect=workload.target,
                 impact=Impact.ERRORS,
             )
 

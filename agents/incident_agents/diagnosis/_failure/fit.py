@@ -188,9 +188,9 @@ def _compare_with_requests(case: Case, message: Message, failed: FailedRequests)
     factor = message.variants.measure_rate(latest) / failed.per_pod_second
     if factor * _MAX_RATE_FACTOR >= 1 and not message.is_from_startup:
         return Fit.RATE if factor <= _MAX_RATE_FACTOR or _accompanies(message, failed) else Fit.WEAK
-    first = seen.times[0]
+    first = message.variants.times[0]
     if earliest - _MAX_LEAD_SECONDS <= first <= latest + _MAX_LAG_SECONDS:
-        interval = 1 / seen.measure_rate(first) if message.recurs else math.inf
+        interval = 1 / message.variants.measure_rate(first) if len(message.variants.times) > 1 else math.inf
         min_quiet = min(_MIN_QUIET_SECONDS, _MIN_QUIET_INTERVALS * interval)
         was_quiet = any(min(end, first) - start >= min_quiet for start, end in seen.windows)
         lead = _SAME_REQUEST_SECONDS if message.is_from_startup else _MAX_FIRST_ERROR_LEAD_SECONDS

@@ -69,7 +69,15 @@ def list_messages(case: Case, workload: Workload) -> Iterator[Message]:
                     is_early = all(
                         (start := find_start(case, log)) and last - start <= _STARTUP for log, _, last in periods
                     )
-                    yield Message(workload, key, groups, seen, variants, recurs, is_early and not recurs)
+                    yield Message(
+                        workload,
+                        key,
+                        groups,
+                        seen,
+                        variants if variants.times else seen,
+                        recurs,
+                        is_early and not recurs,
+                    )
 
 
 def _iter_periods(by_log: Mapping[IndexedLog, Sequence[LineGroup]]) -> Iterator[tuple[IndexedLog, datetime, datetime]]:

@@ -55,7 +55,7 @@ def find_lead_for(case: Case, refs: frozenset[str], min_score: float) -> Lead | 
 
 
 def _add_remedy(case: Case, error: Complaint | None) -> Lead | None:
-    return error and Lead(error, score_message(case, error), suggest_remedy(case, error))
+    return Lead(error, score_message(case, error), suggest_remedy(case, error)) if error else None
 
 
 def suggest_remedy(case: Case, complaint: Complaint) -> str:

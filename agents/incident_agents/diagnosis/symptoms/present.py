@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import timedelta
 
+from incident_agents.diagnosis._failure.errors import choose_error
 from incident_agents.diagnosis.case import Case, cached_per_case, group_by
 from incident_agents.diagnosis.confidence import MAX_REMARK_CONFIDENCE
 from incident_agents.diagnosis.localise.ranking import localise
@@ -186,10 +187,11 @@ def _find_request_symptoms(case: Case) -> Iterator[Symptom]:
     measured = [(failures, w) for w in case.workloads if (failures := measure_failures(case, w)) is not None]
     for failures, workload in sorted(measured, key=lambda pair: -pair[0].ratio):
         if assess_lines(case, failures.citations) >= (Course.RECENT if case.evidence.pasted else Course.PERSISTENT):
+            error = choose_error(case, frozenset({workload.ref}), [failures.reason or failures.citations[0]])
+            quote = f" ({extract_message(error.citation.value, 160)})" if error else ""
             is_severe = failures.ratio >= _MIN_ERROR_RATIO and failures.hourly >= _MIN_ERRORS_PER_HOUR
             yield Symptom(
-                f"{workload.ref} is running, but {failures.ratio:.0%} of its log records are errors "
-                f"({extract_message((failures.reason or failures.citations[0]).value, 160)})",
+                f"{workload.ref} is running, but {failures.ratio:.0%} of its log records are errors{quote}",
                 frozenset({workload.ref}),
                 is_severe and case.is_in_scope(workload.ref, workload.namespace),
                 failures.citations,

@@ -29,7 +29,7 @@ def confine_to_namespaces(diagnosis: Diagnosis, namespaces: Collection[str | Non
     for hypothesis in diagnosis.hypotheses:
         texts = {"summary": hypothesis.summary, "facts": hypothesis.facts, "brief": hypothesis.brief}
         evidence = [c.model_copy(update=hidden) if c in foreign else c for c in hypothesis.evidence]
-        update = {**map_text(texts, lambda text: _hide_quotes(text, quotes)), "evidence": evidence}
+        update: dict[str, object] = {**map_text(texts, lambda text: _hide_quotes(text, quotes)), "evidence": evidence}
         if explanation := hypothesis.explanation:
             error = None if explanation.error in foreign else explanation.error
             link, scope = (_hide_quotes(text, quotes)[:256] for text in (explanation.link, explanation.scope))
