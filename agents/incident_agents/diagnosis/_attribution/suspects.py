@@ -6,7 +6,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import chain
 
-from incident_agents.diagnosis._attribution.pod_inputs import observe_kept_inputs
 from incident_agents.diagnosis._attribution.alert_facts import observe_alert
 from incident_agents.diagnosis._attribution.candidates import is_bulk_edit, is_undo, list_candidates, merge_changes
 from incident_agents.diagnosis._attribution.effects import classify_content, list_differences
@@ -15,6 +14,7 @@ from incident_agents.diagnosis._attribution.findings import identify_change
 from incident_agents.diagnosis._attribution.links import iter_logged_links
 from incident_agents.diagnosis._attribution.outages import Outage
 from incident_agents.diagnosis._attribution.pod_facts import is_earlier_restriction, observe_pods
+from incident_agents.diagnosis._attribution.pod_inputs import observe_kept_inputs
 from incident_agents.diagnosis._attribution.request_facts import observe_logs, observe_requests
 from incident_agents.diagnosis._attribution.results import assess_revert
 from incident_agents.diagnosis._attribution.reversals import plan_revert
