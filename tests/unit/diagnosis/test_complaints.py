@@ -38,8 +38,10 @@ PASSED_OVER = "level=info msg=\"Skipping web.example.com: owner id does not matc
 EVERYDAY = 'level=info msg="all records are up to date"', 'level=warn msg="answer took 312 ms"'
 
 
-def said(*lines: str, called: bool = False, pasted: bool = False, notes: tuple[str, ...] = ()) -> Workup:
-    stamped = [f"2026-03-03T11:{30 + n % 30:02}:00Z {line}" for n, line in enumerate(lines * 5)]
+def said(
+    *lines: str, called: bool = False, pasted: bool = False, notes: tuple[str, ...] = (), minutes: int = 30
+) -> Workup:
+    stamped = [f"2026-03-03T11:{60 - minutes + n % minutes:02}:00Z {line}" for n, line in enumerate(lines * 5)]
     found = evidence(None, SYNC, RS, POD, node(), logs=[log(POD, *sorted(stamped))])
     alerts = [firing("ProbeFailed", instance="https://web.example.com")] if called else []
     found = replace(found, alerts=alerts, pasted=pasted, notes=[Note("pasted-1", notes)] if notes else ())

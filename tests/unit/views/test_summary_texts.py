@@ -71,7 +71,7 @@ def test_a_stored_diagnosis_gives_one_figure_and_no_startup_line() -> None:
 
 @pytest.mark.parametrize(("level", "is_quoted"), [("info", False), ("error", True)])
 def test_only_an_error_is_a_lead(level: str, is_quoted: bool) -> None:
-    hypotheses = said(PASSED_OVER.replace("info", level), called=True).diagnosis.hypotheses
+    hypotheses = said(PASSED_OVER.replace("info", level), called=True, minutes=5).diagnosis.hypotheses
     unknown = next(h for h in hypotheses if h.cause is Cause.UNKNOWN)
     assert ("owner id" in render_page(escalate(unknown, Reason.CAUSE_UNKNOWN))) is is_quoted
 

@@ -54,7 +54,7 @@ def build_unknown_brief(case: Case, unknown: Finding, lead: Lead | None, observa
     elif origin is not None and origin[0].ref != str(suspect):
         suspect = origin[0].target
         leads.append(f"the errors begin at {suspect}")
-    if lead is not None and _is_new_error(case, lead.error):
+    if lead is not None:
         source = lead.error.subject or suspect
         leads.append(f"{source or 'it'} reports {quote_error(lead.error.citation)}")
         if lead.remedy != quote_message(lead.error.message):
@@ -62,13 +62,6 @@ def build_unknown_brief(case: Case, unknown: Finding, lead: Lead | None, observa
         suspect = suspect if unknown.analyser == LOCALISER else source
     brief = _assemble(case, outage, "; ".join(filter(None, leads)))
     return brief.model_copy(update={"suspect": suspect, "advice": citing.redact_and_truncate(advice, 256)})
-
-
-def _is_new_error(case: Case, error: Complaint) -> bool:
-    """Return False for a log line that is no error, has stopped, or was as frequent before the outage."""
-    if error.source is not Source.LOG:
-        return True
-    return is_error_line(error.citation.value) and extract_features(case, error).isdisjoint({"steady", "over"})
 
 
 def _find_cited_outage(case: Case, finding: Finding) -> Outage | None:

@@ -13,6 +13,7 @@ from incident_agents.diagnosis._causes.explanation import explain_unknown
 from incident_agents.diagnosis._failure.background import (
     describe_chronic_error,
 )
+from incident_agents.diagnosis._failure.errors import is_new_error
 from incident_agents.diagnosis._failure.failure import find_failure
 from incident_agents.diagnosis._failure.fit import assess_fit
 from incident_agents.diagnosis._failure.timing import find_onset
@@ -115,8 +116,9 @@ def build_unknown(
     if verdict is Verdict.HEALTHY:
         brief = Brief(cause=citing.redact_and_truncate(f"it looks healthy: {message}", 1024))
         return unknown, brief, Explanation(certainty=Certainty.NOT_IDENTIFIED)
-    explanation = explain_unknown(case, best_lead.error.citation if best_lead else None)
-    return unknown, build_unknown_brief(case, unknown, best_lead, observation), explanation
+    quoted = best_lead if best_lead and is_new_error(case, best_lead.error) else None
+    explanation = explain_unknown(case, quoted.error.citation if quoted else None)
+    return unknown, build_unknown_brief(case, unknown, quoted, observation), explanation
 
 
 def _add_failing_caller(case: Case, unknown: Finding) -> Finding:

@@ -12,6 +12,7 @@ from incident_agents.diagnosis._failure.requests import FailedRequests, count_fa
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.complaints._relevance import list_actionable, list_relevant, score_message
 from incident_agents.diagnosis.complaints.collection import Complaint, Source
+from incident_agents.diagnosis.complaints.signs import extract_features
 from incident_agents.diagnosis.symptoms.log_highlights import is_uninformative
 from incident_agents.diagnosis.topology.calls import transitive_callees
 from incident_agents.diagnosis.workload import Workload
@@ -71,6 +72,13 @@ def choose_error(
     else:
         candidates = [] if min_score is None else list_actionable(case, refs, min_score)
     return max(filter(qualifies, candidates), key=lambda error: score_message(case, error), default=None)
+
+
+def is_new_error(case: Case, error: Complaint) -> bool:
+    """Return False for a log line that is no error, has stopped, or was as frequent before the outage."""
+    if error.source is not Source.LOG or assess_fit(case, error.citation) in FITS:
+        return True
+    return is_error_line(error.citation.value) and extract_features(case, error).isdisjoint({"steady", "over"})
 
 
 def _list_path(case: Case, refs: frozenset[str] | None) -> list[Workload]:

@@ -10,7 +10,12 @@ from collections.abc import Sequence
 from incident_agents.diagnosis._attribution.outages import find_outages
 from incident_agents.diagnosis._failure.messages import Message, find_start, is_state, list_messages, names_dependency
 from incident_agents.diagnosis._failure.requests import FailedRequests, count_failed_requests, is_working
-from incident_agents.diagnosis._failure.steady import find_linked_workloads, find_logged_onset, is_steady
+from incident_agents.diagnosis._failure.steady import (
+    find_linked_workloads,
+    find_logged_onset,
+    is_steady,
+    is_undisturbed,
+)
 from incident_agents.diagnosis._failure.timing import (
     find_baseline_end,
     find_onset,
@@ -99,12 +104,12 @@ def _is_harmless_elsewhere(case: Case, message: Message) -> bool:
     """Return True if another workload shows the same message to be chronic, and it is not tied to failed requests."""
     failed = count_failed_requests(case, message.workload)
     is_tied = parse_http_status(message.line) or (failed and _accompanies(message, failed))
-    others = _find_tolerating(case).get(message.key, set()) - {message.workload.ref}
+    others = find_tolerating(case).get(message.key, set()) - {message.workload.ref}
     return bool(others) and not (is_tied or names_dependency(case, message))
 
 
 @cached_per_case
-def _find_tolerating(case: Case) -> dict[str, set[str]]:
+def find_tolerating(case: Case) -> dict[str, set[str]]:
     """Return, by message, the workloads that log it at a flat rate while they work, or since before the failure."""
     measured = min((outage.onset[0] for outage in find_outages(case)), default=None)
     tolerating: dict[str, set[str]] = {}
@@ -168,7 +173,7 @@ def _assess_message(case: Case, message: Message) -> Fit:
     if is_steady(case, message):
         if workload.ref in find_linked_workloads(case):
             return Fit.WEAK
-        return Fit.BACKGROUND if is_quiet(case) or find_onset(case) is not None else Fit.STEADY
+        return Fit.BACKGROUND if is_quiet(case) or is_undisturbed(case) or find_onset(case) is not None else Fit.STEADY
     if not message.seen.is_flat():
         return Fit.ONSET
     is_unconnected = has_telemetry(case) and message.recurs and not names_dependency(case, message)

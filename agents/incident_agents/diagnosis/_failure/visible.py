@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from datetime import timedelta
 from itertools import chain, islice
 
-from incident_agents.diagnosis._failure.fit import assess_fit
+from incident_agents.diagnosis._failure.fit import assess_fit, find_tolerating
 from incident_agents.diagnosis._failure.measured import iter_degraded_requests, iter_growing_backlogs
 from incident_agents.diagnosis._failure.messages import EXCEPTION, match_signature
 from incident_agents.diagnosis._failure.requests import is_working
@@ -110,7 +110,7 @@ def _iter_failed_operations(case: Case) -> Iterator[Symptom]:
             for failed in iter_failed_operations(log, case.now):
                 is_chronic = any(group.line == failed.line for group in log.excluded)
                 is_minor = is_chronic or failed.count < _MIN_FAILURES_WHILE_SERVING
-                is_tolerated = is_minor and not failed.is_identified and is_working(case, workload)
+                is_tolerated = is_minor and not failed.is_identified and _is_harmless(case, workload, failed.line)
                 if not (is_tolerated or _is_routine(case, log, failed.line)):
                     cited = citing.cite_log(log.log, failed.line)
                     problem = f"a chronic error {failed.count} times" if is_chronic else f"{failed.count} failures"
@@ -120,6 +120,12 @@ def _iter_failed_operations(case: Case) -> Iterator[Symptom]:
                 cited = citing.cite_log(log.log, line)
                 description = f"{workload.ref} logged {problem} ({_quote(cited)})"
                 yield Symptom(description, citations=(cited,), suspect=workload.target)
+
+
+def _is_harmless(case: Case, workload: Workload, line: str) -> bool:
+    """Return True if the workload serves its requests despite the error, or another one does."""
+    others = find_tolerating(case.unfiltered or case).get(mask_variables(line), ())
+    return any(is_working(case, case.by_ref[ref]) for ref in (workload.ref, *others))
 
 
 def _iter_unrecovered_errors(case: Case) -> Iterator[Symptom]:
