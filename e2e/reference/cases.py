@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import fnmatch
+import re
 import zlib
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -13,6 +14,7 @@ import yaml
 from pydantic import BaseModel, ConfigDict, Field, ValidationError, model_validator
 
 from e2e.harness.waiting import Failure
+from incident_commander.api.causes import Cause as Category
 
 HERE = Path(__file__).resolve().parent
 _ObjectGlob = Annotated[str, Field(pattern=r"^(\*|[a-z]+s)/.+$")]
@@ -48,6 +50,7 @@ class App(_Model):
     requests: list[Request] = Field(min_length=1)
     traces: Endpoint | None = None
     subjects: dict[str, list[str]] = {}
+    noise: list[re.Pattern[str]] = []
 
 
 class Cause(_Model):
@@ -55,6 +58,14 @@ class Cause(_Model):
 
     object: str
     keywords: list[list[str]] = Field(min_length=1)
+    categories: list[Category] = []
+
+
+class HealthyPeriod(_Model):
+    """A period before the fault, which begins with the harmless script ``change``."""
+
+    title: str
+    change: str = ""
 
 
 class Recovery(_Model):
@@ -93,6 +104,7 @@ class Fault(_Model):
     alone: bool = False
     install: str = ""
     setup: str = ""
+    healthy: list[HealthyPeriod] = Field(default=[], max_length=2)
     inject: str
     check: str = ""
     cleanup: str = ""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import shutil
 import time
 from datetime import UTC, datetime
 from pathlib import Path
@@ -38,9 +39,14 @@ class Recording:
         (folder / "pods.log").write_text(logs.out)
         await self._collect_spans(time.time() - _BASELINE_SECONDS)
 
-    async def save(self, injected_at: float) -> None:
-        """Save the bundle, with traces and the series of the application's alerts, and the expected diagnosis."""
+    async def save(self, injected_at: float, *, healthy_title: str = "") -> None:
+        """Save the bundle, with traces and the series of the application's alerts, and the expected diagnosis.
+
+        A ``healthy_title`` marks the recording as a healthy period before the fault.
+        """
         app, bundle = self._app, self._folder / "bundle"
+        shutil.rmtree(bundle, ignore_errors=True)
+        self._folder.mkdir(parents=True, exist_ok=True)
         await run(
             str(PROGRAMS / "incident-commander"),
             "bundle",
@@ -54,7 +60,9 @@ class Recording:
         fault = app.case.fault
         expected: Json = {"title": fault.title, "cause": fault.answer, "healthy": fault.cause is None}
         expected["source"] = f"reference stack, injected at {_format_time(injected_at)}"
-        if fault.cause is not None:
+        if healthy_title:
+            expected = {"title": healthy_title, "cause": "The errors are chronic.", "healthy": True}
+        elif fault.cause is not None:
             expected |= {"objects": [fault.cause.object], "says": fault.cause.keywords}
         (self._folder / "expected.yaml").write_text(yaml.safe_dump(expected, sort_keys=False))
         await self._save_alert_series(bundle, injected_at - _BASELINE_SECONDS)

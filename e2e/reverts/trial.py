@@ -75,6 +75,9 @@ class Responder:
     async def grant_access(self, app: Application) -> None:
         """Create RoleBindings before the deployment, so that they are not changes near the fault."""
 
+    async def observe_baseline(self, app: Application, folder: Path, inject_at: float) -> None:
+        """Examine the healthy application. The fault waits for this call to return."""
+
     async def respond(self, app: Application, seen: Record, folder: Path) -> None:
         """Return when the trial is finished. The call is cancelled at the deadline. ``folder`` receives logs."""
         async with meanwhile(_accept_first_offer(app, seen)):
@@ -102,6 +105,7 @@ async def run_trial(
         await app.deploy()
         await app.wait_until_healthy()
         async with meanwhile(app.send_traffic()):
+            await responder.observe_baseline(app, folder, injected_at)
             await asyncio.sleep(injected_at - time.time())
             await asyncio.gather(*earlier)
             await app.wait_until_healthy()
