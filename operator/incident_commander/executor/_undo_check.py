@@ -18,7 +18,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Plan, Verb
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.errors import NotFound
-from incident_commander.evidence._service.pods import MEASURED_KINDS, measure_state
+from incident_commander.evidence._service.pods import MEASURED_KINDS, NOT_STARTED, measure_state
 from incident_commander.evidence.kube.revisions import is_in_newest_revision, list_revisions
 from incident_commander.evidence.migrators import is_migration_job
 from incident_commander.evidence.situation import read_situation
@@ -107,7 +107,7 @@ async def explain_unsafe_undo(
         Hold.HELD if hold else Hold.NONE,
         _assess_destination(change),
         _assess_disruption(change, plan, signals, pods if is_accepted else None),
-        _assess_support(plan, verification, signals),
+        _assess_support(plan, verification, signals, pods),
     )
     row = find_row(UNDO_TABLE, state)
     return "" if row.decision is UndoDecision.UNDO else _explain_refusal(row.rule, hold, change, verification)
@@ -135,12 +135,18 @@ def _assess_effect(verification: Verification, signals: Signal) -> Effect:
     return Effect.BETTER if has_ended_failure and effect is not Effect.WORSE else effect
 
 
-def _assess_support(plan: Plan, verification: Verification, signals: Signal) -> Support:
-    """Return what speaks for the fix. Larger pods that have never served are no added capacity."""
-    is_needless = signals & (Signal.NOTHING_FAILED | Signal.ONLY_OLD_PODS_SERVE)
+def _assess_support(plan: Plan, verification: Verification, signals: Signal, pods: WorkloadState | None) -> Support:
+    is_needless = Signal.NOTHING_FAILED in signals or (pods is not None and _cannot_work(plan, pods))
     if verification.result is CheckResult.FAIL and only_adds_capacity(plan) and not is_needless:
         return Support.CAPACITY
     return Support.NONE if plan.is_proposed_fix and verification.result in _JUDGED else Support.POSSIBLE
+
+
+def _cannot_work(plan: Plan, pods: WorkloadState) -> bool:
+    """Return True if the added or larger pods are no capacity. Unready replicas may only be overloaded or waiting."""
+    if pods.updated_serving or pods.seconds_until_crash:
+        return False
+    return any(step.changes_pod_template for step in plan.steps) or pods.failure not in ("NotReady", NOT_STARTED)
 
 
 def _assess_destination(change: StateChange) -> Destination:

@@ -41,7 +41,7 @@ async def find_handover(cluster: Cluster, history: ChangeHistory | None, attempt
         return None
     workloads = [kind.body(**obj) for obj in await cluster.list(kind, abandoned.namespace)]
     old, new = (
-        {fields.name(workload): workload for workload in workloads if selects_template(service, workload)}
+        {fields.name(workload): workload for workload in workloads if selects_template(service or {}, workload)}
         for service in (earlier[0], versions[0].content)
     )
     if abandoned.name not in old or abandoned.name in new or len(new) != 1:
