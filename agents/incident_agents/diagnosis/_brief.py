@@ -6,9 +6,7 @@ from incident_agents.diagnosis._attribution.outages import Outage, find_outages,
 from incident_agents.diagnosis._attribution.stage import describe_lead, list_extent
 from incident_agents.diagnosis._attribution.traffic import find_traffic_change
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.complaints.collection import Complaint, Source
 from incident_agents.diagnosis.complaints.lead import Lead, quote_message
-from incident_agents.diagnosis.complaints.signs import extract_features
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.localise.ranking import localise
 from incident_agents.diagnosis.onset import list_preceding_changes
@@ -18,7 +16,6 @@ from incident_commander.api.statement import LOCALISER, Brief
 from incident_commander.evidence import citing
 from incident_commander.evidence._symptoms.symptom import Quantity
 from incident_commander.evidence.collect.gaps import format_names
-from incident_commander.evidence.logs._errors import is_error_line
 from incident_commander.history.words.citations import quote_error
 from incident_commander.history.words.text import shorten_clauses
 
