@@ -21,7 +21,11 @@ async def test_every_scenario_ends_as_its_truth_allows(name: str, seed: int) -> 
         return
     for incident in run.incidents:
         assert incident.status.outcome in run.truth.outcomes, incident.status.message
-        if run.truth.cause is not None:
+        if name == "unhelpful-fix":
+            assert len(run.incidents) == 1
+            release = next(h for h in incident.status.hypotheses if h.cause is run.truth.cause)
+            assert (incident.status.cause, release.explanation.certainty) == ("Unknown", "Refuted")
+        elif run.truth.cause is not None:
             assert incident.status.cause == run.truth.cause
 
 

@@ -12,7 +12,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import CheckResult, Outcome, Phase, StepOutcome
 from incident_commander.api.names import LABEL_RESTORED, LABEL_TARGET_HASH
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import Severity
+from incident_commander.api.statement import Certainty, Severity
 from incident_commander.evidence.kube import fields
 from incident_commander.intake.bounds import estimate_size
 from incident_commander.intake.omitted import ANNOTATION_OMITTED, Omitted
@@ -237,7 +237,15 @@ def _get_explained_end(obj: Object) -> datetime | None:
         return fields.moment(status, "finishedAt")
     cause, confidence = status.get("cause"), status.get("confidence")
     vague = not cause or cause == Cause.UNKNOWN.value or (isinstance(confidence, int) and confidence < _MIN_CONFIDENCE)
-    return None if vague else fields.moment(status, "finishedAt")
+    is_tested = any(map(_was_tested, fields.items(status, "hypotheses")))
+    return None if vague and not is_tested else fields.moment(status, "finishedAt")
+
+
+def _was_tested(hypothesis: Object) -> bool:
+    """Return True for a confirmed cause, or a likely one whose revert failed. Its new pods raise the same alerts."""
+    certainty = fields.text(hypothesis, "explanation", "certainty")
+    was_likely = (fields.integer(hypothesis, "confidence") or 0) >= _MIN_CONFIDENCE
+    return certainty == Certainty.CONFIRMED or (certainty == Certainty.REFUTED and was_likely)
 
 
 def find_primary_incident(incidents: Sequence[StoredIncident], lane: str) -> StoredIncident | None:
