@@ -65,8 +65,10 @@ def _iter_failed_requests(case: Case) -> Iterator[Symptom]:
 
 def _assess_standing(case: Case, symptoms: Sequence[Symptom]) -> Standing:
     alerts = [s for s in symptoms if any(citation.kind is CitationKind.ALERT for citation in s.citations)]
-    if any(s not in alerts and not _is_question(s) for s in symptoms) or find_faulty_refs(case):
+    if any(s not in alerts and not _is_question(s) for s in symptoms):
         return Standing.NEW
     if visible := find_visible_failure(case):
         return Standing.CHRONIC if visible.is_chronic else Standing.NEW
+    if find_faulty_refs(case):
+        return Standing.NEW
     return Standing.ALERT_ONLY if alerts else Standing.REPORTED if symptoms else Standing.NONE

@@ -5,11 +5,13 @@ from __future__ import annotations
 from dataclasses import replace
 from datetime import datetime, timedelta
 
+from incident_agents.diagnosis._failure.failure import find_failure
 from incident_agents.diagnosis.engine import run_diagnosis
 from incident_agents.diagnosis.verdict import CONFIDENCE, Verdict
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.statement import Diagnosis
+from incident_commander.evidence._causes.facts import Standing
 from incident_commander.evidence._workloads.changes import list_all_changes
 from incident_commander.evidence.citing import redact_and_truncate
 from incident_commander.evidence.evidence import Evidence
@@ -29,9 +31,10 @@ def survey_namespace(evidence: Evidence, incident: Incident, diagnosis: Diagnosi
     if not (is_manual(incident) and diagnosis.healthy and evidence.target and evidence.target.namespace):
         return diagnosis
     workup = run_diagnosis(replace(evidence, target=None), None, now)
+    is_chronic = find_failure(workup.case).standing is Standing.CHRONIC
     workup.case.close()
     (own, *others), finding = diagnosis.hypotheses, workup.diagnosis.hypotheses[0]
-    is_failing = workup.verdict in (Verdict.CAUSE_FOUND, Verdict.UNKNOWN)
+    is_failing = workup.verdict is Verdict.CAUSE_FOUND or (workup.verdict is Verdict.UNKNOWN and not is_chronic)
     if is_failing:
         summary = f"{evidence.target} is healthy, but {finding.object or 'its namespace'} is not: {finding.summary}"
         facts = {name: value for name, value in finding.facts.items() if name == "remedy"}
