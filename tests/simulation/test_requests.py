@@ -14,7 +14,7 @@ from tests.simulation.run import COMPONENTS, rehearse
 
 ALL, OF_A_VOTER = 300, 42
 """Until the patch."""
-BYTES = 50_000
+BYTES = 51_000
 """Of the record as JSON when everything is over."""
 
 

@@ -37,6 +37,12 @@ def writes(run: Run, until: datetime | None = None) -> tuple[int, int]:
     return gateway, len(users) - gateway
 
 
+def has_later_alert(run: Run) -> bool:
+    """A Critical alert after the fix has its own page deadline, which takes one write to set and one to clear."""
+    fixed_at = run.incident.status.verification.started_at
+    return any(a.starts_at > fixed_at and a.labels["severity"] == "critical" for a in run.incident.spec.alerts)
+
+
 class Groups:
     """Seven more alerts about the same target, in two groups of their own: they begin later, each at its time."""
 
@@ -90,8 +96,8 @@ async def test_of_a_straight_incident_are_few(scenario: str) -> None:
     gateway, others = writes(run)
     assert run.incident.status.outcome is Outcome.REMEDIATED
     # A forecast that is worth telling is one more.
-    assert others <= ACTED + (run.incident.status.forecast is not None)
-    assert gateway + others <= BOUND
+    assert others <= ACTED + (run.incident.status.forecast is not None) + 2 * has_later_alert(run)
+    assert gateway + others <= BOUND + 2 * has_later_alert(run)
 
 
 @pytest.mark.parametrize("end_together", [True, False])
@@ -124,7 +130,9 @@ async def test_of_a_fix_that_is_undone_are_three_more(seed: int) -> None:
     assert status.finished_at is not None
     # The fault is still there: what its alerts tell later is news to the people who have the Incident now.
     gateway, others = writes(run, until=status.finished_at + timedelta(seconds=30))
-    assert others <= UNDONE + 1, "the prediction agent also publishes a forecast of the CPU usage"
+    assert others <= UNDONE + 1 + has_later_alert(run), (
+        "the prediction agent also publishes a forecast of the CPU usage"
+    )
     assert others == writes(run)[1], "nothing but alerts comes after the end"
     assert gateway + others <= BOUND
 
