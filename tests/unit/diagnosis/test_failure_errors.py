@@ -79,6 +79,16 @@ def test_an_error_that_names_another_item_each_time_is_not_rare():
     assert "has no currency" in conclude({FAILED: range(100), **errors})[2]
 
 
+def test_a_burst_in_the_middle_of_an_outage_is_not_its_error():
+    burst = {NOISE[1]: [100 + n / 20 for n in range(60)]}
+    assert conclude({SERVED: range(200, 900), FAILED: range(200), **burst})[2] == FAILED
+
+
+def test_without_metrics_a_steady_error_of_a_serving_workload_is_no_cause():
+    evidence = record({SERVED: range(120, 2500, 4), NOISE[0]: range(1, 2500, 10)})
+    assert engine.run_diagnosis(replace(evidence, series={}), None, NOW).verdict != "CauseFound"
+
+
 def diagnose_invented(monkeypatch, evidence, causes, rng):
     def invent(_, case):
         workload = next(workload for workload in case.workloads if workload.name == "orders")

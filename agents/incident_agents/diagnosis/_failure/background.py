@@ -58,7 +58,9 @@ def _strip_failing_log(case: Case, view: IndexedLog) -> Log:
 def describe_chronic_error(case: Case) -> str:
     """Return a summary clause on the chronic errors in scope. It quotes one only if that may be the failure itself."""
     in_scope = (w for w in case.workloads if case.indexed_logs and case.is_in_scope(w.ref, w.namespace))
-    errors = [(w, log.log, group) for w in in_scope for log in case.listen_to(w) for group in log.excluded]
+    errors = [
+        (w, log.log, group) for w in in_scope for log in case.listen_to(w) for group in log.excluded if group.count > 1
+    ]
     if not errors:
         return ""
     workload, log, group = max(errors, key=lambda error: (bool(is_error(error[2].line)), error[2].count))

@@ -188,10 +188,12 @@ def _compare_with_requests(case: Case, message: Message, failed: FailedRequests)
     trend = seen.assess_trend(earliest)
     if trend is Trend.CHRONIC and not _accompanies(message, failed):
         return Fit.BACKGROUND
-    if (trend is Trend.RISEN and not message.is_from_startup) or (message.recurs and not seen.is_flat()):
+    has_ended = not message.recurs and case.now.timestamp() - message.variants.times[-1] > _MAX_LAG_SECONDS
+    has_rate = not (message.is_from_startup or has_ended)
+    if (trend is Trend.RISEN and has_rate) or (message.recurs and not seen.is_flat()):
         return Fit.ONSET
     factor = message.variants.measure_rate(latest) / failed.per_pod_second
-    if factor * _MAX_RATE_FACTOR >= 1 and not message.is_from_startup:
+    if factor * _MAX_RATE_FACTOR >= 1 and has_rate:
         return Fit.RATE if factor <= _MAX_RATE_FACTOR or _accompanies(message, failed) else Fit.WEAK
     first = message.variants.times[0]
     if earliest - _MAX_LEAD_SECONDS <= first <= latest + _MAX_LAG_SECONDS:

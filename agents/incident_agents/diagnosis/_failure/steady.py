@@ -99,7 +99,7 @@ def _list_steady(case: Case, workload: Workload) -> list[Message]:
 def _has_steady_failures(case: Case, workload: Workload) -> bool:
     """Return True if the steady errors include many failed requests, or the latest attempts of an operation.
 
-    If metrics show no symptom, an error that merely repeats is not treated as an operation.
+    If metrics show no symptom or requests succeed, an error that merely repeats is not treated as an operation.
     """
     steady: dict[IndexedLog, set[str]] = {}
     for log, groups in (pair for message in _list_steady(case, workload) for pair in message.groups.items()):
@@ -108,7 +108,8 @@ def _has_steady_failures(case: Case, workload: Workload) -> bool:
         (is_serving(log) is False and any(parse_http_status(line) >= "4" for line in lines))
         or _is_idle_after(case, log, lines)
         or any(
-            f.line in lines and (f.is_identified or not (is_quiet(case) or is_undisturbed(case)))
+            f.line in lines
+            and (f.is_identified or not (is_quiet(case) or is_undisturbed(case) or is_working(case, workload)))
             for f in iter_failed_operations(log, case.now)
         )
         for log, lines in steady.items()

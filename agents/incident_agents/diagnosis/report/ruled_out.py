@@ -15,6 +15,7 @@ from incident_agents.diagnosis.symptoms.coverage import describe_missing_logs
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.evidence import Evidence
+from incident_commander.planning._failed_reverts import CHANGE_CAUSES
 
 METRICS_PREFIX = "metrics of "
 _TARGET_ONLY_ANALYSERS = frozenset({"gone"})
@@ -43,13 +44,15 @@ class Examined:
 def list_empty_checks(workup: Workup) -> list[Examined]:
     """Return the analysers that found nothing.
 
-    An analyser is not reported as ruled out if another found the same topic or cause, or if logged connection errors
-    are consistent with its cause.
+    An analyser is not reported as ruled out if another found the same topic or cause, or if a suspected change or
+    logged connection errors are consistent with its cause.
     """
     case, by_analyser = workup.case, workup.by_analyser
     causes = {finding.cause for findings in by_analyser.values() for finding in findings} | _find_connection_causes(
         case
     )
+    if any(hypothesis.cause is Cause.HARMFUL_CHANGE for hypothesis in workup.diagnosis.hypotheses):
+        causes |= set(CHANGE_CAUSES)
     topics = {ALL[analyser].QUESTION.topic for analyser, findings in by_analyser.items() if findings}
     checks = [
         _describe_check(analyser, case)
