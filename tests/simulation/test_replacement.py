@@ -194,7 +194,7 @@ async def test_the_rollback_of_a_silently_unready_single_member_is_offered():
     app.release()
     await app.wait(240)
     app.report()
-    await app.expect_request("RollbackRollout", "a stateful workload needs 70%")
+    await app.expect_request("RollbackRollout", "automatic rollback of a stateful workload")
     app.decide("Approve")
     assert await app.system.engine.run(seconds=240, until=app.ready)
 

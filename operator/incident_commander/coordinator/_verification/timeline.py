@@ -91,7 +91,7 @@ async def read_surroundings(
         topology = await read_configured_topology(cluster, workload.namespace, evidence.objects)
     written_at = get_write_time(attempt, verification)
     written = Interval(written_at, verification.started_at or written_at)
-    own, others = _split_changes(evidence, plan, attempt, workload, written)
+    own, others = _split_changes(evidence, plan, workload, written)
     acts_through_pods = all(map(is_low_risk, plan.steps))
     starts = _list_starts(_list_pods(topology, str(workload)), plan, written, now) if acts_through_pods else []
     fix = _describe_fix(plan, workload, written, own, starts)
@@ -150,19 +150,23 @@ def _has_all_changes(evidence: Evidence) -> bool:
 
 
 def _split_changes(
-    evidence: Evidence, plan: Plan, attempt: Attempt, workload: TargetRef, written: Interval
+    evidence: Evidence, plan: Plan, workload: TargetRef, written: Interval
 ) -> tuple[list[ObjectEdit], list[Change]]:
-    """Return the fix's edits and the other changes. Earlier edits of the fix's objects are what it replaced."""
+    """Return the fix's edits and the other changes. Earlier edits of the fix's objects are what it replaced.
+
+    The fix includes what its write or its commit created, such as a NetworkPolicy or a pruned ConfigMap.
+    """
     start, targets = written.start - CREATION_WINDOW, {str(step.target) for step in plan.steps}
-    targets |= {str(step.target) for step in attempt.steps}  # A step may create another object.
     end = written.end + MAX_RECORDING_DELAY
     if any(step.sets_field or step.job for step in plan.steps):  # These reach the workload through another client.
         targets, end = {*targets, str(workload)}, end + timedelta(seconds=plan.verification.settle_seconds)
     own, others = [], []
     for change in list_all_changes(evidence, evidence.captured_at - start + _MAX_LEAD):
         foreign = []
+        is_same_write = change.is_own or any(str(e.object) in targets and start <= e.at <= end for e in change.edits)
         for edit in change.edits:
-            if str(edit.object) in targets and edit.at <= end:
+            is_created = is_same_write and edit.verb in ("created", "re-created") and edit.at >= start
+            if (str(edit.object) in targets or is_created) and edit.at <= end:
                 own += [edit] if edit.at >= start else []
             else:  # A setting that only the fix's rollout has loaded is an effect of the fix.
                 loads = (load for load in edit.effective if edit.at >= start or not start <= load.start <= end)
