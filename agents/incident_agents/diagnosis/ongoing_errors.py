@@ -17,7 +17,8 @@ from incident_agents.diagnosis.engine import build_case
 from incident_agents.diagnosis.topology.stores import detect_datastore
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import CheckResult, Incident, Verification
-from incident_commander.api.plan import ActionName
+from incident_commander.api.onset import Onset
+from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.statement import MIN_CONFIDENCE, CitationKind, Hypothesis
 from incident_commander.evidence import citing
 from incident_commander.evidence.evidence import Evidence, build_target_ref
@@ -36,6 +37,17 @@ _MIN_FAILED_REQUEST_RATIO = 0.05
 _MIN_RISE_FACTOR = 5
 _MAX_ALERT_DELAY = timedelta(minutes=30)
 """Covers a progress deadline followed by a 15-minute ``for``."""
+_KEEPS_APPLICATION = frozenset(
+    {
+        ActionName.RESTART_ROLLOUT,
+        ActionName.DELETE_POD,
+        ActionName.EVICT_POD,
+        ActionName.SCALE_WORKLOAD,
+        ActionName.PATCH_HPA,
+        ActionName.SET_RESOURCES,
+    }
+)
+"""Actions whose new pods have the image and the settings of the old ones."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,7 +93,7 @@ def find_ongoing_errors(
     }
     quoted = {
         _mask_variables(citation.value): hypothesis
-        for hypothesis in (*incident.status.hypotheses, *follow_up)
+        for hypothesis in (*incident.status.hypotheses, *(follow_up if _may_reveal_errors(incident, plan) else ()))
         for citation in hypothesis.evidence
         if citation.kind is CitationKind.LOG and hypothesis.confidence >= MIN_CONFIDENCE
     }
@@ -111,6 +123,19 @@ def find_ongoing_errors(
                     analyser=ONGOING_ERRORS,
                 )
     return None
+
+
+def _may_reveal_errors(incident: Incident, plan: Plan) -> bool:
+    """Return False if the first diagnosis saw the same application at work.
+
+    It had the old pods' logs as a baseline. The follow-up diagnosis has none, so it suspects chronic errors too.
+    """
+    has_served = any(
+        top.facts.get("failureOnset") == Onset.AFTER_LONG_RUN or top.facts.get("readyReplicas", "0") != "0"
+        for top in incident.status.hypotheses[:1]
+    )
+    loads_config = any("changedSinceStart" in hypothesis.facts for hypothesis in incident.status.hypotheses)
+    return not has_served or loads_config or any(step.action not in _KEEPS_APPLICATION for step in plan.steps)
 
 
 def _has_usual_failures(incident: Incident, name: str) -> bool:

@@ -10,10 +10,11 @@ from incident_agents.diagnosis.ongoing_errors import find_ongoing_errors
 from incident_commander.api._effect import RequestCounts, ServiceMeasure, WorkloadService
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus, Check, IncidentStatus, Verification
+from incident_commander.api.plan import ActionName
 from incident_commander.api.statement import Hypothesis
 from incident_commander.evidence.citing import cite_log
 from incident_commander.evidence.evidence import Log, build_target_ref
-from tests.unit.agents.board import a_plan
+from tests.unit.agents.board import a_plan, a_step
 from tests.unit.diagnosis.builders import NOW, ago, deployment, evidence, incident, pod, replica_set
 
 HOUR, FAULT, ALERT, FIX = 3600, 1560, 660, 600
@@ -52,7 +53,24 @@ def test_a_new_pod_may_log_the_failures_that_metrics_show_to_be_usual(text, resu
     assert (errors is not None) is is_reported
 
 
-def find_errors(span, text, ages, *, zone_hours=0, has_access_log=True, **measured):
+@pytest.mark.parametrize(
+    ("action", "facts", "is_reported"),
+    [
+        (ActionName.RESTART_ROLLOUT, {"failureOnset": "AfterLongRun"}, False),
+        (ActionName.SET_RESOURCES, {"readyReplicas": "2"}, False),
+        (ActionName.SET_RESOURCES, {"readyReplicas": "0"}, True),
+        (ActionName.RESTART_ROLLOUT, {"readyReplicas": "2", "changedSinceStart": "ConfigMap/web"}, True),
+        (ActionName.ROLLBACK_ROLLOUT, {"readyReplicas": "2"}, True),
+    ],
+)
+def test_an_error_without_a_baseline_counts_only_if_the_first_diagnosis_may_have_missed_it(action, facts, is_reported):
+    errors = find_errors(200, NOISE, range(200, 0, -10), has_access_log=False, action=action, facts=facts)
+    assert (errors is not None) is is_reported
+
+
+def find_errors(
+    span, text, ages, *, zone_hours=0, has_access_log=True, action=ActionName.SCALE_WORKLOAD, facts=(), **measured
+):
     """Without an access log, a hypothesis quotes the error."""
     records = sorted(
         [
@@ -77,7 +95,9 @@ def find_errors(span, text, ages, *, zone_hours=0, has_access_log=True, **measur
     )
     alert = Alert(fingerprint="f", status=AlertStatus.FIRING, labels={}, starts_at=NOW - timedelta(seconds=ALERT))
     verification = Verification(started_at=NOW - timedelta(seconds=FIX), **measured)
-    status = IncidentStatus(plan=a_plan(object=build_target_ref(web)), verification=verification)
+    plan = a_plan(a_step().model_copy(update={"action": action}), object=build_target_ref(web))
+    first = Hypothesis(cause=plan.cause, confidence=70, summary="failing", facts=dict(facts))
+    status = IncidentStatus(plan=plan, hypotheses=[first], verification=verification)
     fixed = incident().model_copy(
         update={"status": status, "spec": incident().spec.model_copy(update={"alerts": [alert]})}
     )
