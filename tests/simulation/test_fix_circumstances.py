@@ -174,14 +174,29 @@ async def test_a_restart_gets_no_credit_for_a_database_that_returns():
     assert_closed_without_credit(site, await site.await_verdict(), "before it became Ready")
 
 
-@pytest.mark.parametrize("rate", [30, 15])
-async def test_an_eviction_gets_credit_only_if_the_other_pods_carry_the_load(rate):
+async def slow_down_one_pod(rate):
     site = Site()
     site.rates["api"] = rate
     site.deploy("api", replace(BUSY, ready_after=130))
     await site.wait(QUIET_SECONDS + 200)
     slow = site.list_pods("api")[0]["metadata"]["name"]
     steer(site.world, "api", delay_seconds=lambda pod: 1.5 if pod["metadata"]["name"] == slow else 0.02)
+    return site
+
+
+async def test_an_eviction_needs_approval_if_the_other_pods_cannot_carry_the_load():
+    site = await slow_down_one_pod(30)
+    await site.wait(360)
+    (status,) = (incident.status for incident in site.system.incidents() if incident.status.cause == "ReplicaDegraded")
+    assert (status.phase, site.count_ready("api")) == (Phase.AWAITING_APPROVAL, 3), status.message
+    assert "would reach their CPU limit" in status.plan.approval_reason
+
+
+@pytest.mark.parametrize("rate", [30, 15])
+async def test_an_eviction_gets_credit_only_if_the_other_pods_carry_the_load(monkeypatch, rate):
+    if rate == 30:  # A bottleneck other than CPU is not foreseen.
+        monkeypatch.setattr("incident_agents.diagnosis._attribution.replicas.explain_missing_headroom", lambda *_: "")
+    site = await slow_down_one_pod(rate)
     status = await site.await_verdict()
     if rate == 30:
         assert_closed_without_credit(site, status, "first made it worse")

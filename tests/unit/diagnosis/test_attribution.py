@@ -285,6 +285,20 @@ async def test_one_bad_replica_is_named_instead_of_the_release():
     assert top.facts["remedy"].endswith(f"kubectl delete pod {failing} -n shop")
 
 
+@pytest.mark.parametrize(
+    ("missing", "error_ratio", "needs_approval"),
+    [("container_cpu_usage", 0.3, False), ("cpu_usage", 0.3, True), ("cpu_usage", 1.0, False)],
+)
+async def test_replacing_a_serving_replica_needs_the_cpu_usage_of_its_peers(missing, error_ratio, needs_approval):
+    shop = Shop()
+    shop.degrade("web", pods=1, error_ratio=error_ratio)
+    evidence = await shop.gather()
+    metrics = {name: result for name, result in evidence.metrics.items() if missing not in name}
+    series = {name: group for name, group in evidence.series.items() if missing not in name}
+    top, *_ = diagnose(replace(evidence, metrics=metrics, series=series), None, evidence.captured_at).hypotheses
+    assert (top.cause, "unproven" in top.facts) == (Cause.REPLICA_DEGRADED, needs_approval)
+
+
 async def test_recorded_symptoms_replay_unchanged():
     shop = Shop()
     shop.web.roll_out(tag="failing")

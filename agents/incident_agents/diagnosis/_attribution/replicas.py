@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from incident_agents.diagnosis._attribution.caveats import iter_caveats
+from incident_agents.diagnosis._attribution.headroom import explain_missing_headroom
 from incident_agents.diagnosis._attribution.outages import Outage
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import MAX_REMARK_CONFIDENCE, Basis, estimate
@@ -30,6 +31,7 @@ from incident_commander.ports import Object
 NORMAL, AFFECTED = 0.2, 0.5
 """Positions on a step, where 0 is the baseline and 1 is the new level."""
 _WARM_UP_SECONDS = 300
+_MIN_TOTAL_FAILURE_RATIO = 0.95
 _MAX_SHARE_FACTOR = 1.8
 """How much more than its even share of the requests one pod is assumed to receive."""
 
@@ -52,6 +54,13 @@ class Replicas:
         """Return a pod's recent value."""
         since = max(self.step.first_bad_at, self.symptom.points[-1][0] - 2 * self.symptom.window_seconds)
         return average(self.by_pod.get(fields.name(pod), ()), since)
+
+    def is_serving(self, pod: Object) -> bool:
+        """Return False only if nearly all of the pod's requests are measured to fail."""
+        if not self.symptom.quantity.is_ratio or not (points := self.by_pod.get(fields.name(pod))):
+            return True
+        latest = points[-1][1]
+        return (latest if self.symptom.sign > 0 else 1 - latest) < _MIN_TOTAL_FAILURE_RATIO
 
     def partition(self) -> tuple[list[Object], list[Object]]:
         """Return the ready pods that are clearly affected, and those that clearly are not."""
@@ -111,7 +120,7 @@ def find_degraded_replica(case: Case, outage: Outage, workload: Workload) -> Fin
             and 0 < len(normal) == len(workload.ready) - 1
             and workload.only_newest(affected + normal)
         ):
-            return _build_finding(outage, replicas, affected[0], normal)
+            return _build_finding(case, outage, replicas, affected[0], normal)
     is_split = any(any(replicas.partition()) for replicas in iter_replicas(outage, workload))
     return None if is_split else _compare_logs(case, outage, workload)
 
@@ -154,7 +163,7 @@ def _compare_logs(case: Case, outage: Outage, workload: Workload) -> Finding | N
     return replace(finding, explanation=cause)
 
 
-def _build_finding(outage: Outage, replicas: Replicas, pod: Object, peers: Sequence[Object]) -> Finding:
+def _build_finding(case: Case, outage: Outage, replicas: Replicas, pod: Object, peers: Sequence[Object]) -> Finding:
     workload, name = replicas.workload, fields.name(pod)
     value, usual = (replicas.symptom.format_value(replicas.get_current(p) or 0) for p in (pod, peers[0]))
     caveat, created = next(iter_caveats(replicas.symptom, replicas.step), ""), fields.created(pod)
@@ -168,6 +177,7 @@ def _build_finding(outage: Outage, replicas: Replicas, pod: Object, peers: Seque
     )
     command = shlex.join(("kubectl", *verb, name, "-n", workload.namespace))
     cause = f"only pod {name} is affected, at {value} against {usual} for its peers" + (caveat and f", but {caveat}")
+    overload = explain_missing_headroom(case, peers) if is_replaceable and replicas.is_serving(pod) else ""
     finding = build_workload_finding(
         Cause.REPLICA_DEGRADED,
         workload,
@@ -175,7 +185,7 @@ def _build_finding(outage: Outage, replicas: Replicas, pod: Object, peers: Seque
         confidence=estimate(Basis.OBSERVED, "baseline", "peers") if is_replaceable else MAX_REMARK_CONFIDENCE,
         summary=f"{outage.describe()}; {cause}",
         evidence=[outage.cite()],
-        facts={"remedy": Remedy(advice, command=command)},
+        facts={"remedy": Remedy(advice, command=command), **({"unproven": overload} if overload else {})},
         affected=[outage.workload],
     )
     return replace(finding, explanation=cause)
