@@ -98,15 +98,15 @@ async def observe(
         evidence = await poll_target(cluster, clock, target, target.namespace or namespace)
         observation = _add_health_check(observation, target, evidence.objects, since, window, clock.now())
         is_stalled = observation.progress in (RolloutProgress.FAILING, RolloutProgress.WAITING)
-        if attempt is not None and is_stalled and is_fix_untested(attempt, plan, target, evidence.objects):
-            observation = replace(observation, progress=RolloutProgress.UNTESTED, failed_permanently=False)
-        elif since is not None and is_stalled and observation.result(WORKLOAD_HEALTHY) is CheckResult.FAIL:
+        if since is not None and is_stalled and observation.result(WORKLOAD_HEALTHY) is CheckResult.FAIL:
             kind = kinds.find_kind_by_name(target.kind) if target.kind in MEASURED_KINDS else None
             workload = find(evidence.objects, kind, target.namespace, target.name) if kind else None
             members = list_pods(workload, evidence.objects) if workload else []
             if has_lasting_outage(incident.spec.alerts, members, since, clock.now()):
                 observation = replace(observation, failed_permanently=True)
             observation = replace(observation, relapsed_at=find_relapse(members, since, clock.now()))
+        if attempt is not None and is_stalled and is_fix_untested(attempt, plan, target, evidence.objects):
+            observation = replace(observation, progress=RolloutProgress.UNTESTED, failed_permanently=False)
     if (
         attempt is not None
         and since is not None
