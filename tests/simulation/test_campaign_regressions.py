@@ -46,6 +46,15 @@ def test_a_proposed_fix_is_undone_for_harm_that_only_a_callers_alert_shows():
     assert "at a caller, the error ratio is 80%" in trace
 
 
+def test_a_peer_that_hung_before_it_ran_out_of_memory_shares_the_outage():
+    trace = run_without_violations(generate_trial(9500102, Inputs()))
+    assert ("PlanApplied: set resources" in trace, "PlanApplied: restart" in trace) == (True, False), trace
+
+
+def test_a_pod_that_fails_after_a_fix_pages_although_it_never_ran_the_fix():
+    assert "FixOverdue" in run_without_violations(generate_trial(771109, Inputs()))
+
+
 def test_a_record_still_verifies_after_a_refused_undo():
     trial = compose("full-volume")
     undo = Activity("undo", trial.services[0].key, 0)

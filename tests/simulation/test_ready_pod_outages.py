@@ -7,6 +7,7 @@ import pytest
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
+from incident_commander.coordinator._relations import index
 from incident_rehearsal.behaviour import Behaviour
 from incident_rehearsal.campaign.invariants.paging import Pager
 from incident_rehearsal.dataplane._monitoring import RequestMonitoring
@@ -89,6 +90,38 @@ async def test_a_release_stays_if_another_namespace_fails_at_the_same_time(setup
     assert teams.list_fixed() == []
     note = "Suspected shared cause" if setup["shop"] == "api.bank" else "1 other workload also began failing"
     assert note in str(teams.pager.notices)
+
+
+@pytest.mark.parametrize(
+    ("line", "alerting", "fixed"),
+    [
+        pytest.param("{time} ERROR token 7 rejected: signing key is unknown", None, [], id="same line"),
+        pytest.param(
+            'time={time} level=error msg="transfer failed: token 9 rejected: signing key is unknown"',
+            None,
+            [],
+            id="other format",
+        ),
+        pytest.param("{time} ERROR token 7 rejected: signing key is unknown", "shop", [], id="peer without alert"),
+        pytest.param("{time} ERROR ledger entry 7 is out of balance", None, ["shop"], id="other error"),
+    ],
+)
+async def test_a_busy_cluster_does_not_explain_an_error_that_a_peer_may_log_too(monkeypatch, line, alerting, fixed):
+    monkeypatch.setattr(index, "is_usual_count", lambda *_: True)
+    teams = Teams(shop="", bank="", alerting=alerting)
+    lines = {"shop": "{time} ERROR token 4 rejected: signing key is unknown", "bank": line}
+
+    def log_errors():
+        for pod, process in teams.world.kubelet.running():
+            if process.name == "api":
+                process.write_log(lines[pod["metadata"]["namespace"]].format(time=f"{teams.world.clock.now():%FT%TZ}"))
+
+    await teams.fail(700)
+    teams.apis["shop"].roll_out(tag="2")
+    teams.world.clock.every(0.5, log_errors)
+    await teams.fail(240, shop=0.4, bank=0.4)
+    assert teams.list_fixed() == fixed
+    assert fixed or "shop" in {notice.namespace for notice in teams.pager.notices}
 
 
 async def test_no_release_is_rolled_back_if_four_teams_become_slow_together():

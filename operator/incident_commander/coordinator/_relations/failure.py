@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
+from itertools import pairwise
 
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType, find_condition
@@ -19,6 +20,7 @@ from incident_commander.evidence._service.pods import MEASURED_KINDS
 from incident_commander.evidence._workloads.calls import parse_service_host
 from incident_commander.evidence.addresses import parse_hosts
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.history.attention import find_page_entry, find_waiting_page, list_revert_commands
 from incident_commander.history.words.story import began_at
 from incident_commander.intake.correlate import AFTERMATH, MAX_ALERT_SPREAD
@@ -43,7 +45,7 @@ _OWN_SETTINGS = frozenset(
 )
 """A shared outage can resemble these causes, but a confirmed one lies in the workload's own settings."""
 _SEVERITIES = (Severity.INFO, Severity.WARNING, Severity.CRITICAL)
-_DIGIT = re.compile(r"\d")
+_DIGIT, _TERM = re.compile(r"\d"), re.compile(r"[a-z]{4,}")
 _ACCESS_LOG = re.compile(r"\b(?:GET|POST|PUT|PATCH|DELETE) /(?!.*: \S)")
 """A request line that no explanation follows shows that the request failed, and not why."""
 
@@ -98,6 +100,8 @@ class Failure:
     """When this failure replaced the one that the Incident began with."""
     has_own_cause: bool = False
     """Whether its cause is confirmed, and cannot affect another namespace."""
+    phrases: frozenset[tuple[str, str]] = frozenset()
+    """The pairs of consecutive terms in its errors. Applications format and wrap the same error differently."""
 
     @property
     def namespace(self) -> str:
@@ -234,6 +238,7 @@ def summarise_shareable_failure(incident: Incident, audience: Audience) -> Failu
         diagnosis=_identify_diagnosis(top),
         endpoints=frozenset(address.host for line in lines for address in parse_hosts(line)),
         errors=frozenset(" ".join(word for word in line.split() if not _DIGIT.search(word)) for line in errors) - {""},
+        phrases=frozenset(pair for line in errors for pair in pairwise(_TERM.findall(extract_message(line).lower()))),
         waiting_since=planned.last_transition_time if planned is not None and is_waiting(incident) else None,
     )
 

@@ -92,7 +92,10 @@ class PeerIndex:
         workloads = await self._workloads.get(None, partial(read_workloads, self._cluster))
         others = [workload for workload in workloads if str(workload.ref) != own.workload]
         unexplained = [workload for workload in others if str(workload.ref) not in listing.diagnosed]
-        unready = [peer async for peer in read_unready_peers(self._cluster, unexplained)]
+        if own.mode == FailureMode.UNREADY:
+            local = listing.diagnosed.keys() - {failure.workload for failure in listing.failures}
+            unexplained += [workload for workload in others if str(workload.ref) in local]
+        unready = [peer async for peer in read_unready_peers(self._cluster, unexplained, listing.diagnosed)]
         hosts = own.endpoints | await self._calls.list_hosts(own.workload)
         remote = frozenset(host for host in hosts if parse_service_host(host, own.namespace)[0] != own.namespace)
         undated = {workload for workload, at in listing.undated.items() if at >= own.started_at - MAX_ONSET_DIFFERENCE}
@@ -138,7 +141,11 @@ class PeerIndex:
             return False
         for peer in peers:
             is_linked = peer.namespace == own.namespace or peer.is_dependency or shares_error(own, peer)
-            if is_linked or shares_host(by_ref[own.workload], by_ref[peer.workload], workloads):
+            if (
+                is_linked
+                or own.phrases & peer.phrases
+                or shares_host(by_ref[own.workload], by_ref[peer.workload], workloads)
+            ):
                 return False
         serving = [peer for peer in peers if peer.mode == own.mode == FailureMode.ALERT_ONLY]
         return not serving or not await self._may_share_slowdown(own, serving, by_ref)

@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from incident_commander.api.causes import Cause
 from incident_commander.api.onset import FailureMode
 from incident_commander.api.reasons import Reason
-from incident_commander.coordinator._relations.facts import Breadth, Fix, Kind, Peer, Scope
+from incident_commander.coordinator._relations.facts import Breadth, Fix, Kind, Peer, Scope, Step
 from incident_commander.coordinator._relations.failure import (
     Failure,
     find_current_entry,
@@ -62,6 +62,11 @@ def iter_peer_links(intent: Intent, peers: Peers) -> Iterator[Link]:
     others = [other for other in peers.others if other.workload not in written and may_share_cause(own, other)]
     # The workloads without an Incident are not read again for a member of a group.
     is_grouped = get_planning_reason(view.incident) == Reason.SHARED_CAUSE_GROUPED
+    if peers.is_usual and _may_log_same_error(own, others):
+        # An automatic fix waits for the peer's diagnosis. Without one, the peer is not put down to chance.
+        waiting = replace(peers, awaits_diagnosis=True)
+        can_wait = intent.step is Step.WRITE and view.now < _find_wait_end(intent, waiting)
+        peers = waiting if can_wait else replace(peers, is_usual=False)
     breadth = Breadth.WIDE if is_grouped else Breadth.USUAL if peers.is_usual else measure_breadth(own, others)
     has_new_fault = has_later_release_failed(view.incident, own)
     for other in others:
@@ -74,6 +79,11 @@ def iter_peer_links(intent: Intent, peers: Peers) -> Iterator[Link]:
         yield Link(_classify(own, other, peer, breadth, intent.fix), Scope.CLUSTER, peer, failure, breadth=breadth)
     if view.now < (until := _find_wait_end(intent, peers)):
         yield Link(Kind.UNKNOWN, Scope.CLUSTER, Peer.NEITHER, detail=until)
+
+
+def _may_log_same_error(own: Failure, others: Sequence[Failure]) -> bool:
+    """Return True if the target logs an error, and the errors of a peer that fails alike are unknown."""
+    return bool(own.errors) and any(other.mode == own.mode and not other.incident for other in others)
 
 
 def measure_breadth(own: Failure, others: Sequence[Failure]) -> Breadth:

@@ -3,12 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from datetime import datetime
+from datetime import datetime, timedelta
 
 from incident_commander.api.onset import MIN_HEALTHY_RUN, FailureMode
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.healthy_runs import crashes_at_fixed_age, estimate_healthy_run
+from incident_commander.evidence.kube.healthy_runs import (
+    crashes_at_fixed_age,
+    estimate_first_crash,
+    estimate_healthy_run,
+)
 from incident_commander.ports import Object
+
+_MIN_HANG = timedelta(seconds=30)
+"""A pod that is unready for this long before its first crash has a failure that the crash does not explain."""
 
 
 def iter_failure_onsets(members: Sequence[Object]) -> Iterator[tuple[FailureMode, datetime]]:
@@ -17,6 +24,18 @@ def iter_failure_onsets(members: Sequence[Object]) -> Iterator[tuple[FailureMode
         yield FailureMode.UNREADY, lost_at
     for began in _estimate_crash_onsets(members):
         yield FailureMode.EXITING, began
+
+
+def find_hang_before_crashes(members: Sequence[Object]) -> datetime | None:
+    """Return when the first pod became unready, of those that served and then only crashed later."""
+    hangs = (
+        run.end
+        for pod in members
+        if not (pods.is_ready(pod) or pods.is_finished(pod))
+        if (run := estimate_healthy_run(pod, immediate_restart=True))
+        if (estimate_first_crash(pod) or run.end) - run.end >= _MIN_HANG
+    )
+    return min(hangs, default=None)
 
 
 def _find_readiness_loss(members: Sequence[Object]) -> datetime | None:

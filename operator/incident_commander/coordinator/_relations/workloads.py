@@ -15,7 +15,7 @@ from incident_commander.api.onset import FailureMode
 from incident_commander.api.statement import Severity
 from incident_commander.coordinator._paging.gather import try_read_service
 from incident_commander.coordinator._relations.failure import Failure
-from incident_commander.coordinator._relations.unready_workloads import iter_failure_onsets
+from incident_commander.coordinator._relations.unready_workloads import find_hang_before_crashes, iter_failure_onsets
 from incident_commander.errors import MetricsUnavailable
 from incident_commander.evidence._service.comparison import Aspect, Trend, compare_service, has_slowed
 from incident_commander.evidence._service.history import ServiceHistory
@@ -103,11 +103,18 @@ async def read_workloads(cluster: Cluster) -> list[Workload]:
     ]
 
 
-async def read_unready_peers(cluster: Cluster, workloads: Sequence[Workload]) -> AsyncIterator[Failure]:
-    """Yield each workload that lost all ready pods, once per mode and possible onset. Raises ``ClusterError``."""
+async def read_unready_peers(
+    cluster: Cluster, workloads: Sequence[Workload], diagnosed: Collection[str]
+) -> AsyncIterator[Failure]:
+    """Yield each workload that lost all ready pods, once per mode and possible onset. Raises ``ClusterError``.
+
+    A ``diagnosed`` workload is yielded only for a hang that preceded its crashes, which their cause does not explain.
+    """
     for workload in [workload for workload in workloads if workload.is_down and workload.selector][:_MAX_POD_LISTS]:
         members = await cluster.list(kinds.POD, workload.ref.namespace, labels=workload.selector)
-        for mode, began in iter_failure_onsets(members):
+        if hung_at := find_hang_before_crashes(members):
+            yield _build_peer(workload, FailureMode.UNREADY, hung_at)
+        for mode, began in () if str(workload.ref) in diagnosed else iter_failure_onsets(members):
             yield _build_peer(workload, mode, began)
 
 

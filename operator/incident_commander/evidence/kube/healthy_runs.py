@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 
@@ -48,19 +48,30 @@ def estimate_healthy_run(pod: Object, *, immediate_restart: bool = False) -> Hea
     end = fields.moment(fields.condition(pod, "Ready"), "lastTransitionTime")
     if start is None or end is None:
         return None
-    healthy_seconds = (end - start).total_seconds()
+    crashes = (
+        onset for started, onset in _iter_crash_onsets(pod, immediate_restart=immediate_restart) if started <= end
+    )
+    run = HealthyRun(start, min([end, *crashes]))
+    return run if run.end - run.start >= MIN_HEALTHY_RUN else None
+
+
+def _iter_crash_onsets(pod: Object, *, immediate_restart: bool) -> Iterator[tuple[datetime, datetime]]:
+    """Yield, for each container that exited, the start of its last run and the estimated time of its first exit."""
     for container in pods.containers(pod):
         _, state = container.termination() or ("", {})
         started, finished = fields.moment(state, "startedAt"), fields.moment(state, "finishedAt")
-        if container.init or started is None or finished is None or end < started:
+        if container.init or started is None or finished is None:
             continue
         restarts = max(0, container.restarts - container.running)
         backoff_seconds = sum_backoff_seconds(max(0, restarts - immediate_restart))
         looping_seconds = backoff_seconds + restarts * (finished - started).total_seconds()
-        healthy_seconds = min(healthy_seconds, (finished - start).total_seconds() - looping_seconds)
-    if healthy_seconds < MIN_HEALTHY_RUN.total_seconds():
-        return None
-    return HealthyRun(start, start + timedelta(seconds=healthy_seconds))
+        # A long last run and many old restarts can add up to more than a date can hold.
+        yield started, finished - timedelta(seconds=min(looping_seconds, finished.timestamp()))
+
+
+def estimate_first_crash(pod: Object) -> datetime | None:
+    """Return the latest time at which a pod can have begun to crash, or None if no container has exited."""
+    return min((onset for _, onset in _iter_crash_onsets(pod, immediate_restart=True)), default=None)
 
 
 def crashes_at_fixed_age(members: Sequence[Object]) -> bool:
