@@ -55,6 +55,13 @@ def test_a_pod_that_fails_after_a_fix_pages_although_it_never_ran_the_fix():
     assert "FixOverdue" in run_without_violations(generate_trial(771109, Inputs()))
 
 
+@pytest.mark.parametrize(("kind", "is_fixed"), [("useless-variable", False), ("repair", True)])
+def test_a_proposed_fix_gets_no_credit_for_only_resetting_a_leak(kind, is_fixed):
+    trial = generate_trial(12200027, Inputs(proposers=True))
+    trace = run_without_violations(replace(trial, proposed_fixes=(replace(trial.proposed_fixes[0], kind=kind),)))
+    assert ("Finished: Remediated" in trace, "still leaks memory" in trace) == (is_fixed, not is_fixed), trace
+
+
 def test_a_record_still_verifies_after_a_refused_undo():
     trial = compose("full-volume")
     undo = Activity("undo", trial.services[0].key, 0)

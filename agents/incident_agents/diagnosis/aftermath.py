@@ -19,6 +19,7 @@ from incident_agents.diagnosis.absence import iter_missing_sources
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.engine import build_case, run_diagnosis
+from incident_agents.diagnosis.metrics.working_sets import working_set
 from incident_agents.diagnosis.ongoing_errors import find_ongoing_errors
 from incident_agents.diagnosis.reasons.migrations import describe_migration
 from incident_agents.diagnosis.symptoms.config_edits import find_stale_config
@@ -38,6 +39,7 @@ from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import ROLLOUT_HASH, list_pods
 from incident_commander.evidence.kube.pods import all_containers
 from incident_commander.evidence.kube.revisions import is_in_newest_revision, list_revisions
+from incident_commander.evidence.series import inline
 from incident_commander.ports import Object
 from incident_commander.verification.cause import LOGS_UNREAD
 
@@ -50,6 +52,7 @@ _REFERENCE_FIELDS = {
     "serviceAccount": "serviceaccount",
 }
 """Maps each fact that names a pod dependency to a substring of the pod spec fields that reference it."""
+_MIN_GROWTH_SECONDS, _MAX_GROWTH_FACTOR = 60, 2
 
 
 def diagnose_after_change(evidence: Evidence, incident: Incident, now: datetime) -> Diagnosis | None:
@@ -71,6 +74,8 @@ def diagnose_after_change(evidence: Evidence, incident: Incident, now: datetime)
     )
     next_failure = _find_missing_reference(evidence, plan.object, verification.started_at)
     pending_edit = _find_pending_edit(after.case, original, restored) if original is not None else None
+    if original is None and incident.status.hypotheses:
+        masked = _find_continuing_leak(after.case, incident.status.hypotheses[0], verification.started_at)
     after.case.close()
     errors = find_ongoing_errors(evidence, incident, after.diagnosis.hypotheses, now)
     hypotheses = [*filter(None, (masked, next_failure, pending_edit, errors)), *after.diagnosis.hypotheses][:8]
@@ -131,6 +136,27 @@ def _find_masked_cause(evidence: Evidence, original: Hypothesis, changed_at: dat
     return original.model_copy(
         update={"summary": citing.redact_and_truncate(f"{_format_restart_warning(ref)}: {original.summary}", 1024)}
     )
+
+
+def _find_continuing_leak(after: Case, leak: Hypothesis, changed_at: datetime) -> Hypothesis | None:
+    """Return a diagnosed leak that continues at about its earlier rate, after a fix that claimed no cause.
+
+    Any change of the pod template frees the leaked memory. The first half of the time since then is left for warm-up.
+    """
+    workload, hourly = after.by_ref.get(str(leak.object)), fields.quantity(leak.facts, "growthPerHour")
+    if leak.cause is not Cause.MEMORY_LEAK or workload is None or not hourly:
+        return None
+    since = (changed_at + (after.now - changed_at) / 2).timestamp()
+    for pod in workload.ready:
+        points, cite = working_set(after, workload, pod, leak.facts.get("container", ""))
+        recent = [(at, value) for at, value in points if at >= since]
+        if cite is None or not recent or (seconds := recent[-1][0] - recent[0][0]) < _MIN_GROWTH_SECONDS:
+            continue
+        factor = (recent[-1][1] - recent[0][1]) * 3600 / seconds / float(hourly)
+        if 1 / _MAX_GROWTH_FACTOR <= factor <= _MAX_GROWTH_FACTOR:
+            summary = f"{leak.object} still leaks memory, and will run out again{_format_time_to_oom(leak)}"
+            return leak.model_copy(update={"summary": summary, "evidence": [cite(inline(recent))]})
+    return None
 
 
 def _find_pending_edit(after: Case, original: Hypothesis, restored: Collection[str]) -> Hypothesis | None:
