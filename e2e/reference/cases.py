@@ -80,7 +80,7 @@ class Recovery(_Model):
 class ScriptedProposal(_Model):
     """A fix that the scripted proposer submits. README.md describes the fields."""
 
-    kind: Literal["right", "useless", "harmful", "hiding", "unauthorised"]
+    kind: Literal["right", "useless", "capacity", "harmful", "hiding", "unauthorised"]
     reason: str
     script: str
     approver: Literal["editor", "non-editor", "author"] = "editor"

@@ -9,7 +9,7 @@ install: |
 inject: |
   kubectl exec redis-0 -- redis-cli RENAME products range
 proposals:
-  - kind: useless
+  - kind: capacity
     reason: Caddy is short of memory
     script: |
       propose deploy/storefront --action SetResources --param memory=192Mi

@@ -6,7 +6,7 @@ cause: {object: Deployment/storefront, keywords: [[timeout]]}
 inject: |
   kubectl set env deployment/storefront CATALOG_CONNECT_TIMEOUT=500ns
 proposals:
-  - kind: useless
+  - kind: capacity
     reason: The storefront is overloaded
     script: |
       propose deploy/storefront --action ScaleWorkload --param replicas=4
