@@ -150,7 +150,7 @@ class Prometheus:
         """Evaluate one step of a range query. Aligned steps recur, so they are cached once they are final."""
         if not at.is_integer() or at >= self.tsdb.last_scrape_at:
             return self._evaluator.vector(tree, at)
-        if (key := (promql, at, self.tsdb.generation)) not in self._past_steps:
+        if (key := (promql, at, self.tsdb.backfills)) not in self._past_steps:
             if len(self._past_steps) >= _MAX_CACHED_STEPS:
                 self._past_steps.clear()
             self._past_steps[key] = self._evaluator.vector(tree, at)

@@ -60,12 +60,15 @@ class Tsdb:
         """Cached results of ``select``, cleared when a series is added."""
         self.generation = 0
         """Increases when a series is added or samples are backfilled."""
+        self.backfills = 0
         self.last_scrape_at = -math.inf
-        """Results for earlier times are final within a generation."""
+        """Results for earlier times are final until the next backfill."""
 
     def append(self, job: str, moment: float, samples: Iterable[Scraped]) -> None:
         """Store one scrape of ``job``. Series of its last scrape that are missing now become stale."""
-        self.generation += moment < self.last_scrape_at
+        if moment < self.last_scrape_at:
+            self.generation += 1
+            self.backfills += 1
         self.last_scrape_at = moment
         seen: dict[int, Points] = {}
         previous, current = self._scraped.get(job, {}), {}
