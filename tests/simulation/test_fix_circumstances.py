@@ -8,6 +8,7 @@ from incident_commander.adapters.destinations.content import Stage, classify_not
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
+from incident_commander.evidence._workloads.backends import list_backend_names
 from incident_rehearsal.behaviour import Behaviour
 from incident_rehearsal.dataplane._monitoring import RequestMonitoring
 from incident_rehearsal.dataplane.traffic import Traffic
@@ -91,13 +92,26 @@ def drain_pod(site):
     site.world.api.delete(kinds.POD, "shop", next(filter(is_ready, site.list_pods("api")))["metadata"]["name"])
 
 
+def autoscale_down(site):
+    def scale(old):
+        return old | {"spec": old["spec"] | {"replicas": 2}}
+
+    site.world.api.change(kinds.DEPLOYMENT, "shop", "api", scale, manager="kube-controller-manager")
+
+
 def double_traffic(site):
     site.rates["api"] = 60
 
 
 @with_any_metrics
 @pytest.mark.parametrize(
-    ("overload", "reason"), [(lose_node, "was lost"), (drain_pod, "another pod"), (double_traffic, "the traffic of")]
+    ("overload", "reason"),
+    [
+        (lose_node, "was lost"),
+        (drain_pod, "another pod"),
+        (double_traffic, "the traffic of"),
+        (autoscale_down, "scaled down"),
+    ],
 )
 async def test_an_overload_after_a_rollback_does_not_bring_the_release_back(monitoring, overload, reason):
     site = Site(monitoring)
@@ -105,6 +119,30 @@ async def test_an_overload_after_a_rollback_does_not_bring_the_release_back(moni
     status = await site.release_flaky_api()
     assert status.execution.attempts[0].outcome == "Applied", status.message
     assert reason in status.verification.message
+
+
+async def test_a_drain_during_the_rollout_does_not_bring_the_release_back():
+    site = Site()
+    for seconds in (70, 80):
+        after_write(site, seconds, lambda: drain_pod(site))
+    api = site.deploy("api", lambda context: replace(BUSY, error_ratio=0.09 * (context.tag == "2"), ready_after=30))
+    await site.wait(QUIET_SECONDS + 300)
+    api.roll_out(tag="2")
+    status = await site.await_verdict()
+    assert status.execution.attempts[0].outcome == "Applied", status.message
+    assert "lost a pod during its rollout" in status.verification.message
+
+
+async def test_a_restart_whose_pods_wait_for_a_node_is_not_undone():
+    site = Site()
+    site.deploy("api")
+    await site.wait(QUIET_SECONDS)
+    hung = {pod["metadata"]["name"] for pod in site.list_pods("api")}
+    steer(site.world, "api", answer_status=lambda pod: 503 if pod["metadata"]["name"] in hung else 200)
+    site.cordon()
+    status = await site.await_verdict()
+    assert (status.phase, status.execution.attempts[0].outcome) == ("Escalated", "Applied"), status.message
+    assert "wait for a node" in status.message
 
 
 async def test_workers_that_wait_for_a_node_are_not_removed():
@@ -248,3 +286,32 @@ async def test_a_service_that_is_switched_back_is_judged_on_its_new_backend(is_p
         site.decide(incident, approval=approval)
     status = await site.await_verdict()
     assert status.verification.result == ("Fail" if errors else "Pass"), status.message
+
+
+def route_to(kind, service):
+    if kind is kinds.HTTP_ROUTE:
+        return {"rules": [{"backendRefs": [{"name": service, "port": 80}]}]}
+    return {"defaultBackend": {"service": {"name": service, "port": {"number": 80}}}}
+
+
+@pytest.mark.parametrize(
+    ("kind", "original", "is_verified"),
+    [(kinds.INGRESS, "api", True), (kinds.HTTP_ROUTE, "api", True), (kinds.INGRESS, "next", False)],
+)
+async def test_a_route_is_judged_on_its_new_backend_only_if_it_had_that_before(kind, original, is_verified):
+    site = Site(mode=Mode.APPROVE)
+    site.deploy("api")
+    site.deploy("next")
+
+    def follow_route():
+        backends = list_backend_names(site.world.api.get(kind, "shop", "www"))
+        site.rates.clear()
+        site.rates.update(dict.fromkeys(backends, 30))
+
+    site.world.apply(kind, "shop", {"metadata": {"name": "www"}, "spec": route_to(kind, original)})
+    site.world.clock.every(5, follow_route)
+    await site.wait(QUIET_SECONDS)
+    steer(site.world, "next", error_ratio=lambda _: 1.0)
+    edit(site.world, kind, "shop", "www", lambda spec: spec.update(route_to(kind, "next")))
+    status = await site.propose(patch(kind.kind, "www", spec=route_to(kind, "api")) | {"patchType": "merge"})
+    assert (status.verdict == "Remediated") is is_verified, status.message

@@ -81,7 +81,12 @@ class Database(Shop):
 
 @pytest.mark.parametrize(
     ("parameters", "labels", "load", "outcome", "patches"),
-    [(TRIGGER, FLUX, 0.0, "Remediated", 1), (TRIGGER, {}, 9.0, "Escalated", 1), (SCALE, {}, 9.0, "RolledBack", 2)],
+    [
+        (TRIGGER, FLUX, 0.0, "Remediated", 1),
+        (TRIGGER, {}, 9.0, "Escalated", 1),
+        (SCALE, {}, 9.0, "Escalated", 1),
+        (FENCE, {}, 9.0, "RolledBack", 2),
+    ],
 )
 async def test_an_approved_write_is_judged_on_the_symptom(parameters, labels, load, outcome, patches):
     database = Database(parameters, labels=labels)

@@ -8,17 +8,21 @@ from datetime import datetime, timedelta
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Attempt
+from incident_commander.api.plan import Plan
 from incident_commander.errors import Forbidden, NotFound
+from incident_commander.evidence._service.pods import NOT_STARTED
 from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.config_state import readiness_changed_at
-from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.edited import list_edits
+from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.health.crashing import MAX_RECORDING_DELAY
 from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.kube.revisions import list_revisions
 from incident_commander.evidence.kube.topology import Topology
 from incident_commander.ports import Cluster, Object
 from incident_commander.verification._credit import capacity
 from incident_commander.verification._credit.doubts import Doubt
-from incident_commander.verification._credit.load import Load
+from incident_commander.verification._credit.load import Load, may_change_replicas
 from incident_commander.verification._credit.timeline import Timeline
 
 _MAX_NODES = 10
@@ -45,34 +49,64 @@ async def read_suspect_nodes(cluster: Cluster, members: Iterable[Object], since:
 
 
 def find_capacity_doubts(
-    timeline: Timeline, topology: Topology, nodes: Mapping[str, Object], attempt: Attempt, now: datetime
+    timeline: Timeline,
+    evidence: Evidence,
+    topology: Topology,
+    nodes: Mapping[str, Object],
+    plan: Plan,
+    attempt: Attempt,
 ) -> Iterator[Doubt]:
-    """Yield the doubts that the pods of the namespace's workloads raise."""
-    written_at = timeline.fix.at
+    """Yield the doubts that the pods and replica counts of the namespace's workloads raise."""
+    written_at, now, dependencies = timeline.fix.at, evidence.captured_at, timeline.dependencies
+    resized = timeline.fix.workloads if may_change_replicas(plan) else ()
+    yield from capacity.find_scale_downs(e for e in list_edits(evidence.versions, written_at) if e.ref not in resized)
     for workload in topology.workloads:
         ref, members = reference(workload), topology.list_owned(workload, kinds.POD)
         yield from capacity.find_node_changes(ref, members, nodes, written_at)
         if ref in timeline.fix.workloads:
             yield from capacity.find_failed_start(ref, members, written_at)
-            yield from _find_own_changes(timeline, workload, members, attempt, now)
+            yield from _find_own_changes(timeline, workload, members, plan, attempt, now)
+            yield from _find_rollout_obstacles(timeline, workload, members, evidence, plan, attempt)
         else:
-            yield from capacity.find_lost_pods(ref, capacity.list_later_pods(workload, members, written_at), now)
+            later = capacity.list_later_pods(workload, members, written_at)
+            yield from capacity.find_lost_pods(ref, later, now)
+            yield from capacity.find_added_pods(ref, later if ref in dependencies else ())
+
+
+def _find_rollout_obstacles(
+    timeline: Timeline, workload: Object, members: list[Object], evidence: Evidence, plan: Plan, attempt: Attempt
+) -> Iterator[Doubt]:
+    """Yield the doubts that a drain or a full cluster raises while the fix replaces pods."""
+    ref, before, written_at = reference(workload), attempt.before, timeline.fix.at
+    is_rollout = any(step.changes_pod_template for step in plan.steps)
+    if not is_rollout or before is None or str(before.workload) != ref or may_change_replicas(plan):
+        return
+    if workload["kind"] == kinds.DEPLOYMENT.kind and desired_pods(workload) == before.desired:
+        yield from capacity.find_loss_in_rollout(ref, workload, members, written_at)
+    # Untested code or settings must not stay, and then reach the pods when no verification is running.
+    may_stay = timeline.is_diagnosed or timeline.load <= Load.RESTORED
+    if (
+        may_stay
+        and before.failure != NOT_STARTED
+        and capacity.has_same_placement(list_revisions(workload, evidence.objects))
+    ):
+        yield from capacity.find_node_shortage(ref, members, written_at, evidence.captured_at)
 
 
 def _find_own_changes(
-    timeline: Timeline, workload: Object, members: list[Object], attempt: Attempt, now: datetime
+    timeline: Timeline, workload: Object, members: list[Object], plan: Plan, attempt: Attempt, now: datetime
 ) -> Iterator[Doubt]:
     """Separate the pods that the fix has started from those that an autoscaler has added or a drain has replaced."""
     ref, before = reference(workload), attempt.before
-    # A later pod is the fix's own if its autoscaler was edited, or if it is the first to load a ConfigMap.
-    if any(step.target.kind in ("HorizontalPodAutoscaler", "ConfigMap") for step in attempt.steps):
+    # A later pod is the fix's own if its autoscaler or operator acts on it, or if it is the first to load a ConfigMap.
+    if any(step.sets_field or step.target.kind in ("HorizontalPodAutoscaler", "ConfigMap") for step in plan.steps):
         return
     # Only a Deployment creates its pods at once and records the end of its rollout.
     is_direct = workload["kind"] == kinds.DEPLOYMENT.kind and not attempt.is_in_git
     since = (attempt.finished_at if is_direct else None) or timeline.fix.effective[-1].end
     later = capacity.list_later_pods(workload, members, since + MAX_RECORDING_DELAY)
     has_grown = before is not None and str(before.workload) == ref and desired_pods(workload) > before.desired
-    if not has_grown:
+    if not has_grown or (is_direct and timeline.load is Load.ADDED):
         yield from capacity.find_lost_pods(ref, later, now)
     elif timeline.load is not Load.ADDED:
         yield from capacity.find_added_pods(ref, later)

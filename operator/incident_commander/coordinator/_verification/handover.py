@@ -1,7 +1,8 @@
-"""Follow a Service's traffic when a fix switches it back to its earlier backend."""
+"""Follow the traffic when a fix switches a Service, Ingress or HTTPRoute back to its earlier backend."""
 
 from __future__ import annotations
 
+from collections.abc import Hashable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 
@@ -10,43 +11,64 @@ from incident_commander.api.incident import Attempt
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence._service.gather import read_service
 from incident_commander.evidence._service.history import RequestSeries, ServiceHistory
+from incident_commander.evidence._workloads.backends import iter_route_backends
 from incident_commander.evidence._workloads.ownership import selects_template
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.authors import CREATION_WINDOW
-from incident_commander.ports import ChangeHistory, Cluster, Metrics
+from incident_commander.ports import ChangeHistory, Cluster, Metrics, Object, Version
+
+_SWITCHES = {kind.kind: kind for kind in (kinds.SERVICE, kinds.INGRESS, kinds.HTTP_ROUTE)}
 
 
 @dataclass(frozen=True, slots=True)
 class Handover:
-    """The workload that a Service no longer selects, and the one that it selects again."""
+    """The workload that no longer gets the requests, and the one that gets them again."""
 
     abandoned: TargetRef
     successor: TargetRef
 
 
 async def find_handover(cluster: Cluster, history: ChangeHistory | None, attempt: Attempt) -> Handover | None:
-    """Return the handover if the attempt has taken a Service from its measured workload. Raises ``ClusterError``.
+    """Return the handover if the attempt has taken the traffic from its measured workload. Raises ``ClusterError``.
 
-    Only an earlier selector counts, because any other backend may hide the failure by returning success itself.
+    Only an earlier backend counts, because any other may hide the failure by returning success itself.
     """
-    step = next((step for step in attempt.steps if step.target.kind == kinds.SERVICE.kind), None)
+    switch = next((step.target for step in attempt.steps if step.target.kind in _SWITCHES), None)
     abandoned = attempt.before.workload if attempt.before else None
-    if not (step and abandoned and history and (kind := kinds.find_kind_by_name(abandoned.kind))):
+    if not (switch and abandoned and history and (kind := kinds.find_kind_by_name(abandoned.kind))):
         return None
-    versions = await history.versions(kinds.SERVICE, step.target.namespace, step.target.name)
-    earlier = [version.content for version in versions if version.at < attempt.started_at - CREATION_WINDOW]
-    selectors = [fields.strings(service, "spec", "selector") for service in earlier]
-    if not versions or fields.strings(versions[0].content, "spec", "selector") not in selectors[1:]:
+    versions = await history.versions(_SWITCHES[switch.kind], switch.namespace, switch.name)
+    earlier = [version for version in versions if version.at < attempt.started_at - CREATION_WINDOW]
+    if len(earlier) < 2:
         return None
     workloads = [kind.body(**obj) for obj in await cluster.list(kind, abandoned.namespace)]
-    old, new = (
-        {fields.name(workload): workload for workload in workloads if selects_template(service or {}, workload)}
-        for service in (earlier[0], versions[0].content)
-    )
-    if abandoned.name not in old or abandoned.name in new or len(new) != 1:
+    services = [] if switch.kind == kinds.SERVICE.kind else await cluster.list(kinds.SERVICE, abandoned.namespace)
+    new, old, *older = (_map_backends(version, services, workloads) for version in (versions[0], *earlier))
+    moved = [match for match, names in old.items() if abandoned.name in names]
+    successors = {name for match in moved for name in new.get(match, ())}
+    is_return = any(all(state.get(match) == new.get(match) == successors for match in moved) for state in older)
+    if not is_return or len(successors) != 1 or any(abandoned.name in names for names in new.values()):
         return None
-    return Handover(abandoned, build_target_ref(*new.values()))
+    return Handover(abandoned, next(build_target_ref(obj) for obj in workloads if fields.name(obj) in successors))
+
+
+def _map_backends(
+    version: Version, services: Sequence[Object], workloads: Sequence[Object]
+) -> dict[Hashable, set[str]]:
+    """Return the names of the workloads behind a Service, or behind each host and path of a route."""
+
+    def select_workloads(service: Object) -> set[str]:
+        return {fields.name(workload) for workload in workloads if selects_template(service, workload)}
+
+    if version.kind == kinds.SERVICE:
+        return {version.name: select_workloads(version.content or {})}
+    by_name, backends = {fields.name(service): service for service in services}, dict[Hashable, set[str]]()
+    for backend in iter_route_backends(version.content or {}):
+        is_local = backend.is_service and backend.namespace in ("", version.namespace)
+        for match in backend.matches if is_local and backend.has_traffic else ():
+            backends.setdefault(match, set()).update(select_workloads(by_name.get(backend.name, {})))
+    return backends
 
 
 async def follow_handover(

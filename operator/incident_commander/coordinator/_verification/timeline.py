@@ -5,7 +5,6 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
-from incident_commander.actions._patch.effects import is_low_risk
 from incident_commander.api import kinds
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import Attempt, Verification
@@ -30,7 +29,7 @@ from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS, Topolo
 from incident_commander.evidence.situation import read_config_maps
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Object
 from incident_commander.verification._credit.capacity import is_node_lost
-from incident_commander.verification._credit.load import Load, assess_load, may_change_demand
+from incident_commander.verification._credit.load import Load, acts_through_pods, assess_load, may_change_demand
 from incident_commander.verification._credit.timeline import Timeline
 
 _SCOPE = Scope(
@@ -92,8 +91,8 @@ async def read_surroundings(
     written_at = get_write_time(attempt, verification)
     written = Interval(written_at, verification.started_at or written_at)
     own, others = _split_changes(evidence, plan, workload, written)
-    acts_through_pods = all(map(is_low_risk, plan.steps))
-    starts = _list_starts(_list_pods(topology, str(workload)), plan, written, now) if acts_through_pods else []
+    only_changes_pods = all(map(acts_through_pods, plan.steps))
+    starts = _list_starts(_list_pods(topology, str(workload)), plan, written, now) if only_changes_pods else []
     fix = _describe_fix(plan, workload, written, own, starts)
     rolled_out = (str(step.target) for step in plan.steps if step.changes_pod_template)
     members = [pod for ref in rolled_out for pod in _list_pods(topology, ref) if not pods.is_terminating(pod)]
@@ -108,10 +107,10 @@ async def read_surroundings(
         is_complete=_has_all_changes(evidence),
         load=load,
         may_change_demand=may_change_demand(plan),
-        acts_through_pods=acts_through_pods,
+        acts_through_pods=only_changes_pods,
     )
     nodes = await read_suspect_nodes(cluster, topology.list_objects(kinds.POD), written_at - _MAX_LEAD)
-    timeline = timeline.add_doubts(find_capacity_doubts(timeline, topology, nodes, attempt, now))
+    timeline = timeline.add_doubts(find_capacity_doubts(timeline, evidence, topology, nodes, plan, attempt))
     return Surroundings(timeline, topology, frozenset(name for name, node in nodes.items() if is_node_lost(node)))
 
 
@@ -132,8 +131,10 @@ def _list_callees(topology: Topology) -> dict[str, set[str]]:
 
 
 def _list_starts(members: list[Object], plan: Plan, written: Interval, now: datetime) -> list[Interval]:
-    """Return the start-ups of the pods that a fix has added or replaced. An autoscaler may add them at any time."""
-    is_autoscaled = any(step.target.kind == kinds.HORIZONTAL_POD_AUTOSCALER.kind for step in plan.steps)
+    """Return the start-ups of a fix's added or replaced pods. An autoscaler or operator may add them at any time."""
+    is_autoscaled = any(
+        step.sets_field or step.target.kind == kinds.HORIZONTAL_POD_AUTOSCALER.kind for step in plan.steps
+    )
     latest = now if is_autoscaled else written.end + _MAX_TERMINATION
     return [
         Interval(max(created, written.start), (readiness_changed_at(pod) if pods.is_ready(pod) else None) or now)

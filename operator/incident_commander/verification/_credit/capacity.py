@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
 
 from incident_commander.evidence._attribution.facts import Harm
 from incident_commander.evidence._service.comparison import Trend
+from incident_commander.evidence._workloads.writes import find_scaling
 from incident_commander.evidence.config_state import readiness_changed_at
+from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.kube.pod_history import may_have_served
+from incident_commander.evidence.kube.revisions import Revision
 from incident_commander.ports import Object
 from incident_commander.verification._credit.doubts import Doubt
 
@@ -18,6 +22,17 @@ _AFTERMATH = timedelta(minutes=3)
 """How long an overload may show in the series after the missing pod is back."""
 _MAX_START, _MAX_EXTRA_START = timedelta(minutes=3), timedelta(seconds=90)
 """How long a pod may take to start if nothing shows the usual time, and how much longer than usual otherwise."""
+_PLACEMENT_FIELDS = (
+    "affinity",
+    "nodeSelector",
+    "tolerations",
+    "topologySpreadConstraints",
+    "priorityClassName",
+    "runtimeClassName",
+    "hostNetwork",
+    "resources",
+    "volumes",
+)
 
 
 def is_node_lost(node: Object) -> bool:
@@ -60,10 +75,52 @@ def find_lost_pods(workload: str, replacements: Sequence[Object], now: datetime)
             yield Doubt(workload, Trend.WORSE, message, at.timestamp())
 
 
+def find_loss_in_rollout(
+    workload: str, deployment: Object, members: Sequence[Object], written_at: datetime
+) -> Iterator[Doubt]:
+    """Yield a doubt if more pods are missing than a rolling update removes, and none of the others has failed."""
+    available = fields.condition(deployment, "Available")
+    at = fields.moment(available, "lastTransitionTime") or written_at
+    is_rolling = fields.text(deployment, "spec", "strategy", "type") != "Recreate"
+    if is_rolling and available.get("status") == "False" and at > written_at and not any(map(_has_failed, members)):
+        message = f"{workload} lost a pod during its rollout, at {at:%H:%M:%S} UTC"
+        yield Doubt(workload, Trend.WORSE, message, at.timestamp())
+
+
+def find_scale_downs(edits: Iterable[ObjectChange]) -> Iterator[Doubt]:
+    """Yield a doubt for each lowered replica count. The timeline omits those of an autoscaler."""
+    for edit in edits:
+        if (scaled := find_scaling(edit)) and scaled.after < scaled.before:
+            at = edit.version.at
+            message = f"{edit.ref} was scaled down from {scaled.before} to {scaled.after} replicas at {at:%H:%M:%S} UTC"
+            yield Doubt(edit.ref, Trend.WORSE, message, at.timestamp(), (at + _AFTERMATH).timestamp(), Harm.REQUESTS)
+
+
+def find_node_shortage(
+    workload: str, members: Sequence[Object], written_at: datetime, now: datetime
+) -> Iterator[Doubt]:
+    """Yield a doubt if a new pod has yet to start for lack of a node, and no new pod has failed."""
+    new = [pod for pod in members if (fields.created(pod) or written_at) >= written_at.replace(microsecond=0)]
+    delayed = [pod for pod in members if _is_delayed_by_scheduling(pod, now)]
+    if delayed and all(pod in new for pod in delayed) and not any(map(_has_failed, new)):
+        # New pods that already serve can be blamed for failed requests.
+        harms = Harm.PODS | Harm.INDIRECT if any(map(pods.is_ready, new)) else ~Harm.NONE
+        yield Doubt(workload, Trend.WORSE, f"pod {fields.name(delayed[0])} has had to wait for a node", harms=harms)
+
+
+def has_same_placement(revisions: Sequence[Revision]) -> bool:
+    """Return True if the pods of the two newest revisions fit on the same nodes."""
+    needs = [
+        [*map(spec.get, _PLACEMENT_FIELDS), *((c.get("resources"), c.get("ports")) for c in pods.all_containers(spec))]
+        for spec in (fields.mapping(revision.template, "spec") for revision in revisions[:2])
+    ]
+    return len(needs) == 2 and needs[0] == needs[1]
+
+
 def find_added_pods(workload: str, added: Sequence[Object]) -> Iterator[Doubt]:
     """Yield a doubt for each serving pod that another client has added."""
     for ready_at in filter(None, map(readiness_changed_at, filter(pods.is_ready, added))):
-        at, message = ready_at.timestamp(), f"{workload} was also scaled up at {ready_at:%H:%M:%S} UTC"
+        at, message = ready_at.timestamp(), f"{workload} also got another Ready pod at {ready_at:%H:%M:%S} UTC"
         yield Doubt(workload, Trend.BETTER, message, at, at + _NOTICE_SECONDS, Harm.REQUESTS)
 
 
@@ -85,6 +142,21 @@ def find_failed_start(workload: str, members: Sequence[Object], written_at: date
     if (waited := ready_at - started_at) > allowed:
         message = f"pod {fields.name(pod)} ran the fix for {waited.total_seconds():.0f} s before it became Ready"
         yield Doubt(workload, Trend.BETTER, message, ready_at.timestamp() - _NOTICE_SECONDS)
+
+
+def _has_failed(pod: Object) -> bool:
+    """Return True if a pod has crashed, cannot start or has lost its readiness, unless it is being deleted."""
+    is_unready = not pods.is_ready(pod) and may_have_served(pod)
+    has_restarted = any(container.restarts for container in pods.containers(pod))
+    return not pods.is_terminating(pod) and (is_unready or has_restarted or pods.has_container_error(pod))
+
+
+def _is_delayed_by_scheduling(pod: Object, now: datetime) -> bool:
+    """Return True if the pod has no node, or got one late and may still be starting."""
+    scheduled = fields.condition(pod, "PodScheduled")
+    at = fields.moment(scheduled, "lastTransitionTime")
+    is_late = at and (at - (fields.created(pod) or at)).total_seconds() > _NOTICE_SECONDS and now - at < _MAX_START
+    return scheduled.get("reason") == "Unschedulable" or bool(is_late and not pods.is_ready(pod))
 
 
 def _date_start(pod: Object) -> tuple[datetime, datetime] | None:

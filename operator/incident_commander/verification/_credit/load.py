@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+import re
 from collections.abc import Iterator
 from contextlib import suppress
 from decimal import Decimal
@@ -14,7 +15,8 @@ from incident_commander.api.quantity import parse_quantity
 from incident_commander.evidence._service.pods import MEASURED_KINDS
 
 _SIZING = {ActionName.SCALE_WORKLOAD, ActionName.PATCH_HPA, ActionName.SET_RESOURCES}
-_SIZES = ("/replicas", "/minReplicas", "/maxReplicas", "/cpu", "/memory")
+_SIZE = re.compile(r"/((min|max)?(replicas|replicaCount|instances)|cpu|memory)$", re.IGNORECASE)
+"""The fields that size built-in workloads, and their conventional names in custom resources."""
 _REVERTS = (ActionName.ROLLBACK_ROLLOUT, ActionName.REVERT_CHANGE)
 _OWN_KINDS = (*MEASURED_KINDS, "Pod", "HorizontalPodAutoscaler", "ConfigMap")
 _METADATA = ("/metadata", "/spec/template/metadata/annotations")
@@ -42,13 +44,29 @@ def only_adds_capacity(plan: Plan) -> bool:
     """Return True if the plan raises replicas, an autoscaler's bounds, CPU or memory, and leaves no other change."""
     steps = _list_writes(plan)
     changes = [change for step in steps for change in _list_size_changes(step)]
-    return all(map(is_low_risk, steps)) and min(changes, default=0) > 0
+    return all(map(acts_through_pods, steps)) and min(changes, default=0) > 0
+
+
+def acts_through_pods(step: Step) -> bool:
+    """Return True if the step only replaces pods or changes their number or size, or has an operator add capacity."""
+    is_scale_up = step.sets_field and not starts_workload(step) and min(_list_size_changes(step), default=0) > 0
+    return is_scale_up or is_low_risk(step)
+
+
+def may_change_replicas(plan: Plan) -> bool:
+    """Return True if the plan sets a replica count, or anything from which an autoscaler or operator derives one."""
+    return any(
+        step.sets_field
+        or step.target.kind == "HorizontalPodAutoscaler"
+        or any(_SIZE.search(op.path) or "/resources" in op.path for op in step.operations)
+        for step in plan.steps
+    )
 
 
 def may_change_demand(plan: Plan) -> bool:
     """Return True if the plan itself may change how many requests reach its workload."""
     return any(
-        step.target.kind not in _OWN_KINDS
+        (step.target.kind not in _OWN_KINDS and not acts_through_pods(step))
         or step.action is ActionName.LIMIT_TRAFFIC
         or starts_workload(step)
         or stops_workload(step)
@@ -72,7 +90,7 @@ def _assess_step(step: Step) -> Load:
 
 def _list_size_changes(step: Step) -> list[Decimal]:
     """Return the difference in each replica count and resource that the step changes from one value to another."""
-    if _SIZING.isdisjoint(list_effects(step)):
+    if _SIZING.isdisjoint(list_effects(step)) and not step.sets_field:
         return []
     old = dict(size for field in step.pre_image for size in _iter_sizes(field.path, decode(field.value)))
     new = dict(size for operation in step.operations for size in _iter_sizes(operation.path, decode(operation.value)))
@@ -83,6 +101,6 @@ def _iter_sizes(path: str, value: object) -> Iterator[tuple[str, Decimal]]:
     if isinstance(value, dict):
         for key, child in value.items():
             yield from _iter_sizes(f"{path}/{key}", child)
-    elif path.endswith(_SIZES):
+    elif _SIZE.search(path):
         with suppress(ValueError):  # The field is absent, or is a label of the same name.
             yield path, parse_quantity(str(value))
