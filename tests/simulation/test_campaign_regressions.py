@@ -10,6 +10,8 @@ import pytest
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FIX_PROPOSAL
 from incident_commander.api.policy import Mode
+from incident_commander.api.statement import Hypothesis
+from incident_commander.verification.cause import ONGOING_ERRORS
 from incident_rehearsal.campaign._proposers.generate import add_proposer
 from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.generate import compose_trial, generate_trial
@@ -60,6 +62,20 @@ def test_a_proposed_fix_gets_no_credit_for_only_resetting_a_leak(kind, is_fixed)
     trial = generate_trial(12200027, Inputs(proposers=True))
     trace = run_without_violations(replace(trial, proposed_fixes=(replace(trial.proposed_fixes[0], kind=kind),)))
     assert ("Finished: Remediated" in trace, "still leaks memory" in trace) == (is_fixed, not is_fixed), trace
+
+
+def test_a_chronic_error_of_unready_pods_is_not_held_against_their_rollback():
+    inputs = Inputs(noise=True)
+    result = run_trial(replace(generate_trial(12100033, inputs), second_events=()), inputs, trace=True)
+    assert "VerificationPassed" in "\n".join(result.trace), "\n".join(result.trace)
+
+
+@pytest.mark.parametrize("seed", [12100002, 12100033])
+def test_the_page_for_a_remaining_cause_does_not_cover_the_next_outage(monkeypatch, seed):
+    finding = Hypothesis(cause="ApplicationError", confidence=70, summary="errors", analyser=ONGOING_ERRORS)
+    monkeypatch.setattr("incident_agents.diagnosis.aftermath.find_ongoing_errors", lambda *_: finding)
+    trace = run_without_violations(generate_trial(seed, Inputs()))
+    assert trace.index("CauseRemains") < trace.index("FailureChanged"), trace
 
 
 def test_a_record_still_verifies_after_a_refused_undo():

@@ -15,6 +15,7 @@ from datetime import datetime, timedelta
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.engine import build_case
 from incident_agents.diagnosis.topology.stores import detect_datastore
+from incident_commander.api._failure import OutageMode
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import CheckResult, Incident, Verification
 from incident_commander.api.onset import Onset
@@ -93,7 +94,10 @@ def find_ongoing_errors(
     }
     quoted = {
         _mask_variables(citation.value): hypothesis
-        for hypothesis in (*incident.status.hypotheses, *(follow_up if _may_reveal_errors(incident, plan) else ()))
+        for hypothesis in (
+            *_list_earlier_suspects(incident),
+            *(follow_up if _may_reveal_errors(incident, plan) else ()),
+        )
         for citation in hypothesis.evidence
         if citation.kind is CitationKind.LOG and hypothesis.confidence >= MIN_CONFIDENCE
     }
@@ -123,6 +127,12 @@ def find_ongoing_errors(
                     analyser=ONGOING_ERRORS,
                 )
     return None
+
+
+def _list_earlier_suspects(incident: Incident) -> list[Hypothesis]:
+    """Return the first hypotheses, unless all pods failed: an error that ready pods log too was not the reason."""
+    status = incident.status
+    return [] if status.failure and status.failure.identity.mode is OutageMode.DOWN else status.hypotheses
 
 
 def _may_reveal_errors(incident: Incident, plan: Plan) -> bool:

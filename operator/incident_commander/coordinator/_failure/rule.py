@@ -148,9 +148,13 @@ def _describe_clear_change(view: View, failure: CurrentFailure, symptoms: Sympto
     if (known.mode, observed.mode) == (OutageMode.DEGRADED, OutageMode.DOWN) and (symptoms.has_old_pods or has_stalled):
         return "the pods that still served are now failing too"
     end = next((entry for entry in reversed(status.timeline) if entry.outcome is not None), None)
-    if end is not None and end.phase is Phase.RESOLVED and (failure.changed_at or end.at) <= end.at:
-        return "an alert has started since the fix was verified" if (observed.last_alert_at or end.at) > end.at else ""
-    return ""
+    if end is None or not (failure.changed_at or end.at) <= end.at < (observed.last_alert_at or end.at):
+        return ""
+    if end.phase is Phase.RESOLVED:
+        return "an alert has started since the fix was verified"
+    # That verdict's page was about a workload whose pods were healthy.
+    has_relapsed = end.reason == Reason.CAUSE_REMAINS and observed.mode is not OutageMode.ALERT_ONLY
+    return "the pods had recovered, and are failing again" if has_relapsed else ""
 
 
 def _has_release_overtaken_vote(view: View, failure: CurrentFailure, symptoms: Symptoms) -> bool:
