@@ -70,6 +70,12 @@ def test_a_chronic_error_of_unready_pods_is_not_held_against_their_rollback():
     assert "VerificationPassed" in "\n".join(result.trace), "\n".join(result.trace)
 
 
+def test_a_chronic_key_error_is_no_missing_configuration_after_a_rollback():
+    inputs = Inputs(noise=True)
+    trial = compose_trial(57, inputs, [FAMILIES["missing-image"]], SITUATIONS["attended"], 1)
+    assert "VerificationPassed" in "\n".join(run_trial(trial, inputs, trace=True).trace)
+
+
 @pytest.mark.parametrize("seed", [12100002, 12100033])
 def test_the_page_for_a_remaining_cause_does_not_cover_the_next_outage(monkeypatch, seed):
     finding = Hypothesis(cause="ApplicationError", confidence=70, summary="errors", analyser=ONGOING_ERRORS)

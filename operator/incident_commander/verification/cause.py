@@ -92,11 +92,19 @@ def check_service_restored(before: Sequence[Hypothesis], after: Diagnosis) -> Ch
 def find_remaining_cause(plan: Plan, seen: Diagnosis, min_confidence: int) -> Hypothesis | None:
     """Return a hypothesis that the plan's object still has the plan's cause or a startup problem, or None."""
     candidates = (
-        h for h in seen.hypotheses if h.cause in {plan.cause, *_STARTUP_CAUSES} and h.confidence >= min_confidence
+        h
+        for h in seen.hypotheses
+        if (h.cause is plan.cause or _may_stop_new_pods(h)) and h.confidence >= min_confidence
     )
     return next(
         (h for h in candidates if h.object is not None and _get_identity(h.object) == _get_identity(plan.object)), None
     )
+
+
+def _may_stop_new_pods(hypothesis: Hypothesis) -> bool:
+    """Return True for a startup problem that objects show. The search for ongoing errors judges what ready pods log."""
+    is_logged = any(citation.kind is CitationKind.LOG for citation in hypothesis.evidence)
+    return hypothesis.cause in _STARTUP_CAUSES and not (hypothesis.cause is Cause.CONFIG_MISSING and is_logged)
 
 
 def _get_identity(ref: TargetRef) -> tuple[str, str | None, str]:
