@@ -1703,7 +1703,17 @@ spec:
                             type: string
                             maxLength: 256
                           command:
-                            description: A read-only command whose output would confirm a suspected cause.
+                            description: >-
+                              A read-only command whose output would confirm a suspected cause, or narrow down a confirmed
+                              one.
+                            type: string
+                            maxLength: 256
+                          reading:
+                            description: How to read the command's output.
+                            type: string
+                            maxLength: 256
+                          specifics:
+                            description: The Secret, key, revision or dependency that the advice does not name.
                             type: string
                             maxLength: 256
                 gaps:

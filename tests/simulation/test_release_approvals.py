@@ -18,7 +18,7 @@ async def test_a_hotfix_that_sheds_load_needs_approval(monkeypatch):
     await shop.release("stalled", 700)
     (incident,) = await shop.release("errors", 240)
     assert (incident.status.phase, incident.status.execution.attempts) == (Phase.AWAITING_APPROVAL, [])
-    assert "may be a mitigation" in incident.status.message
+    assert "a revert may bring back an older problem" in incident.status.message
 
 
 async def test_a_release_that_fails_quickly_is_still_rolled_back(monkeypatch):

@@ -15,7 +15,7 @@ from incident_agents.diagnosis._attribution.stage import (
 )
 from incident_agents.diagnosis._brief import build_brief
 from incident_agents.diagnosis._causes.assess import compare_findings
-from incident_agents.diagnosis._causes.explanation import explain_finding
+from incident_agents.diagnosis._causes.explanation import add_guidance, explain_finding
 from incident_agents.diagnosis._causes.scores import score_attributed, score_findings, score_unknown
 from incident_agents.diagnosis._causes.unknown import build_unknown
 from incident_agents.diagnosis._failure.background import (
@@ -120,7 +120,8 @@ def _add_changes(case: Case, ranked: Sequence[Finding]) -> tuple[list[Finding], 
 
 
 def _explain(case: Case, finding: Finding, ranked: Sequence[Finding]) -> Hypothesis:
-    hypothesis = build_hypothesis(finding, build_brief(case, finding), explain_finding(case, finding, ranked))
+    finding, explanation = explain_finding(case, finding, ranked)
+    hypothesis = add_guidance(case, finding, build_hypothesis(finding, build_brief(case, finding), explanation))
     return add_onset(case, hypothesis, finding.depends_on)
 
 

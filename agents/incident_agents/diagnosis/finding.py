@@ -124,6 +124,8 @@ class Finding:
     """The summary without its error detail. ``shorten`` copies it from a ``Summary``."""
     explanation: str = ""
     """The cause alone, if the summary opens with the measured symptom."""
+    check_command: str = field(default="", kw_only=True)
+    """The command that tells the possible causes of an ambiguous error apart."""
 
     comparison: CauseFacts | None = field(default=None, compare=False)
     """The facts for the cause table, once the finding has been compared with the failure."""
@@ -178,6 +180,10 @@ class Analyser(Protocol):
 def truncate_fact(value: str) -> str:
     """Return the value as one line within the length limit of a fact. A Remedy keeps its fields."""
     if isinstance(value, Remedy):
+        start = value.find(value.command)
+        if value.command and 0 < start < MAX_FACT_LENGTH < start + len(value.command):  # Part of it may do harm.
+            value = value.with_text(f"{value[:start].rstrip(': ')}.")
+            value.command = ""
         return value.transform(truncate_fact)
     return clean_line(value)[:MAX_FACT_LENGTH]
 

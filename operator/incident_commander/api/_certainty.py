@@ -60,7 +60,7 @@ def read_confirming_command(hypothesis: Hypothesis) -> str:
     explanation = hypothesis.explanation
     if explanation and explanation.certainty in (Certainty.REMARK, Certainty.REFUTED):
         return ""
-    if explanation and explanation.command and explanation.certainty is not Certainty.CONFIRMED:
+    if explanation and explanation.command and (explanation.reading or explanation.certainty is Certainty.SUSPECTED):
         return explanation.command
     return split_confirming_command(hypothesis.summary)[1]
 

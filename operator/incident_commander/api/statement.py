@@ -135,7 +135,11 @@ class Explanation(Model):
     scope: ShortText = ""
     """What the failing requests or pods have in common: a route, a revision, a node or a zone."""
     command: ShortText = ""
-    """A read-only command whose output would confirm a suspected cause."""
+    """A read-only command whose output would confirm a suspected cause, or narrow down a confirmed one."""
+    reading: ShortText = ""
+    """How to read the command's output."""
+    specifics: ShortText = ""
+    """The Secret, key, revision or dependency that the advice does not name."""
 
 
 class Hypothesis(Model):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -18,6 +19,7 @@ from incident_commander.api.plan import ActionName, FieldValue, Op, Operation
 from incident_commander.api.statement import Brief, Certainty, Diagnosis, Explanation, Hypothesis
 from incident_commander.cli.diagnose import terminal
 from incident_commander.cli.diagnose.markdown import report_markdown
+from incident_commander.coordinator._relations.messages import describe_coincidence
 from incident_commander.evidence._causes.facts import FixResult
 from incident_commander.evidence._causes.table import explain_result
 from incident_commander.evidence.redaction.tenancy import confine_to_namespaces
@@ -136,3 +138,32 @@ def test_the_confirming_command_of_a_paste_invents_no_container(tmp_path: Path) 
     paste = tmp_path / "paste.txt"
     paste.write_text(f'$ {command}\nFATAL: password authentication failed for user "web"\n')
     assert command in Stage.of(escalate()).run("diagnose", str(paste)).out
+
+
+def test_a_page_says_what_to_expect_and_where_the_setting_is() -> None:
+    top = explain(command=COMMAND, reading="expect a full disk", specifics="it is in Secret login")
+    for text in render_summaries(top)[:3]:
+        assert all(part in " ".join(text.split()) for part in ("expect a full disk", "Secret login")), text
+
+
+def test_guidance_does_not_repeat_the_content_of_another_namespace() -> None:
+    path = "/data/customers/acme/ledger"
+    error = ERROR.model_copy(update={"ref": "Pod/bank/db-0/db", "value": f"cannot open {path}"})
+    diagnosis = Diagnosis(hypotheses=[explain(error=error, command=f"ls {path}", specifics="key acme")])
+    assert "acme" not in str(confine_to_namespaces(diagnosis, {"shop"}))
+
+
+def test_other_failing_workloads_are_named_only_in_the_same_namespace() -> None:
+    failures: list[Any] = [
+        SimpleNamespace(workload=f"Deployment/{namespace}/{name}", namespace=namespace, started_at=NOW)
+        for namespace, name in (("shop", "web"), ("shop", "cart"), ("bank", "ledger"))
+    ]
+    note = describe_coincidence(failures[0], failures[1:])
+    assert [word for word in ("cart", "1 outside", "bank", "ledger") if word in note] == ["cart", "1 outside"]
+
+
+def test_a_rollback_names_the_suspected_edit_that_it_leaves() -> None:
+    facts = {"editedObjects": "ConfigMap/web", "revertCommand": "kubectl incident revert abc -n shop"}
+    edit = explain().model_copy(update={"cause": Cause.HARMFUL_CHANGE, "facts": facts})
+    step = summarise(incident(Phase.AWAITING_APPROVAL, hypotheses=[explain(), edit])).next
+    assert all(value in step for value in facts.values()), step

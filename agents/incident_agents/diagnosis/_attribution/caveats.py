@@ -50,11 +50,12 @@ def iter_change_caveats(case: Case, outage: Outage, change: Change) -> Iterator[
     """Describe why reverting a change that began the step may be needless or harmful."""
     yield from iter_caveats(outage.symptom, outage.step)
     for reading in (reading for reading in outage.compared if reading.subject in outage.path):
-        mitigation = f"it may be a mitigation: {reading.symptom.noun} at {reading.subject}"
+        is_namesake = reading.symptom.noun == outage.symptom.noun and reading.symptom is not outage.symptom
+        series = f"{'another series of ' if is_namesake else ''}{reading.symptom.noun} at {reading.subject}"
         if _was_in_outage(reading.symptom, change.at.timestamp()):
-            yield f"{mitigation} was already beyond its threshold"
+            yield f"it may be a mitigation of an earlier problem: {series} was already beyond its threshold"
         if _has_recovered_since(case, outage, reading, change.at):
-            yield f"{mitigation} improved with it"
+            yield f"{series} also fell: requests may just fail earlier, or a revert may bring back an older problem"
     restarted = {str(edit.object) for edit in change.edits if edit.revision and change.kind is not ChangeKind.RESTART}
     for ref in sorted(restarted & outage.path & case.by_ref.keys()):
         yield from _iter_restart_effects(outage, case.by_ref[ref])

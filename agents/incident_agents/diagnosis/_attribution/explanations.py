@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from incident_agents.diagnosis._attribution.findings import build_change_finding, choose_workload
+from incident_agents.diagnosis._attribution.links import quotes_new_value
 from incident_agents.diagnosis._attribution.outages import Outage
 from incident_agents.diagnosis._attribution.replicas import describe_affected_pods
 from incident_agents.diagnosis._attribution.suspect import Suspect
@@ -43,18 +44,20 @@ def explain(
     """
     change, failure, link = suspect.change, suspect.failure, suspect.link
     is_measured = suspect.decision is Decision.APPLY
+    mechanism = next((finding for finding in effects if not finding.cause.record.inferred), None)
+    refs = frozenset(w.ref for w in (*_list_changed(case, suspect), *filter(None, [failure.workload])))
+    named = [mechanism] if mechanism else [f for f in findings[:1] if str(f.object) in refs]
+    chosen = choose_error(case, refs, [cited for finding in named for cited in finding.evidence])
+    if not link and chosen and quotes_new_value(change, chosen.message):
+        link = "the error quotes the new value"
     doubt = _DOUBT_BY_RULE.get(suspect.rule) or suspect.doubt
     doubt = doubt or ("no request metric confirms the harm" if link else "only the timing links it to the failure")
     event = f"{change.description} at {change.at:%H:%M}Z"
     grounds = f"; {link}" if link else ""
     grounds += "" if is_measured or (link and not suspect.doubt) else f", but {doubt}"
-    mechanism = next((finding for finding in effects if not finding.cause.record.inferred), None)
     effect = f"; {mechanism.summary}" if mechanism else ""
     cause = "; ".join(filter(None, (event + grounds, *_list_notes(case, suspect)))) + effect
     explanation = f"{event}{change.author and f' by {change.author}'}{grounds}{effect}"
-    refs = frozenset(w.ref for w in (*_list_changed(case, suspect), *filter(None, [failure.workload])))
-    named = [mechanism] if mechanism else [f for f in findings[:1] if str(f.object) in refs]
-    chosen = choose_error(case, refs, [cited for finding in named for cited in finding.evidence])
     error = chosen.citation if chosen and chosen.citation.kind is CitationKind.LOG and not mechanism else None
     summary = f"{failure.describe()}, {'when' if is_measured else 'after' if link else 'possibly because'} {cause}"
     summary += f"; it logs: {extract_message(error.value, _MAX_QUOTE_LENGTH)}" if error else ""
@@ -70,7 +73,7 @@ def explain(
         workload=_choose_subject(case, suspect) if is_offer else None,
     )
     facts = {LAST_WORKING_STATE: "true"} if is_offer and suspect.decision is not Decision.NAME else {}
-    facts |= {FAILURE_LINK: link} if link and (is_offer or not is_measured) else {}
+    facts |= {FAILURE_LINK: link} if suspect.link and (is_offer or not is_measured) else {}
     facts |= finding.facts
     if change.kind is ChangeKind.JOB:
         job = change.main_edit.object

@@ -60,6 +60,7 @@ _USED_UP = {
 CREDENTIALS_REFUSED = "the pods that loaded the Secret cannot authenticate"
 _CREDENTIAL_CAUSES = (Cause.DATABASE_CREDENTIALS_INVALID, Cause.TLS_CERTIFICATE_INVALID)
 _WORD = re.compile(r"\w[\w./-]{2,}\w")
+_VALUE = re.compile(r"[\w./-]{2,}")
 _IN_QUOTES, _WHOLE_WORD = r"[\"'`]{}[\"'`]", r"(?<![\w.-]){}(?![\w-])"
 _HOST_OPTION = re.compile(r"(?:^|\s)(?:-h|--host)[ =]([a-z0-9-]+)(?!\S)")
 _RECENT_LINES, _MAX_MESSAGE_LENGTH = 50, 400
@@ -113,6 +114,16 @@ def iter_logged_links(case: Case, change: Change, path: Set[str], findings: Sequ
             yield Link.LOGGED, f"its pods have since used up {_USED_UP[finding.cause]}"
 
 
+def quotes_new_value(change: Change, message: str) -> bool:
+    """Return True if the message has a value that the change introduced. A short one must be in quotes."""
+    quoted = set(re.findall(_IN_QUOTES.format(f"({_VALUE.pattern})"), message))
+    for difference in (difference for edit in change.edits for difference in list_differences(edit)):
+        before, after = (set(_VALUE.findall(str(side))) for side in (difference.before, difference.after))
+        if _is_quoted(difference, message) or (isinstance(difference.after, str) and quoted & (after - before)):
+            return True
+    return False
+
+
 def iter_links(case: Case, change: Change, refs: Set[str], findings: Sequence[Finding]) -> Iterator[Observation]:
     """Yield each way in which the failure of these workloads names the changed object."""
     confident = [finding for finding in findings if not finding.coincides]
@@ -127,13 +138,19 @@ def iter_links(case: Case, change: Change, refs: Set[str], findings: Sequence[Fi
         for finding in (f for f in confident if not is_workload and refs & (reached | f.affected)):
             is_found = str(finding.object) == str(edit.object) and not finding.cause.record.inferred
             if is_found and not (is_new_client(case, edit) and str(edit.object) in refs):
-                yield Link.SYMPTOM, f"{edit.object.short_ref} has a fault ({finding.cause.label})"
+                yield Link.SYMPTOM, f"the fault ({finding.cause.label}) is in that {edit.object.kind}"
 
 
 def iter_neighbour_links(case: Case, change: Change, path: frozenset[str]) -> Iterator[Observation]:
     """Yield a link if a workload that was started or stopped can overload, lock or alter something on the path."""
-    for ref in sorted(list_used_workloads(case, change, path)):
-        yield Link.NEIGHBOUR, f"only the timing and what it shares with {ref} link them"
+    if (client := _find_client(case, change, path)) is None:
+        return
+    for ref in sorted(_list_callees(case, client) & path):
+        yield Link.NEIGHBOUR, f"only the timing and their common use of {ref} link them"
+    for ref in sorted(list_data_peers(case, change, path)):
+        own, other = (_list_claims(workload) | _list_secrets(workload) for workload in (client, case.by_ref[ref]))
+        shared = min(f"{kind.kind}/{name}" for kind, name in own & other)
+        yield Link.NEIGHBOUR, f"only the timing and {shared}, which {ref} also uses, link them"
 
 
 @cached_per_case

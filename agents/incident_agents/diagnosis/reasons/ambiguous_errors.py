@@ -50,7 +50,7 @@ def add_possible_causes(case: Case, finding: Finding) -> Finding:
     runner = _build_exec_command(case, quote, finding.facts.get("container", ""))
     check = entry["check"].format(exec=runner, object=shlex.quote(error.object if error and error.object else "PATH"))
     summary = f"{finding.summary}; possible causes: {', or '.join(entry['causes'])}{CONFIRMATION_SEPARATOR}{check}"
-    return replace(finding, summary=summary) if len(summary) <= _MAX_SUMMARY_LENGTH else finding
+    return replace(finding, summary=summary, check_command=check) if len(summary) <= _MAX_SUMMARY_LENGTH else finding
 
 
 def _hide_separator(text: str) -> str:

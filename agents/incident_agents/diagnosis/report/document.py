@@ -78,6 +78,10 @@ class Explanation(_Part):
     """What the failing requests or pods have in common: a route, a revision, a node or a zone."""
     command: str = ""
     """A read-only command whose output would confirm a suspected cause."""
+    reading: str = ""
+    """How to read the command's output."""
+    specifics: str = ""
+    """The Secret, key, revision or dependency to act on."""
 
 
 class Cause(_Part):

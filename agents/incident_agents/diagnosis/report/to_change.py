@@ -73,16 +73,21 @@ def to_change(case: Case, cause: Hypothesis, step: NextStep | None) -> ToChange 
 
 def add_location(step: NextStep | None, to_change: ToChange | None) -> NextStep | None:
     """Prefix the advice with the object to change, unless the advice already names it."""
+    location = describe_location(step, to_change)
+    return replace(step, text=f"{location}. {step.text}") if step and location else step
+
+
+def describe_location(step: NextStep | None, to_change: ToChange | None) -> str:
+    """Name the object to change, or return an empty string if the advice does."""
     if (
         step is None
         or to_change is None
         or re.search(rf"{to_change.object.kind}[ /]\S*{re.escape(to_change.object.name)}", step.text)
     ):
-        return step
+        return ""
     key = f", key {to_change.key}" if to_change.key else ""
     alias = f" (read as {to_change.read_as})" if to_change.read_as not in ("", to_change.key) else ""
-    location = f"The setting is in {to_change.object.kind} {to_change.object.name}{key}{alias}"
-    return replace(step, text=f"{location}. {step.text}")
+    return f"The setting is in {to_change.object.kind} {to_change.object.name}{key}{alias}"
 
 
 def _select_unique(candidates: Iterable[ToChange]) -> ToChange | None:

@@ -16,6 +16,7 @@ from incident_commander.cli.diagnose.words import VERDICTS, format_consequences
 from incident_commander.cli.render.text import format_datetime, to_printable
 from incident_commander.history.words._explanation import list_explanation_rows
 from incident_commander.history.words.markdown import escape_markdown, format_code
+from incident_commander.history.words.text import join_sentences
 
 
 def report_markdown(report: Report) -> str:
@@ -28,6 +29,8 @@ def _render_explanation(hypothesis: Hypothesis) -> Iterator[str]:
         yield from (f"{label}: {escape_markdown(text)}", "")
     if command := read_confirming_command(hypothesis):
         yield from (f"Check with: {format_code(command, len(command))}", "")
+        if hypothesis.explanation and hypothesis.explanation.reading:
+            yield from (escape_markdown(join_sentences([hypothesis.explanation.reading])), "")
 
 
 def _render_lines(report: Report) -> Iterator[str]:

@@ -33,7 +33,7 @@ from incident_commander.evidence.structured import truncate_middle
 from incident_commander.history.words._explanation import list_explanation_rows
 from incident_commander.history.words.advice import format_advice
 from incident_commander.history.words.citations import describe_source, find_error, quote_error
-from incident_commander.history.words.text import shorten_clauses
+from incident_commander.history.words.text import join_sentences, shorten_clauses
 
 _STYLE = {
     Verdict.CAUSE_FOUND: "bold red",
@@ -117,6 +117,8 @@ def _render_verdict(report: Report, *, wide: bool = False) -> Iterator[Renderabl
         yield Text.assemble(("Next: ", "bold yellow"), styled(step.text))
         if step.command:
             yield _render_command(step.command)
+        if first.to_change is None and first.cause.explanation and first.cause.explanation.specifics:
+            yield styled(join_sentences([first.cause.explanation.specifics]))
     if first.avoid:
         yield Text.assemble(("Avoid: ", "bold yellow"), styled(_strip_namespace(first.avoid, report)))
     if wide and first.owner:
@@ -129,6 +131,8 @@ def _render_explanation(hypothesis: Hypothesis, shown: str) -> Iterator[Text]:
     if (command := read_confirming_command(hypothesis)) not in shown:
         yield Text("Check with:", style="bold yellow")
         yield _render_command(command)
+        if hypothesis.explanation and hypothesis.explanation.reading:
+            yield styled(join_sentences([hypothesis.explanation.reading]))
 
 
 def _render_command(command: str) -> Text:
@@ -199,7 +203,7 @@ def _render_other_causes(report: Report) -> Iterator[RenderableType]:
         location = f" in {other.object}" if other.object else ""
         text = _strip_namespace(f"{other.cause}{location}: {read_summary(other)}", report)
         label = f"Also {label.lower()}" if report.roots else label
-        yield Text.assemble((f"{label}: ", "bold yellow"), styled(text, limit=_MAX_VALUE_LENGTH))
+        yield Text.assemble((f"{label}: ", "bold yellow"), styled(shorten_clauses(text, _MAX_SUMMARY_LENGTH)))
         if other.explanation and other.explanation.certainty is Certainty.REFUTED:
             yield styled(f"  {other.explanation.link}", "dim")
         yield from (styled(f"  {check}: {check.message}", "dim") for check in other.checks or () if not check.passed)
@@ -230,6 +234,4 @@ def _render_footer(report: Report) -> Iterator[RenderableType]:
         if sources
         else ""
     )
-    passed = [check.name for root in report.roots[:1] for check in root.cause.checks or () if check.passed]
-    tally = f" Passed {len(passed)} of 4 checks." if passed else ""
-    yield styled(f"-o wide shows details.{tally}{caveat}", "dim")
+    yield styled(f"-o wide shows details.{caveat}", "dim")

@@ -1,4 +1,4 @@
-"""Describe links for users. A text about peers has the Incident's own data and a count, and never their names."""
+"""Describe links for users. Peers in other namespaces are only counted, and never named."""
 
 from __future__ import annotations
 
@@ -14,17 +14,23 @@ from incident_commander.api.statement import Hypothesis
 from incident_commander.api.stored_text import read_brief
 from incident_commander.coordinator._relations.failure import Failure, find_specific_cause, get_onset
 from incident_commander.evidence._workloads.calls import parse_service_host
+from incident_commander.evidence.collect.gaps import format_names
 from incident_commander.history.attention import list_revert_commands
 from incident_commander.history.words.plans import describe_step
 from incident_commander.history.words.text import format_count, shorten_clauses
 
 _MAX_CAUSE_LENGTH, _MAX_PLAN_LENGTH, _MAX_SUSPECT_LENGTH = 240, 200, 300
+_MAX_NAMES = 2
 
 
 def describe_coincidence(failure: Failure, peers: Sequence[Failure]) -> str:
     """State that other workloads began failing too, without suspecting anything."""
-    others = format_count(len({peer.workload for peer in peers}), "other workload")
-    return f"{others} also began failing at about {failure.started_at:%H:%M} UTC, but only the timing links them"
+    local = sorted({peer.workload for peer in peers if peer.namespace == failure.namespace})
+    foreign = {peer.workload for peer in peers}.difference(local)
+    elsewhere = f"{len(foreign)} outside this namespace, see `kubectl incident list -A`" if foreign else ""
+    names = " and ".join(filter(None, (format_names(local, _MAX_NAMES), elsewhere)))
+    others, time = format_count(len(local) + len(foreign), "other workload"), f"{failure.started_at:%H:%M} UTC"
+    return f"{others} also began failing at about {time} ({names}), but only the timing links them"
 
 
 def describe_shared_cause(failure: Failure, peers: Sequence[Failure]) -> str:

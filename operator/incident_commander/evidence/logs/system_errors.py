@@ -59,6 +59,8 @@ _OPERATION = compile_lazily(
     re.IGNORECASE,
 )
 _OBJECT = compile_lazily(r"(?<![\w/:])\.{0,2}/[\w.@+/-]+|(?:\b\d{1,3}(?:\.\d{1,3}){3}|\[[\da-f:]+\]|(?<= )):\d{1,5}\b")
+_OWN_PATH = compile_lazily(r"(?:\] [\w -]+:|: [\w -]+, \w+) '/")
+"""Python and Node.js put the path after the errno's text. An earlier path, such as a request's, is only context."""
 _PSEUDO_FILES = {"/dev/shm": "shm", "/sys/fs/cgroup": "cgroup", "/sys/fs/bpf": "bpf", "/proc/sys": "privilege"}  # noqa: S108
 _MAX_DISTANCE = 200
 """How many characters from the errno the operation and object are searched."""
@@ -88,7 +90,8 @@ def parse_system_error(message: str) -> SystemCallError | None:
     earlier, later = (list(_OPERATION.finditer(_ERRNO.sub("", _OBJECT.sub("", text)))) for text in (before, after))
     is_node_style = errno[0] == errno.lastgroup and after.startswith(":")
     operation = next(iter(later + earlier[::-1] if is_node_style else earlier[::-1] + later), None)
-    target = next(iter(_OBJECT.findall(before)[::-1] + _OBJECT.findall(after)), "")
+    leading = [] if _OWN_PATH.match(after) else _OBJECT.findall(before)[::-1]
+    target = next(iter(leading + _OBJECT.findall(after)), "")
     family = str(operation.lastgroup) if operation else "file"
     if family == "file":
         family = next((kind for path, kind in _PSEUDO_FILES.items() if f"{target}/".startswith(f"{path}/")), family)

@@ -33,6 +33,10 @@ def confine_to_namespaces(diagnosis: Diagnosis, namespaces: Collection[str | Non
         if explanation := hypothesis.explanation:
             error = None if explanation.error in foreign else explanation.error
             link, scope = (_hide_quotes(text, quotes)[:256] for text in (explanation.link, explanation.scope))
+            if any(citation in foreign for citation in (explanation.error, *hypothesis.evidence)):
+                explanation = explanation.model_copy(update={"specifics": ""})
+            if _hide_quotes(explanation.command, quotes) != explanation.command:
+                explanation = explanation.model_copy(update={"command": "", "reading": ""})
             update["explanation"] = explanation.model_copy(update={"error": error, "link": link, "scope": scope})
         hypotheses.append(hypothesis.model_copy(update=update))
     return diagnosis.model_copy(update={"hypotheses": hypotheses})

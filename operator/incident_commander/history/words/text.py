@@ -64,7 +64,10 @@ def shorten_clauses(text: str, limit: int) -> str:
         return text
     ends = [match.start() for match in re.finditer(r"[.;] ", text[:limit])]
     end = max((end for end in ends if text.count("`", 0, end) % 2 == 0), default=0)
-    return f"{text[:end]}." if end >= limit // 4 else f"{text[: limit - 1].rsplit(' ', 1)[0]}…"
+    if end >= limit // 4:
+        return f"{text[:end]}."
+    words = text[: limit - 1].rsplit(" ", 1)[0]
+    return f"{words.rpartition('`')[0] if words.count('`') % 2 else words}…"  # Part of a command may do harm.
 
 
 def format_time_of_day(value: datetime) -> str:

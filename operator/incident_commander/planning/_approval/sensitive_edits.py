@@ -102,7 +102,7 @@ def _classify(context: Sequence[str], change: ValueChange, services: Sequence[Ob
     hosts |= {re.split(r"[\s=]", value)[-1].strip("\"',;") for value in (change.old, change.new)} & by_name.keys()
     is_database_setting = _DATABASE.search(text) and (hosts or _LOCATION.search(_split_words(change.key)))
     if is_database_setting or any(is_database_service(by_name[host]) for host in hosts & by_name.keys()):
-        return "a database address"
+        return "a database port" if not hosts and name.endswith("port") else "a database address"
     if any(not fields.mapping(by_name[host], "spec", "selector") if host in by_name else "." in host for host in hosts):
         return "an external address"
     return "an external address" if "region" in name.split() or _DOMAIN.search(f"{change.old} {change.new}") else None

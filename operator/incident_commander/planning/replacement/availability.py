@@ -46,8 +46,9 @@ def find_floor_shortfall(
     floor = -(-disruption.desired * percent // 100)
     if not disruption.takes_ready_pods or disruption.remaining >= floor:
         return None
+    owner = "the workload" if step.target.kind == "Pod" else step.target
     return Shortfall(
-        f"the fix may leave {disruption.remaining} of {disruption.desired} pods of {step.target} ready, "
+        f"the fix may leave {disruption.remaining} of {disruption.desired} pods of {owner} ready, "
         f"but the policy requires {floor} ({percent} %, {MIN_HEALTHY_SETTING})",
         disruption.remaining,
         disruption.retry_at,

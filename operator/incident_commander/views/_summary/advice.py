@@ -128,7 +128,29 @@ def suggest_confirmation(subject: Subject) -> str:
     if subject.suspect is None or not (command := read_confirming_command(subject.suspect)):
         return ""
     is_confirmed = read_certainty(subject.suspect) is Certainty.CONFIRMED
-    return f"to {'narrow down' if is_confirmed else 'confirm'} the cause, run `{command}`"
+    request = f"to {'narrow down' if is_confirmed else 'confirm'} the cause, run `{command}`"
+    explanation = subject.suspect.explanation
+    return f"{request}: {explanation.reading}" if explanation and explanation.reading else request
+
+
+def get_specifics(subject: Subject) -> str:
+    """Return the names that the advice lacks, unless a fix may have made them outdated."""
+    explanation = subject.lead.explanation if subject.lead else None
+    return explanation.specifics if explanation and not subject.incident.status.execution.attempts else ""
+
+
+def describe_remaining_edit(subject: Subject) -> str:
+    """Warn if the plan rolls a workload back, and leaves the suspected edit of another object in place."""
+    plan, change = subject.incident.status.plan, subject.other_change
+    if plan is None or change is None or any(step.action is not ActionName.ROLLBACK_ROLLOUT for step in plan.steps):
+        return ""
+    edited, command = change.facts.get("editedObjects"), change.facts.get("revertCommand")
+    if not (edited and command) or "releasedWorkloads" in change.facts:
+        return ""
+    return (
+        f"the rollback restores only the pod template, and leaves {edited} as it is. "
+        f"If that edit is the cause, revert it instead: `{command}`"
+    )
 
 
 def suggest_inspection(subject: Subject, ref: TargetRef | None) -> str:

@@ -16,6 +16,7 @@ from incident_commander.views._summary.advice import (
     advise_on,
     describe_revert_effects,
     format_reverts,
+    get_specifics,
     list_open_reverts,
     list_tasks,
     suggest_confirmation,
@@ -50,6 +51,7 @@ def iter_options(step: NextStep, facts: Facts, subject: Subject) -> Iterator[str
     incident = subject.incident
     if step in _STEPS_ON_SUSPECT:
         yield suggest_confirmation(subject)
+        yield get_specifics(subject)
     if facts.stage is not Stage.CLOSED:
         yield from list_tasks(incident)[step is NextStep.FOLLOW_UP :]
     if facts.stage in Stage.MANUAL | Stage.SHARED_CAUSE | Stage.UNAPPLIED:

@@ -21,6 +21,7 @@ from incident_commander.history.words.git import describe_delivery, describe_git
 from incident_commander.history.words.text import join_sentences
 from incident_commander.views._summary.advice import (
     advise_on,
+    describe_remaining_edit,
     describe_revert_effects,
     find_next_remedy,
     find_remainder,
@@ -28,6 +29,7 @@ from incident_commander.views._summary.advice import (
     format_kubectl,
     format_reverts,
     get_runbook_advice,
+    get_specifics,
     list_open_reverts,
     list_tasks,
     suggest_confirmation,
@@ -76,6 +78,7 @@ def _decide(subject: Subject) -> list[str]:
         sentences.append(f"the stored decision by {decision.approver} is for another plan, and is ignored")
     return [
         *sentences,
+        describe_remaining_edit(subject),
         _describe_caution(subject),
         f"this fix is {MANUAL_UNDO_NOTE}" if plan.has_manual_undo else "",
         _describe_delivery(subject),
@@ -127,7 +130,7 @@ def _apply_plan(subject: Subject) -> list[str]:
         sentences = _revert_cause(subject)
     else:
         sentences = ["apply the plan manually", _show_diff(subject)]
-    return [*sentences, _describe_caution(subject)]
+    return [*sentences, describe_remaining_edit(subject), _describe_caution(subject)]
 
 
 def _show_diff(subject: Subject) -> str:
@@ -176,6 +179,7 @@ def _fix_cause(subject: Subject) -> list[str]:
         confirmation if confirmation and not is_repeated else caution,
         affected and f"check {affected} before you fix the Job, whose unfinished run may have broken it",
         *advice,
+        get_specifics(subject),
         "skip what the proposed fix already tried" if has_changes(subject.incident) else "",
         "the cause is in another namespace, so involve its owners" if is_foreign else "",
     ]
@@ -198,7 +202,7 @@ def _inspect(subject: Subject) -> list[str]:
     brief = next((read_brief(h) for h in incident.status.hypotheses if h.cause is Cause.UNKNOWN), None)
     advice, ref = (brief.advice, brief.suspect) if brief else ("", None)
     inspection = suggest_inspection(subject, ref or incident.spec.target_ref)
-    return [mark_commands(advice), "" if mentions_command(advice) else inspection]
+    return [mark_commands(advice), "" if mentions_command(advice) else inspection, get_specifics(subject)]
 
 
 _WORDINGS: dict[NextStep, Callable[[Subject], list[str]]] = {
