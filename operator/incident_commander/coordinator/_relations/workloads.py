@@ -104,7 +104,7 @@ async def read_workloads(cluster: Cluster) -> list[Workload]:
 
 
 async def read_unready_peers(
-    cluster: Cluster, workloads: Sequence[Workload], diagnosed: Collection[str]
+    cluster: Cluster, workloads: Sequence[Workload], diagnosed: Collection[str] = ()
 ) -> AsyncIterator[Failure]:
     """Yield each workload that lost all ready pods, once per mode and possible onset. Raises ``ClusterError``.
 
