@@ -93,6 +93,20 @@ async def test_the_page_for_a_lost_node_does_not_cover_errors_that_begin_much_la
     assert await site.run(300, lambda: bool(site.pages)), site.list_messages()
 
 
+@pytest.mark.parametrize(("seconds", "pages"), [(30, 0), (290, 1)])
+async def test_a_smaller_failure_during_verification_pages_although_its_alert_never_resolved(seconds, pages):
+    site = Site(window="1h")
+    await site.run(660)
+    site.web.roll_out(tag="bad-1")
+    await site.reach(Phase.VERIFYING)
+    await site.run(180)
+    site.fail_requests(0.15)
+    await site.run(seconds)
+    site.fail_requests(0)
+    await site.run(300 - seconds)
+    assert (len(site.pages), site.list_actions()) == (pages, ["RollbackRollout"]), site.list_messages()
+
+
 async def verify_rollback_under_firing_alert():
     site = Site(window="1h")
     await site.run(660)

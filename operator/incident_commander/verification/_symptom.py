@@ -162,7 +162,10 @@ def find_new_failure(
     firing_since = {alert.fingerprint: alert.starts_at for alert in alerts if alert.status is AlertStatus.FIRING}
     failures = []
     for symptom in symptoms:
-        if symptom.step is None or not (symptom.quantity.is_service_level and symptom.is_ongoing(now)):
+        if symptom.step is None or not symptom.quantity.is_service_level:
+            continue
+        relapsed_at = _date_relapse(symptom, times.written_at)
+        if not (relapsed_at or symptom.is_ongoing(now)):
             continue
         if (recovery := _assess(symptom, times, now)) is None:
             is_new, message = symptom.step.first_bad_at > times.written_at.timestamp(), symptom.describe()
@@ -170,7 +173,10 @@ def find_new_failure(
             is_bad, message = recovery.course not in (Course.RECOVERED, Course.UNKNOWN), recovery.message
             is_new = is_bad and Course.RECOVERED in _list_earlier_courses(symptom, times, now)
         if is_new:
-            is_overdue = times.written_at < firing_since.get(symptom.fingerprint, now) <= now - _MAX_SILENT_TIME
+            alerted_at = firing_since.get(symptom.fingerprint, now)
+            if alerted_at <= times.written_at:  # An alert with a long range fires throughout.
+                alerted_at = relapsed_at or now
+            is_overdue = alerted_at <= now - _MAX_SILENT_TIME
             is_overdue = is_overdue and not _may_yet_fail_fix(symptom, times, now)
             is_overdue = is_overdue or (recovery is None and _began_with_fix(symptom, times, now))
             is_outage = recovery is None and _is_steady_outage(symptom, times, now)
@@ -179,6 +185,15 @@ def find_new_failure(
             is_overdue = (times.delivered_at or now) <= now - _MAX_SILENT_TIME
             failures.append(NewFailure(f"requests get client errors (4xx) after the fix: {message}", is_overdue))
     return max(failures, key=lambda failure: (failure.is_overdue, failure.is_outage), default=None)
+
+
+def _date_relapse(symptom: Symptom, written_at: datetime) -> datetime | None:
+    """Return when a series that breaches its threshold was last within it, if that was after the write."""
+    if (limit := symptom.threshold) is None:
+        return None
+    normal_at = max((at for at, value in symptom.points if symptom.sign * (value - limit) <= 0), default=0.0)
+    has_relapsed = written_at.timestamp() < normal_at < symptom.points[-1][0]
+    return datetime.fromtimestamp(normal_at, written_at.tzinfo) if has_relapsed else None
 
 
 def _may_yet_fail_fix(symptom: Symptom, times: FixTimes, now: datetime) -> bool:
