@@ -121,6 +121,15 @@ async def test_an_overload_after_a_rollback_does_not_bring_the_release_back(moni
     assert reason in status.verification.message
 
 
+async def test_a_small_rise_that_saturates_the_pods_does_not_bring_the_release_back():
+    site = Site()
+    after_write(site, 0, lambda: site.rates.update(api=37))
+    status = await site.release_flaky_api()
+    assert (status.execution.attempts[0].outcome, "the traffic of" in status.message) == ("Applied", True), (
+        status.message
+    )
+
+
 async def test_a_drain_during_the_rollout_does_not_bring_the_release_back():
     site = Site()
     for seconds in (70, 80):

@@ -17,6 +17,8 @@ from incident_commander.verification._service.harm import LOOKBACK, MIN_LOAD_GRO
 
 _PERIOD, _STEP = timedelta(minutes=1), timedelta(seconds=30)
 _MIN_DEVIATIONS, _MIN_REQUESTS = 4, 10
+_MIN_GROWTH_AFTER_REVERT = 1.1
+"""A small rise saturates busy pods, which is likelier than harm from a state that has served before."""
 _RETRY_MARGIN = 0.9
 """Retries raise the rate of requests, but not that of successes. This factor allows for noise in the latter."""
 
@@ -52,7 +54,9 @@ def measure_alert_traffic(symptom: Symptom, written_at: datetime) -> list[Traffi
     ]
 
 
-def find_demand_changes(workload: str, traffic: Sequence[Traffic], written_at: datetime) -> Iterator[Doubt]:
+def find_demand_changes(
+    workload: str, traffic: Sequence[Traffic], written_at: datetime, *, is_revert: bool = False
+) -> Iterator[Doubt]:
     """Yield a doubt for each effect of a lasting rise or fall in traffic since the write."""
     before = [period for period in traffic if period.end <= written_at.timestamp()]
     newest_first = traffic[len(before) :][::-1]
@@ -60,7 +64,8 @@ def find_demand_changes(workload: str, traffic: Sequence[Traffic], written_at: d
         return
     old, new, peak = before[-1], newest_first[0], max(period.rate for period in before)
     rates = f"from {old.rate:,.1f} to {new.rate:,.1f} requests/s"
-    risen = list(takewhile(lambda period: _exceeds(period.rate, peak), newest_first))
+    growth = _MIN_GROWTH_AFTER_REVERT if is_revert else MIN_LOAD_GROWTH
+    risen = list(takewhile(lambda period: _exceeds(period.rate, peak, growth), newest_first))
     if risen and peak and new.success_rate >= _RETRY_MARGIN * old.success_rate:
         yield Doubt(workload, Trend.WORSE, f"the traffic of {workload} rose {rates}", risen[-1].start)
     fallen = list(takewhile(lambda period: _exceeds(old.rate, period.rate), newest_first))
@@ -80,6 +85,6 @@ def has_grown(traffic: Sequence[Traffic], written_at: datetime) -> bool:
     return bool(before) and _exceeds(traffic[-1].rate, before[-1].rate)
 
 
-def _exceeds(high: float, low: float) -> bool:
+def _exceeds(high: float, low: float, factor: float = MIN_LOAD_GROWTH) -> bool:
     """Compare two rates, allowing for the chance variation in a minute of independent requests."""
-    return high > max(MIN_LOAD_GROWTH * low, low + _MIN_DEVIATIONS * math.sqrt((high + low) / _PERIOD.seconds))
+    return high > max(factor * low, low + _MIN_DEVIATIONS * math.sqrt((high + low) / _PERIOD.seconds))

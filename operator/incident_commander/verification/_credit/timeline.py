@@ -72,7 +72,8 @@ class Timeline:
             return []
         # A fix of one workload may relieve another through calls that no setting shows.
         is_own = self.fix.workloads == {workload}
-        return [d for d in find_demand_changes(workload, traffic, self.fix.at) if is_own or d.trend is Trend.WORSE]
+        doubts = find_demand_changes(workload, traffic, self.fix.at, is_revert=self.load is Load.RESTORED)
+        return [doubt for doubt in doubts if is_own or doubt.trend is Trend.WORSE]
 
     def find_owners(self, workload: str, steps: Sequence[ServiceStep], now: datetime) -> Owners:
         """Attribute the present failure and the present recovery. One step of its own is enough for the fix.
