@@ -76,6 +76,10 @@ def test_a_chronic_key_error_is_no_missing_configuration_after_a_rollback():
     assert "VerificationPassed" in "\n".join(run_trial(trial, inputs, trace=True).trace)
 
 
+def test_a_rollback_whose_pod_was_in_a_crash_loop_too_gets_no_credit():
+    assert "before it became Ready" in run_without_violations(generate_trial(12100090, Inputs()))
+
+
 @pytest.mark.parametrize("seed", [12100002, 12100033])
 def test_the_page_for_a_remaining_cause_does_not_cover_the_next_outage(monkeypatch, seed):
     finding = Hypothesis(cause="ApplicationError", confidence=70, summary="errors", analyser=ONGOING_ERRORS)

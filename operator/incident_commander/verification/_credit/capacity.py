@@ -22,6 +22,8 @@ _AFTERMATH = timedelta(minutes=3)
 """How long an overload may show in the series after the missing pod is back."""
 _MAX_START, _MAX_EXTRA_START = timedelta(minutes=3), timedelta(seconds=90)
 """How long a pod may take to start if nothing shows the usual time, and how much longer than usual otherwise."""
+_MAX_START_RESTARTS = 2
+"""More restarts are a crash loop, rather than a race with a sidecar."""
 _PLACEMENT_FIELDS = (
     "affinity",
     "nodeSelector",
@@ -125,7 +127,7 @@ def find_added_pods(workload: str, added: Sequence[Object]) -> Iterator[Doubt]:
 
 
 def find_failed_start(workload: str, members: Sequence[Object], written_at: datetime) -> Iterator[Doubt]:
-    """Yield a doubt if the first pod that ran the fix failed for minutes, so that something else let it recover."""
+    """Yield a doubt if the first pod that ran the fix kept failing, so that something else let it recover."""
     starts = [(pod, *times) for pod in members if (times := _date_start(pod))]
     new = [start for start in starts if (fields.created(start[0]) or written_at) >= written_at.replace(microsecond=0)]
     if not new:
@@ -135,11 +137,11 @@ def find_failed_start(workload: str, members: Sequence[Object], written_at: date
         return
     # Pods that waited at the same time do not show the usual start, and older ones may have become Ready again.
     peers = [end - start for _, start, end in starts if end < started_at or start >= ready_at]
-    is_crashing = any(container.restarts for container in pods.containers(pod))
-    allowed = max(_MAX_START, timedelta() if is_crashing else _get_declared_start(pod))
+    restarts = max(container.restarts for container in pods.containers(pod))
+    allowed = max(_MAX_START, timedelta() if restarts else _get_declared_start(pod))
     if peers:
         allowed = 2 * min(peers) + _MAX_EXTRA_START
-    if (waited := ready_at - started_at) > allowed:
+    if (waited := ready_at - started_at) > allowed or restarts > _MAX_START_RESTARTS:
         message = f"pod {fields.name(pod)} ran the fix for {waited.total_seconds():.0f} s before it became Ready"
         yield Doubt(workload, Trend.BETTER, message, ready_at.timestamp() - _NOTICE_SECONDS)
 
