@@ -102,3 +102,16 @@ async def test_an_unusable_runbook_reports_why_in_its_status_and_on_the_incident
     status = await worker.stall()
     assert [entry.reason for entry in status.rejected_plans] == ["InvalidRunbook"]
     assert condition["message"] in status.message
+
+
+async def test_added_workers_stay_although_they_crash_like_the_others():
+    class CrashingWorker(Worker):
+        def _start(self, container):
+            return Behaviour(exit_after=1.0)
+
+    worker = CrashingWorker(is_pinned=True, action="ScaleWorkload", parameters={"addReplicas": "2"})
+    worker.age = 900.0
+    await worker.wait(900)
+    [status] = [incident.status for incident in worker.system.incidents()]
+    assert [attempt.outcome for attempt in status.execution.attempts] == ["Applied"], status.message
+    assert status.phase is Phase.ESCALATED

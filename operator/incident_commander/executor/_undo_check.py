@@ -143,10 +143,14 @@ def _assess_support(plan: Plan, verification: Verification, signals: Signal, pod
 
 
 def _cannot_work(plan: Plan, pods: WorkloadState) -> bool:
-    """Return True if the added or larger pods are no capacity. Unready replicas may only be overloaded or waiting."""
+    """Return True if the added or larger pods are no capacity. Unready replicas may only be overloaded or waiting.
+
+    Crashing replicas make way for a diagnosed fix. A standing Runbook has none, and its backlog outlasts the crashes.
+    """
     if pods.updated_serving or pods.seconds_until_crash:
         return False
-    return any(step.changes_pod_template for step in plan.steps) or pods.failure not in ("NotReady", NOT_STARTED)
+    may_start = plan.is_standing_fix or pods.failure in ("NotReady", NOT_STARTED)
+    return any(step.changes_pod_template for step in plan.steps) or not may_start
 
 
 def _assess_destination(change: StateChange) -> Destination:

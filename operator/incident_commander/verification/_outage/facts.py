@@ -216,7 +216,7 @@ class Support(Flag):
     POSSIBLE = auto()
     """A diagnosis supports it, or verification has not judged it."""
     CAPACITY = auto()
-    """It only added replicas, CPU or memory, its pods can run, and the symptom lasts."""
+    """It only added replicas, CPU or memory, its pods may yet run, and the symptom lasts."""
     NONE = auto()
     """It is a proposed fix that verification has failed, or has passed before its author withdrew it."""
 
