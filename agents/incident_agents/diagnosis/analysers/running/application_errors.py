@@ -288,14 +288,23 @@ def _build_finding(case: Case, workload: Workload, logged: _LoggedError, node: s
 
 
 def _find_responsible_workload(case: Case, workload: Workload, error: KnownError) -> Workload | None:
-    """Return the database or sibling component that must be fixed when this workload only reports its error."""
+    """Return the database, client or sibling that must be fixed when this workload only reports its error."""
     if error.whose:
         siblings = (
             w for w in case.workloads if w.namespace == workload.namespace and error.whose in build_search_text(case, w)
         )
         return next((w for w in siblings if w is not workload), None) if error.whose not in workload.name else None
+    if error.rollback and stores.detect_datastore(workload):
+        return _find_only_client(case, workload)
     if not error.at_store or stores.detect_datastore(workload) == error.system:
         return None
     return next(
         (store for _, store in stores.find_used_datastores(case, workload, error.system) if store is not None), None
     )
+
+
+def _find_only_client(case: Case, store: Workload) -> Workload | None:
+    """Return the datastore's only client, or else its only recently released one. It logs their bad statements."""
+    clients = [w for w in case.workloads if store.ref in build_call_graph(case)[w.ref] and w.ready]
+    suspects = clients if len(clients) == 1 else [client for client in clients if client.recent_rollout]
+    return suspects[0] if len(suspects) == 1 else None
