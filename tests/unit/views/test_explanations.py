@@ -16,6 +16,7 @@ from incident_commander.api._approval_reason import format_approval_reason
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Phase
 from incident_commander.api.plan import ActionName, FieldValue, Op, Operation
+from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Brief, Certainty, Diagnosis, Explanation, Hypothesis
 from incident_commander.cli.diagnose import terminal
 from incident_commander.cli.diagnose.markdown import report_markdown
@@ -167,3 +168,9 @@ def test_a_rollback_names_the_suspected_edit_that_it_leaves() -> None:
     edit = explain().model_copy(update={"cause": Cause.HARMFUL_CHANGE, "facts": facts})
     step = summarise(incident(Phase.AWAITING_APPROVAL, hypotheses=[explain(), edit])).next
     assert all(value in step for value in facts.values()), step
+
+
+def test_a_page_for_a_shared_cause_quotes_the_workloads_own_error() -> None:
+    unknown = explain(Certainty.NOT_IDENTIFIED, error=ERROR).model_copy(update={"cause": Cause.UNKNOWN})
+    cause = summarise(escalate(unknown, Reason.SHARED_CAUSE, message="Suspected shared cause: DNS")).cause
+    assert ("shared cause" in cause, "NoSuchColumn" in cause) == (True, True)

@@ -56,7 +56,9 @@ def _describe_diagnosis(subject: Subject) -> list[str]:
     if subject.has_shared_cause:
         planned = find_condition(status.conditions, ConditionType.PLANNED)
         shared = strip_shared_cause_advice(planned.message if planned else status.message)
-        return [shared, *(_explain(incident, suspect, "second suspect") if suspect else ())]
+        if suspect is not None:
+            return [shared, *_explain(incident, suspect, "second suspect")]
+        return [shared, _describe_error(subject.lead, [shared]) if subject.lead else ""]
     if alerts and incident.spec.target_ref is None and not any(map(is_measured, alerts)):
         return ["the alert's query failed or returned no data, so its data source may be down"]
     if suspect is not None:
