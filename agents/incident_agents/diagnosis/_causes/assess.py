@@ -119,8 +119,9 @@ def _has_fitting_rival(case: Case, finding: Finding, rivals: Sequence[Finding]) 
 
 def assess_rival(finding: Finding, ranked: Sequence[Finding]) -> Rival:
     """Return the best other explanation, now that the findings are ranked."""
-    if (earlier := get_facts(finding).rival) is Rival.FITTING:
-        return earlier
+    facts = get_facts(finding)
+    if facts.rival is Rival.FITTING and (finding.refuted or finding.confidence >= CONFIDENCE_THRESHOLD):
+        return facts.rival
     if finding.confidence < CONFIDENCE_THRESHOLD:
         return Rival.BETTER
     others = (f for f in ranked if f.key != finding.key and not f.coincides and f.affected & finding.affected)
