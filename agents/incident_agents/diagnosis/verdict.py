@@ -6,6 +6,7 @@ import enum
 from collections.abc import Sequence
 
 from incident_agents.diagnosis._failure.failure import find_failure
+from incident_agents.diagnosis._failure.usual import describe_usual_failures
 from incident_agents.diagnosis._failure.visible import find_visible_failure
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.complaints.lead import find_lead
@@ -87,7 +88,7 @@ def decide_fallback_verdict(
 
 def _format_benign_notes(case: Case) -> str:
     """Return a suffix for a Healthy summary that explains harmless alerts, log errors and object states."""
-    notes = list_explanations(case)
+    notes = [*describe_usual_failures(case), *list_explanations(case)]
     if worst := find_worst_failing(case):
         error = extract_message(worst[1].citations[0].value, 160)
         notes.insert(0, f"{worst[0].ref} logs errors with no visible impact ({error})")

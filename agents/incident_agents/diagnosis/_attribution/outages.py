@@ -118,6 +118,11 @@ def find_unalerted_outages(case: Case) -> Iterator[Outage]:
     )
 
 
+def list_outages(case: Case) -> list[Outage]:
+    """Return every measured outage, whether or not an alert covers it."""
+    return [*find_outages(case), *find_unalerted_outages(case)]
+
+
 def _only_lingers(case: Case, reading: Reading) -> bool:
     """Return True if the workload's current pods are normal. Deleted pods' series outlast them by a rate's range."""
     symptom, workload = reading.symptom, case.by_ref.get(reading.subject)

@@ -112,6 +112,7 @@ def _rank_message(case: Case, message: Message, failed: FailedRequests) -> tuple
         -round(abs(math.log2(ratio))) if ratio else -math.inf,
         is_exception + states_reason(line),
         get_severity(line),
+        len(message.seen.times),
     )
 
 

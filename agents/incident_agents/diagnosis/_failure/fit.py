@@ -9,7 +9,12 @@ from collections.abc import Sequence
 
 from incident_agents.diagnosis._attribution.outages import find_outages
 from incident_agents.diagnosis._failure.messages import Message, find_start, is_state, list_messages, names_dependency
-from incident_agents.diagnosis._failure.requests import FailedRequests, count_failed_requests, is_working
+from incident_agents.diagnosis._failure.requests import (
+    FailedRequests,
+    count_failed_requests,
+    has_failing_log,
+    is_working,
+)
 from incident_agents.diagnosis._failure.steady import (
     find_linked_workloads,
     find_logged_onset,
@@ -24,6 +29,7 @@ from incident_agents.diagnosis._failure.timing import (
     is_quiet,
     limit_baseline,
 )
+from incident_agents.diagnosis._failure.usual import find_usual_responses, predates_releases
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.onset import MAX_ALERT_DELAY
 from incident_agents.diagnosis.symptoms.rejected_requests import find_rejected_requests
@@ -34,16 +40,14 @@ from incident_commander.evidence._causes.facts import FITS, Fit
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs._errors import get_severity, parse_http_status
-from incident_commander.evidence.logs._rates import Trend, mask_variables
+from incident_commander.evidence.logs._rates import MAX_RATE_FACTOR, Trend, mask_variables
 from incident_commander.evidence.trim import event_time
 
 _UNDECIDED = Fit.RATE | Fit.UNKNOWN | Fit.WEAK
-_MAX_RATE_FACTOR = 3
-"""Retries and sampling make an error up to this much more or less frequent than the requests that it fails."""
 _MAX_LEAD_SECONDS, _MAX_LAG_SECONDS = 120, 30
 _MIN_QUIET_SECONDS, _MIN_QUIET_INTERVALS = 120, 5
 """How long a log must have been without a rare error, for its first occurrence to be a beginning."""
-_SAME_REQUEST_SECONDS, _MAX_FIRST_ERROR_LEAD_SECONDS = 0.1, 5
+_SAME_REQUEST_SECONDS, _MAX_SKEW_SECONDS, _MAX_FIRST_ERROR_LEAD_SECONDS = 0.1, 0.5, 5
 _MIN_ACCOMPANIED_RATIO, _MIN_REPEATS = 0.8, 5
 _TERM, _MIN_SHARED_TERMS = re.compile(r"[A-Za-z]{3,}"), 0.8
 
@@ -145,20 +149,25 @@ def _drop_coincidences(
 
 def _assess_message(case: Case, message: Message) -> Fit:
     workload = message.workload
+    if message.line in find_usual_responses(case, workload):
+        return Fit.BACKGROUND
     if case.list_unhealthy_pods(workload):
         return _compare_pods(case, message)
     if (failed := count_failed_requests(case, workload)) is not None:
         return _compare_with_requests(case, message, failed)
+    return _compare_with_past(case, message)
+
+
+def _compare_with_past(case: Case, message: Message) -> Fit:
+    """Compare a ready workload's message with its own earlier rate, where no failed requests can be counted."""
+    workload = message.workload
+    is_request = parse_http_status(message.line) >= "4"  # failing requests may be the only symptom
+    if not is_request and _is_tolerated(case, message):
+        return Fit.BACKGROUND if has_telemetry(case) else Fit.STEADY
     trend = message.seen.assess_trend(baseline_end := find_baseline_end(case, workload))
     if trend is Trend.RISEN and not message.is_from_startup:
         return Fit.ONSET
     if find_onset(case) is None:
-        is_request = parse_http_status(message.line) >= "4"  # failing requests may be the only symptom
-        is_tolerated = (
-            has_telemetry(case) and is_working(case, workload) and not (is_request or find_rejected_requests(case))
-        )
-        if is_tolerated and message.seen.is_flat() and not is_state(case, message):
-            return Fit.BACKGROUND
         logged = find_logged_onset(case) if has_telemetry(case) and not is_request else None
         if logged and message.seen.assess_trend(limit_baseline(case, workload, logged)) is Trend.CHRONIC:
             return Fit.BACKGROUND
@@ -180,6 +189,17 @@ def _assess_message(case: Case, message: Message) -> Fit:
     return Fit.WEAK if is_unconnected and not workload.recent_rollout else Fit.UNKNOWN
 
 
+def _is_tolerated(case: Case, message: Message) -> bool:
+    """Return True if nothing is seen to fail, and the workload serves its requests while it keeps logging this."""
+    if find_onset(case) is not None or find_rejected_requests(case) or not is_working(case, message.workload):
+        return False
+    if not message.seen.is_flat() or is_state(case, message):
+        return False
+    return has_telemetry(case) or (
+        message.recurs and not has_failing_log(case) and predates_releases(case, message.workload, message.seen)
+    )
+
+
 def _compare_with_requests(case: Case, message: Message, failed: FailedRequests) -> Fit:
     """Compare the message's beginning and rate with those of the failed requests."""
     seen, (earliest, latest) = message.seen, failed.onset
@@ -193,8 +213,10 @@ def _compare_with_requests(case: Case, message: Message, failed: FailedRequests)
     if (trend is Trend.RISEN and has_rate) or (message.recurs and not seen.is_flat()):
         return Fit.ONSET
     factor = message.variants.measure_rate(latest) / failed.per_pod_second
-    if factor * _MAX_RATE_FACTOR >= 1 and has_rate:
-        return Fit.RATE if factor <= _MAX_RATE_FACTOR or _accompanies(message, failed) else Fit.WEAK
+    if factor * MAX_RATE_FACTOR >= 1 and has_rate:
+        if _misses_failures(message, failed):
+            return Fit.WEAK if names_dependency(case, message) else Fit.BACKGROUND
+        return Fit.RATE if factor <= MAX_RATE_FACTOR or _accompanies(message, failed) else Fit.WEAK
     first = message.variants.times[0]
     if earliest - _MAX_LEAD_SECONDS <= first <= latest + _MAX_LAG_SECONDS:
         interval = 1 / message.variants.measure_rate(first) if len(message.variants.times) > 1 else math.inf
@@ -216,11 +238,18 @@ def _compare_with_requests(case: Case, message: Message, failed: FailedRequests)
 def _accompanies(message: Message, failed: FailedRequests) -> bool:
     """Return True if the message is nearly always logged together with a failed request."""
     times = message.seen.times
-    together = sum(
-        bisect_left(failed.times, at - _SAME_REQUEST_SECONDS) < bisect_left(failed.times, at + _SAME_REQUEST_SECONDS)
-        for at in times
-    )
-    return together >= _MIN_ACCOMPANIED_RATIO * len(times)
+    return _count_near(times, failed.times, _SAME_REQUEST_SECONDS) >= _MIN_ACCOMPANIED_RATIO * len(times)
+
+
+def _misses_failures(message: Message, failed: FailedRequests) -> bool:
+    """Return True if the message is seldom logged near a failed request, so that only their rates are alike."""
+    logged = failed.times or failed.caller_times
+    times = [at for at in message.seen.times if logged and logged[0] <= at <= logged[-1]]
+    return len(times) >= _MIN_REPEATS and MAX_RATE_FACTOR * _count_near(times, logged, _MAX_SKEW_SECONDS) < len(times)
+
+
+def _count_near(times: Sequence[float], others: Sequence[float], seconds: float) -> int:
+    return sum(bisect_left(others, at - seconds) < bisect_left(others, at + seconds) for at in times)
 
 
 def _compare_pods(case: Case, message: Message) -> Fit:

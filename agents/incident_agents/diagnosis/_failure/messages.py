@@ -54,7 +54,7 @@ class Message:
 def list_messages(case: Case, workload: Workload) -> Iterator[Message]:
     """Yield the workload's dated error messages. A paste is a selection, so its lines have no rates."""
     for container in () if case.evidence.pasted else sorted({log.log.container for log in case.listen_to(workload)}):
-        history = _build_history(case, workload, container)
+        history = build_history(case, workload, container)
         examples = {key: next(iter(by_log.items())) for key, by_log in history.messages.items()}
         errors = {
             key: groups[0].line for key, (log, groups) in examples.items() if is_suspect(case, log, groups[0].line)
@@ -130,7 +130,9 @@ def is_state(case: Case, message: Message) -> bool:
     )
 
 
-def _build_history(case: Case, workload: Workload, container: str) -> MessageHistory:
+@cached_per_case
+def build_history(case: Case, workload: Workload, container: str) -> MessageHistory:
+    """Pool a container's logs over the workload's pods, with the samples from before the onset."""
     resolve = get_subject_resolver(case).resolve_workload
     current, past = list[IndexedLog](), list[IndexedLog]()
     for pod in workload.active_pods:

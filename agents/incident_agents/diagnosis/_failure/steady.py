@@ -13,7 +13,7 @@ from incident_agents.diagnosis._failure.messages import (
     match_signature,
     names_dependency,
 )
-from incident_agents.diagnosis._failure.requests import count_failed_requests, is_working
+from incident_agents.diagnosis._failure.requests import assess_serving, count_failed_requests, is_working
 from incident_agents.diagnosis._failure.timing import (
     find_onset,
     find_steady_start,
@@ -22,14 +22,15 @@ from incident_agents.diagnosis._failure.timing import (
     is_quiet,
     list_alerts,
 )
+from incident_agents.diagnosis._failure.usual import iter_unusual_operations
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.symptoms.rejected_requests import find_rejected_requests
 from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees
 from incident_agents.diagnosis.topology.stores import detect_datastore
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence.kube import fields
-from incident_commander.evidence.logs._attempts import MAX_ATTEMPT_TAIL, iter_failed_operations
-from incident_commander.evidence.logs._course import get_age, is_serving
+from incident_commander.evidence.logs._attempts import MAX_ATTEMPT_TAIL
+from incident_commander.evidence.logs._course import get_age
 from incident_commander.evidence.logs._errors import parse_http_status
 from incident_commander.evidence.logs._rates import Trend
 from incident_commander.evidence.logs.transcript import IndexedLog
@@ -105,12 +106,12 @@ def _has_steady_failures(case: Case, workload: Workload) -> bool:
     for log, groups in (pair for message in _list_steady(case, workload) for pair in message.groups.items()):
         steady.setdefault(log, set()).update(group.line for group in groups)
     return any(
-        (is_serving(log) is False and any(parse_http_status(line) >= "4" for line in lines))
+        (assess_serving(case, workload, log) is False and any(parse_http_status(line) >= "4" for line in lines))
         or _is_idle_after(case, log, lines)
         or any(
             f.line in lines
             and (f.is_identified or not (is_quiet(case) or is_undisturbed(case) or is_working(case, workload)))
-            for f in iter_failed_operations(log, case.now)
+            for f in iter_unusual_operations(case, workload, log)
         )
         for log, lines in steady.items()
     )

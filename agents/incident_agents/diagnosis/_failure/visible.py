@@ -12,6 +12,7 @@ from incident_agents.diagnosis._failure.measured import iter_degraded_requests, 
 from incident_agents.diagnosis._failure.messages import EXCEPTION, match_signature
 from incident_agents.diagnosis._failure.requests import is_working
 from incident_agents.diagnosis._failure.timing import has_telemetry
+from incident_agents.diagnosis._failure.usual import is_usual_rejection, iter_unusual_operations
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.complaints._relevance import is_routine_database_message
 from incident_agents.diagnosis.symptoms._membership import list_standalone_messages
@@ -38,7 +39,6 @@ from incident_commander.evidence.logs._attempts import (
     MAX_ATTEMPT_TAIL,
     MIN_ATTEMPTS,
     MIN_VAGUE_ATTEMPTS,
-    iter_failed_operations,
     iter_recurring_outages,
     iter_unserved_routes,
 )
@@ -107,7 +107,7 @@ def _is_routine(case: Case, log: IndexedLog, line: str) -> bool:
 def _iter_failed_operations(case: Case) -> Iterator[Symptom]:
     for workload in (w for w in case.workloads if w.ready and case.is_in_scope(w.ref, w.namespace)):
         for log in (log for log in case.listen_to(workload) if not (log.log.previous or log.log.sampled)):
-            for failed in iter_failed_operations(log, case.now):
+            for failed in iter_unusual_operations(case, workload, log):
                 is_chronic = any(group.line == failed.line for group in log.excluded)
                 is_minor = is_chronic or failed.count < _MIN_FAILURES_WHILE_SERVING
                 is_tolerated = is_minor and not failed.is_identified and _is_harmless(case, workload, failed.line)
@@ -116,7 +116,10 @@ def _iter_failed_operations(case: Case) -> Iterator[Symptom]:
                     problem = f"a chronic error {failed.count} times" if is_chronic else f"{failed.count} failures"
                     description = f"{workload.ref} logged {problem} with no success since ({_quote(cited)})"
                     yield Symptom(description, citations=(cited,), suspect=workload.target, is_chronic=is_chronic)
-            for problem, line in chain(iter_unserved_routes(log, case.now), iter_recurring_outages(log, case.now)):
+            unserved = (
+                r for r in iter_unserved_routes(log, case.now) if not is_usual_rejection(case, workload, log, r[1])
+            )
+            for problem, line in chain(unserved, iter_recurring_outages(log, case.now)):
                 cited = citing.cite_log(log.log, line)
                 description = f"{workload.ref} logged {problem} ({_quote(cited)})"
                 yield Symptom(description, citations=(cited,), suspect=workload.target)

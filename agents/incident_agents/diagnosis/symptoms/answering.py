@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from datetime import timedelta
 
 from incident_agents.diagnosis.case import Case
@@ -15,7 +16,9 @@ _MAX_ERROR_RATIO, _MIN_SAMPLES = 0.002, 2
 """The tolerated error ratio, and the number of samples that must confirm it."""
 
 
-def find_serving_workloads(case: Case, max_error_ratio: float = _MAX_ERROR_RATIO) -> frozenset[str]:
+def find_serving_workloads(
+    case: Case, max_error_ratio: float = _MAX_ERROR_RATIO, summarise: Callable[[list[float]], float] = max
+) -> frozenset[str]:
     """Return references of the workloads that served requests without errors in the last minutes.
 
     A workload without traffic has no error ratio and is not included. Series of deleted pods are ignored.
@@ -30,7 +33,7 @@ def find_serving_workloads(case: Case, max_error_ratio: float = _MAX_ERROR_RATIO
             case.now - (_WINDOWED_HEALTHY_PERIOD if series.name == _WINDOWED_QUERY else _HEALTHY_PERIOD)
         ).timestamp()
         if recent := [value for at, value in series.points if at >= since]:
-            (healthy if len(recent) >= _MIN_SAMPLES and max(recent) <= max_error_ratio else unhealthy).add(
+            (healthy if len(recent) >= _MIN_SAMPLES and summarise(recent) <= max_error_ratio else unhealthy).add(
                 series.subject
             )
     return frozenset(healthy - unhealthy)

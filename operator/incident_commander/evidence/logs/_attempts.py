@@ -55,6 +55,8 @@ class FailedOperation:
     count: int
     is_identified: bool
     """It is a route, or it used to succeed. Otherwise the application may only be silent about its successes."""
+    has_regressed: bool
+    """It used to succeed, and did not fail until its last success."""
 
 
 def iter_failed_operations(log: IndexedLog, now: datetime) -> Iterator[FailedOperation]:
@@ -63,14 +65,14 @@ def iter_failed_operations(log: IndexedLog, now: datetime) -> Iterator[FailedOpe
     others: list[LineGroup] = []
     for group in (*log.excluded, *log.remarks):
         if (is_failure := _is_failed_attempt(group)) is not None and not is_probe(group.line):
-            key = is_failure and (_get_route(group.line) or mask_variables(group.line))
+            key = is_failure and (parse_route(group.line) or mask_variables(group.line))
             (errors.setdefault(key, []) if key else others).append(group)
     repeated = [groups for groups in errors.values() if sum(group.count for group in groups) >= MIN_ATTEMPTS]
     successes = [group for group in others if _is_completion(group)] if repeated else []
     for groups in repeated[-_MAX_ERRORS:]:
         line, indexes = groups[-1].line, sorted(n for group in groups for n in group.indexes)
-        if route := _get_route(line):
-            own = [group for group in successes if _get_route(group.line) == route]
+        if route := parse_route(line):
+            own = [group for group in successes if parse_route(group.line) == route]
         else:
             stems = _list_stems(line)
             own = [g for g in successes if g.count > 1 and stems & _list_stems(g.line)]
@@ -80,7 +82,7 @@ def iter_failed_operations(log: IndexedLog, now: datetime) -> Iterator[FailedOpe
         if _is_ongoing(log, failures, now) and not has_all_clear(log, groups):
             records = len(failures) + sum(n > failures[0] for group in others for n in group.indexes)
             if is_identified or len(failures) >= max(MIN_VAGUE_ATTEMPTS, _MIN_ERROR_RATIO * records):
-                yield FailedOperation(line, len(failures), is_identified)
+                yield FailedOperation(line, len(failures), is_identified, bool(own) and failures == indexes)
 
 
 def iter_unserved_routes(log: IndexedLog, now: datetime) -> Iterator[tuple[str, str]]:
@@ -154,10 +156,10 @@ def _is_failed_attempt(group: LineGroup) -> bool | None:
     return True if failure and failure.dependency else outcome
 
 
-def _get_route(line: str) -> str:
+def parse_route(line: str) -> str:
     """Return the method and path of an access log line without identifiers, or an empty string."""
     match = _ROUTE.search(line) if parse_http_status(line) else None
-    return mask_variables(" ".join(match.groups())) if match else ""
+    return mask_variables(" ".join(match.groups())).rstrip() if match else ""
 
 
 def _is_completion(group: LineGroup) -> bool:

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import enum
+from bisect import bisect_left
 from collections import Counter
 from collections.abc import Sequence
 from datetime import datetime, timedelta
+from typing import NamedTuple
 
 from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.logs._errors import get_severity, is_served_request, is_success, parse_http_status
+from incident_commander.evidence.logs._rates import exceeds_ratio, find_contiguous_start
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.levels import Level
 from incident_commander.evidence.logs.times import has_time_zone
@@ -27,7 +30,7 @@ _MAX_AGE, _MAX_RESOLVED_AGE, MAX_READ_DELAY = timedelta(minutes=30), timedelta(m
 _CHRONIC_AGE = timedelta(hours=3)
 _MIN_RECURRING_DURATION, _MIN_WARNING_DURATION, _MIN_WARNING_RATIO = timedelta(minutes=1), timedelta(minutes=3), 0.75
 _MIN_OCCURRENCES, _MIN_FAILED_REQUESTS, _MAX_MISSED_INTERVALS = 10, 5, 5
-_MIN_FAILURE_RATIO, _MIN_ERROR_RATIO = 0.05, 0.2
+MAX_USUAL_ERROR_RATIO, _MIN_ERROR_RATIO = 0.05, 0.2
 """Failed requests, and error lines, per successful request."""
 _MAX_TRAILING_LINES, _MAX_TIMED_LINES = 3, 2000
 
@@ -46,13 +49,28 @@ class Course(enum.IntEnum):
     """It is a symptom itself."""
 
 
+class StatusCounts(NamedTuple):
+    """The responses in the complete part of a log, which begins at ``since``."""
+
+    requests: int
+    failed: int
+    rejected: int
+    since: datetime | None
+
+
+def count_statuses(log: IndexedLog) -> StatusCounts:
+    """Count a log's responses. The earlier part of a long log is a selection of errors, and is left out."""
+    start, statuses = find_contiguous_start(log), Counter[str]()
+    for group in log.remarks:
+        statuses[parse_http_status(group.line)[:1]] += group.count - bisect_left(group.indexes, start)
+    since = log.get_timestamp(start) if start else log.started_at
+    return StatusCounts(statuses.total() - statuses[""], statuses["5"], statuses["4"], since)
+
+
 def is_serving(log: IndexedLog) -> bool | None:
     """Return False if many requests in a log fail or are rejected, else True if one succeeded lately, else None."""
-    statuses: Counter[str] = Counter()
-    for group in log.remarks:
-        statuses[parse_http_status(group.line)[:1]] += group.count
-    requests = statuses.total() - statuses[""]
-    if statuses["5"] > _MIN_FAILURE_RATIO * requests or statuses["4"] > _MIN_ERROR_RATIO * requests:
+    requests, failed, rejected, _ = count_statuses(log)
+    if exceeds_ratio(failed, requests, MAX_USUAL_ERROR_RATIO) or exceeds_ratio(rejected, requests, _MIN_ERROR_RATIO):
         return False
     return (
         any(is_served_request(g.line) and log.recency(g.last) >= RECENCY_CURRENT for g in reversed(log.remarks)) or None
@@ -96,7 +114,7 @@ def assess_course(
         if n > indexes[0]
     ]
     failed = sum(g.count for g, status in recent if status > ("4" if g in groups else "5"))
-    has_failed_requests = failed >= max(_MIN_FAILED_REQUESTS, _MIN_FAILURE_RATIO * len(served))
+    has_failed_requests = failed >= max(_MIN_FAILED_REQUESTS, MAX_USUAL_ERROR_RATIO * len(served))
     is_handled = not has_failed_requests and any(g not in groups and is_success(g.line) for g, _ in recent)
     method = _METHOD.search(latest.line) if has_failed_requests else None
     similar = [n for n in served if method is None or method[0] in log.log.lines[n]]  # reads can work while writes fail

@@ -21,6 +21,10 @@ from incident_commander.evidence.logs.times import has_time_zone
 from incident_commander.evidence.logs.transcript import IndexedLog, LineGroup
 
 MIN_RISE_FACTOR = 2.0
+MAX_RATE_FACTOR = 3
+"""Retries and sampling make an error up to this much more or less frequent than the requests that it fails."""
+_MAX_LOAD_FACTOR = 5
+"""A pod's chronic errors follow its load, which a peak or a scale-down multiplies by up to this much."""
 _MAX_P_VALUE = 0.01
 _MIN_BASELINE_SECONDS = 30
 _SPLITS = (0.0, 0.5, 0.75, 0.9)
@@ -60,11 +64,11 @@ class Occurrences:
         return (len(self.times) - bisect_left(self.times, since)) / max(exposure, 1.0)
 
     def is_flat(self) -> bool:
-        """Return True if the rate has not risen at any time. A log's first seconds may precede its traffic."""
+        """Return True if the rate has never risen by more than load explains. A log's start may precede its traffic."""
         start = min(start for start, _ in self.windows) + _MIN_BASELINE_SECONDS
         windows = [(max(start, first), max(start, last)) for first, last in self.windows]
         later = Occurrences([at for at in self.times if at >= start], windows)
-        return later.assess_trend(start + _MIN_BASELINE_SECONDS) is not Trend.RISEN
+        return later.assess_trend(start + _MIN_BASELINE_SECONDS, _MAX_LOAD_FACTOR) is not Trend.RISEN
 
     def has_risen(self, at: float, min_factor: float = MIN_RISE_FACTOR) -> bool:
         """Return True if the rate from ``at`` is at least ``min_factor`` times the earlier rate, beyond chance."""
@@ -79,7 +83,7 @@ class Occurrences:
         late = max(1, round(after * bursts))
         return _compute_binomial_cdf(round(before * bursts), late, exposure / total) < _MAX_P_VALUE
 
-    def assess_trend(self, onset: float) -> Trend:
+    def assess_trend(self, onset: float, min_factor: float = MIN_RISE_FACTOR) -> Trend:
         """Return the trend, given the earliest time at which the symptom may have begun."""
         if not self.times or not _has_baseline(self.windows, onset):
             return Trend.UNKNOWN
@@ -87,7 +91,7 @@ class Occurrences:
         splits = [onset + split * (end - onset) for split in _SPLITS]
         if first >= onset or self._follows_long_silence():
             splits.append(first)
-        if any(map(self.has_risen, splits)):
+        if any(self.has_risen(at, min_factor) for at in splits):
             return Trend.RISEN
         interval = (last - first) / len(set(map(int, self.times)))
         is_recurring = last - first >= _MIN_BASELINE_SECONDS and last + _MAX_MISSED_INTERVALS * interval >= onset
@@ -97,6 +101,13 @@ class Occurrences:
         """Return True if the time before the first occurrence is far longer than any later pause between bursts."""
         longest = max((later - earlier for earlier, later in pairwise(self.times)), default=0.0)
         return self.times[0] - min(start for start, _ in self.windows) > MIN_RISE_FACTOR * longest
+
+
+def exceeds_ratio(hits: int, total: int, ratio: float) -> bool:
+    """Return True if the hits exceed the ratio beyond chance. A busy log's tail holds only a few requests."""
+    return hits > ratio * total and (
+        hits == total or _compute_binomial_cdf(total - hits, hits, 1 - ratio) < _MAX_P_VALUE
+    )
 
 
 def _has_baseline(windows: Sequence[tuple[float, float]], onset: float) -> bool:
