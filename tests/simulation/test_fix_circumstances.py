@@ -259,12 +259,34 @@ async def test_a_useless_fix_gets_no_credit_for_the_end_of_a_peak():
     assert (status.verdict, "has recovered, but the traffic" in status.message) == ("Unverified", True), status.message
 
 
-async def test_a_right_fix_stays_when_most_clients_leave():
+def leave(site):
+    site.rates.update(api=4)
+    site.notices.clear()
+
+
+async def lose_clients(seconds, errors=0.0):
     site = Site()
-    site.deploy("api", lambda context: replace(IDLE, error_ratio=0.3 * ("MODE" not in context.env)))
-    after_write(site, 50, lambda: site.rates.update(api=4))
-    status = await site.propose(set_variable("ok"))
-    assert (status.verdict, "served better" in status.message) == ("Unverified", True), status.message
+    site.deploy("api", lambda context: replace(IDLE, error_ratio=errors if "MODE" in context.env else 0.3))
+    after_write(site, seconds, lambda: leave(site))
+    assert (await site.propose(set_variable("ok"))).verdict == "Unverified"
+    return site, await site.await_verdict()
+
+
+@pytest.mark.parametrize("seconds", [50, 150])
+async def test_a_right_fix_pages_no_one_when_most_clients_leave_after_its_rollout(seconds):
+    assert_closed_without_credit(*await lose_clients(seconds), "the traffic of")
+
+
+@pytest.mark.parametrize(("seconds", "errors"), [(5, 0.0), (50, 0.15)], ids=["with the rollout", "errors remain"])
+async def test_a_fix_stays_and_pages_if_lost_traffic_may_hide_a_failure(seconds, errors):
+    _, status = await lose_clients(seconds, errors)
+    assert (status.phase, status.execution.attempts[-1].outcome) == (Phase.ESCALATED, "Applied"), status.message
+
+
+async def test_a_rollback_pages_no_one_when_most_clients_leave_after_it():
+    site = Site()
+    after_write(site, 90, lambda: leave(site))
+    assert_closed_without_credit(site, await site.release_flaky_api(), "the traffic of")
 
 
 async def test_a_fix_of_crashing_pods_is_verified_beside_an_unrelated_slowdown():

@@ -107,6 +107,7 @@ async def observe_service(
             history, effects = await select_affected(
                 cluster, metrics, tenant, surroundings, history, change, str(plan.object), undone
             )
+            change = replace(change, has_lost_demand=effects.has_lost_demand)
     except MetricsUnavailable as error:
         history, problem, is_blind = None, str(error), not isinstance(error, QueryRefused)
     served = (build_unknown_check(f"requests cannot be counted: {problem}"),) if plan.is_proposed_fix else ()

@@ -175,7 +175,8 @@ async def _add_measurements(
         observation = replace(observation, new_failure=failure)
         if failure and failure.is_outage and WORKLOAD_HEALTHY in observation.failing:
             checks = add_new_outage(checks, failure.message)
-    if handover and Signal.REQUESTS_BETTER in read_checks(checks):  # The abandoned workload's series end with the fix.
+    # Counted requests replace the alerts' series if those have lost their traffic to a new backend or to a lull.
+    if effects.has_lost_demand or (handover and Signal.REQUESTS_BETTER in read_checks(checks)):
         alerts = [alert for alert in alerts if alert.status is AlertStatus.FIRING]
         symptom = None if symptom and symptom.check.reason == Course.UNKNOWN else symptom
     if symptom:

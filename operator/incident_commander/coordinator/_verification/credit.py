@@ -19,7 +19,12 @@ from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence._symptoms.tenancy import Tenant
 from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.ports import Cluster, Metrics
-from incident_commander.verification._credit.demand import has_grown, measure_alert_traffic, measure_traffic
+from incident_commander.verification._credit.demand import (
+    describe_lost_demand,
+    has_grown,
+    measure_alert_traffic,
+    measure_traffic,
+)
 from incident_commander.verification._credit.doubts import Doubt
 from incident_commander.verification._credit.load import Load
 from incident_commander.verification._credit.steps import (
@@ -47,6 +52,7 @@ class Effects:
     """Lasting harm to a neighbour that only its pods or its alerts' series show."""
     symptoms: list[Symptom] = field(default_factory=list)
     """The alerts' series of callers whose requests are not counted."""
+    has_lost_demand: bool = False
 
 
 async def select_affected(
@@ -82,6 +88,9 @@ async def select_affected(
 
     own = await locate(history.target)
     effects, affected = Effects(own.steps, own.doubts), list[WorkloadHistory]()
+    if not timeline.may_change_demand and (loss := describe_lost_demand(history.target, change, now)):
+        effects.has_lost_demand = True
+        effects.doubts.append(Doubt(str(history.target.pods.workload), Trend.BETTER, loss))
     for caller in history.callers:
         located = await locate(caller)
         owners = {timeline.attribute_step(step).attribution for step in located.steps if step.trend is Trend.WORSE}

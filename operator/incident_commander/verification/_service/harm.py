@@ -62,6 +62,8 @@ class Change:
     adds_capacity: bool = False
     rolled_out_at: datetime | None = None
     """When its new pods were serving. ``delivered_at`` also waits for the plan's settling time."""
+    has_lost_demand: bool = False
+    """Whether most clients have left since for reasons of their own, so that a lack of traffic is no failure."""
 
 
 def build_service_check(reason: ServiceReason, message: str) -> Check:
@@ -186,7 +188,7 @@ def _judge_suspect(history: ServiceHistory, change: Change, suspect: Difference)
     if any((other := _follow(suspect, old, latest)) and other.trend is not suspect.trend for old in baselines):
         return None
     has_idled = any(old.target.requests and not any(c.requests for c in old.target.requests) for old in baselines)
-    if is_lost and (has_idled or suspect.workload != latest.target.name):
+    if is_lost and (has_idled or change.has_lost_demand or suspect.workload != latest.target.name):
         return None
     if is_lost and not latest.target.requests:
         return ServiceReason.UNKNOWN, suspect.message

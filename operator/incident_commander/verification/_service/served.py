@@ -244,7 +244,8 @@ def _iter_losses(
                 losses = [compare_service(old, later).select(Trend.UNKNOWN) for old in earlier if old.target.requests]
                 # A new service is scraped before its traffic arrives.
                 steady = losses[: max(_MIN_BASELINE_MINUTES, len(losses) - _START_UP_MINUTES)]
-                yield from losses[0] if all(steady) else ()
+                lost = losses[0] if all(steady) else ()
+                yield from (loss for loss in lost if not (change.has_lost_demand and loss.aspect is Aspect.TRAFFIC))
 
 
 def _select_source(workload: WorkloadService, source: str) -> ServiceMeasure:
