@@ -10,6 +10,7 @@ import asyncio
 import gc
 import logging
 import random
+import string
 from collections import Counter
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
@@ -44,6 +45,8 @@ class Outage:
     fault: str
     release: str = ""
     is_background: bool = False
+    error: str = ""
+    """The line that the workload logs while it fails requests."""
 
 
 def plan_outages(seed: int, per_hour: float, releases: int, slowdowns: int) -> Iterator[Outage]:
@@ -53,12 +56,20 @@ def plan_outages(seed: int, per_hour: float, releases: int, slowdowns: int) -> I
         at += RELEASE_INTERVAL_SECONDS
         yield Outage(at, "latency" if number % 4 == 3 else "errors", "bad")
     for number in range(slowdowns):
-        at += RELEASE_INTERVAL_SECONDS
-        yield Outage(at, "latency", "harmless")
-        yield from [Outage(at, "latency")] * (1 + number % 3)
+        for fault in ("latency", "errors"):
+            at += RELEASE_INTERVAL_SECONDS
+            yield Outage(at, fault, "harmless")
+            yield from [Outage(at, fault)] * (1 + number % 3)
     chance, end = random.Random(seed), at + OUTAGE_SECONDS
     for _ in range(round(per_hour * (end - BASELINE_SECONDS) / HOUR)):
         yield Outage(chance.uniform(BASELINE_SECONDS, end), chance.choice(list(FAULTS)), is_background=True)
+
+
+def add_error(outage: Outage) -> Outage:
+    """Let a workload that fails requests log why. Outages that begin at the same time have the same error."""
+    chance = random.Random(outage.at)
+    words = ("".join(chance.choices(string.ascii_lowercase, k=7)) for _ in range(3))
+    return replace(outage, error=f"ERROR {' '.join(words)}") if outage.fault == "errors" else outage
 
 
 class Cluster:
@@ -82,6 +93,8 @@ class Cluster:
                 (outage.at, partial(self._break, service, outage)),
                 (outage.at + OUTAGE_SECONDS, partial(self._remove, service.namespace, outage)),
             ]
+        if errors := {f"team-{number}": outage.error for number, outage in enumerate(outages) if outage.error}:
+            self.world.clock.every(2.0, partial(self._log_errors, errors))
         for at, step in sorted(steps, key=lambda step: step[0]):
             await self.system.engine.run(seconds=max(0.0, at - self.world.clock.elapsed()))
             step()
@@ -91,6 +104,11 @@ class Cluster:
         if outage.fault == "crash" and not is_failing:
             return replace(FAULTS["crash"], exit_after=outage.at - self.world.clock.elapsed())
         return FAULTS[outage.fault] if is_failing else HEALTHY
+
+    def _log_errors(self, errors: dict[str, str]) -> None:
+        for pod, process in self.world.kubelet.running():
+            if process.behaviour.error_ratio:
+                process.write_log(errors[pod["metadata"]["namespace"]])
 
     def _deploy(self, service: Service) -> None:
         self.world.add_namespace(service.namespace, managed=True)
@@ -123,12 +141,14 @@ def main() -> None:
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--per-hour", type=float, default=20, help="unrelated failures an hour; 0 is a quiet cluster")
     parser.add_argument("--releases", type=int, default=20, help="bad releases")
-    parser.add_argument("--slowdowns", type=int, default=3, help="harmless releases while 1 to 3 others slow down too")
+    parser.add_argument("--slowdowns", type=int, default=3, help="shared slowdowns, and as many shared errors")
+    parser.add_argument("--logs", action="store_true", help="let workloads that fail requests log an error")
     options = parser.parse_args()
     structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(logging.CRITICAL))
     gc.set_threshold(200_000, 50, 100)  # The simulation creates few cycles.
     cluster = Cluster(options.seed)
-    asyncio.run(cluster.run(list(plan_outages(options.seed, options.per_hour, options.releases, options.slowdowns))))
+    outages = plan_outages(options.seed, options.per_hour, options.releases, options.slowdowns)
+    asyncio.run(cluster.run(list(map(add_error, outages) if options.logs else outages)))
     for (release, fault, result), count in sorted(cluster.results.items()):
         print(f"{release} release, {fault}: {count} {result}")
 

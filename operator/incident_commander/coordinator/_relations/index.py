@@ -33,13 +33,14 @@ from incident_commander.coordinator._relations.workloads import (
     PeerMeasurement,
     PeerSearch,
     Workload,
-    may_be_slowdown,
+    read_degradation,
     read_degraded_peers,
     read_unready_peers,
     read_workloads,
     shares_host,
 )
 from incident_commander.errors import NotFound
+from incident_commander.evidence._service.comparison import Aspect
 from incident_commander.evidence._workloads.calls import parse_service_host
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Clock, Cluster, Metrics, Object
@@ -134,7 +135,7 @@ class PeerIndex:
         return replace(found, others=peers, is_usual=is_few and await self._is_only_timing(own, counted))
 
     async def _is_only_timing(self, own: Failure, peers: Sequence[Failure]) -> bool:
-        """Return True if no namespace, call, error, host or slowdown links a peer to the failure."""
+        """Return True if no namespace, call, error or host links a peer, and none may have the same symptom."""
         workloads = await self._workloads.get(None, partial(read_workloads, self._cluster))
         by_ref = {str(workload.ref): workload for workload in workloads}
         if own.names_remote_host or any(failure.workload not in by_ref for failure in (own, *peers)):
@@ -147,17 +148,23 @@ class PeerIndex:
                 or shares_host(by_ref[own.workload], by_ref[peer.workload], workloads)
             ):
                 return False
-        serving = [peer for peer in peers if peer.mode == own.mode == FailureMode.ALERT_ONLY]
-        return not serving or not await self._may_share_slowdown(own, serving, by_ref)
+        alike = [peer for peer in peers if peer.mode == own.mode]
+        if alike and own.mode == FailureMode.ALERT_ONLY:
+            return await self._differ_in_requests(own, alike, by_ref)
+        return all(_may_differ_in_errors(own, peer) for peer in alike)
 
-    async def _may_share_slowdown(self, own: Failure, peers: Sequence[Failure], by_ref: Mapping[str, Workload]) -> bool:
-        """Return True if the target and a peer may both be slow. A slowdown logs no error that could link them."""
-        read = partial(may_be_slowdown, self._cluster, self._metrics, now=self._clock.now())
+    async def _differ_in_requests(self, own: Failure, peers: Sequence[Failure], by_ref: Mapping[str, Workload]) -> bool:
+        """Return True if each peer's requests are affected in another way. No logged error sets slowdowns apart."""
+        read = partial(read_degradation, self._cluster, self._metrics, now=self._clock.now())
         with suppress(TimeoutError):
             async with asyncio.timeout(_MEASUREMENT_TIMEOUT_SECONDS):
-                reads = (read(by_ref[peer.workload], peer.started_at) for peer in peers)
-                return await read(by_ref[own.workload], own.started_at) and any(await asyncio.gather(*reads))
-        return True
+                reads = (read(by_ref[failure.workload], failure.started_at) for failure in (own, *peers))
+                aspects, *others = await asyncio.gather(*reads)
+            return all(
+                aspects & other <= ({Aspect.ERRORS} if _may_differ_in_errors(own, peer) else set())
+                for peer, other in zip(peers, others, strict=True)
+            )
+        return False
 
     async def _mark_dependency(self, peer: Failure, listing: _Listing) -> Failure:
         """Mark a dependency. If only its pods or requests revealed it, add how far any Incident of its has come."""
@@ -204,6 +211,11 @@ def _is_unexplained_degradation(status: Object) -> bool:
             top = Hypothesis.model_validate(fields.mapping(status, "hypotheses", 0))
             return top.cause is not Cause.EXHAUSTION_PREDICTED and not is_confirmed_local(top)
     return False
+
+
+def _may_differ_in_errors(own: Failure, peer: Failure) -> bool:
+    """Return True if both log errors. Those of a peer without a diagnosis are awaited before a fix proceeds."""
+    return bool(own.errors and (peer.errors or not peer.incident))
 
 
 def _filter_simultaneous(own: Failure, others: Sequence[Failure]) -> list[Failure]:

@@ -27,6 +27,7 @@ from incident_commander.evidence.kube import fields
 from incident_commander.ports import Cluster, Metrics, Query
 from incident_commander.ports.cluster import iter_pages
 
+_ANY_DEGRADATION = frozenset({Aspect.ERRORS, Aspect.LATENCY})
 _MAX_MEASURED, _MAX_POD_LISTS = 12, 50
 _BASELINE, _MARGIN = timedelta(minutes=3), timedelta(minutes=1)
 _PENDING_ALERTS = Query("pending_alerts", 'count by (namespace) (ALERTS{alertstate="pending"})')
@@ -139,16 +140,18 @@ async def read_degraded_peers(
     return PeerMeasurement(degraded, [workload for workload in candidates if str(workload.ref) not in measured])
 
 
-async def may_be_slowdown(
+async def read_degradation(
     cluster: Cluster, metrics: Metrics | None, workload: Workload, onset: datetime, now: datetime
-) -> bool:
-    """Return False only if the workload's requests are measured to fail without having become slow."""
+) -> set[Aspect]:
+    """Return whether the workload's requests fail, are slow or both. Both are assumed if neither is measured."""
     history = await try_read_service(cluster, metrics, workload.ref, onset - _MARGIN - _BASELINE, now)
     if history is None:
-        return True
+        return set(_ANY_DEGRADATION)
     before, after = _measure_around(history, onset)
-    has_errors = any(change.aspect is Aspect.ERRORS for change in compare_service(before, after).select(Trend.WORSE))
-    return not has_errors or has_slowed(before.target, after.target)
+    worse = {change.aspect for change in compare_service(before, after).select(Trend.WORSE)}
+    if has_slowed(before.target, after.target):
+        worse.add(Aspect.LATENCY)
+    return worse & _ANY_DEGRADATION or set(_ANY_DEGRADATION)
 
 
 def shares_host(own: Workload, other: Workload, workloads: Sequence[Workload]) -> bool:
