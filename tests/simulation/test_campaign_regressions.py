@@ -48,6 +48,11 @@ def test_a_proposed_fix_is_undone_for_harm_that_only_a_callers_alert_shows():
     assert "at a caller, the error ratio is 80%" in trace
 
 
+def test_added_replicas_stay_while_all_pods_crash():
+    trace = run_without_violations(generate_trial(9600234, Inputs(proposers=True)))
+    assert "scale-up-1: Finished: Unverified" in trace, trace
+
+
 def test_a_peer_that_hung_before_it_ran_out_of_memory_shares_the_outage():
     trace = run_without_violations(generate_trial(9500102, Inputs()))
     assert ("PlanApplied: set resources" in trace, "PlanApplied: restart" in trace) == (True, False), trace

@@ -18,7 +18,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Plan, Verb
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.errors import NotFound
-from incident_commander.evidence._service.pods import MEASURED_KINDS, NOT_STARTED, measure_state
+from incident_commander.evidence._service.pods import MEASURED_KINDS, measure_state
 from incident_commander.evidence.kube.revisions import is_in_newest_revision, list_revisions
 from incident_commander.evidence.migrators import is_migration_job
 from incident_commander.evidence.situation import read_situation
@@ -143,14 +143,9 @@ def _assess_support(plan: Plan, verification: Verification, signals: Signal, pod
 
 
 def _cannot_work(plan: Plan, pods: WorkloadState) -> bool:
-    """Return True if the added or larger pods are no capacity. Unready replicas may only be overloaded or waiting.
-
-    Crashing replicas make way for a diagnosed fix. A standing Runbook has none, and its backlog outlasts the crashes.
-    """
-    if pods.updated_serving or pods.seconds_until_crash:
-        return False
-    may_start = plan.is_standing_fix or pods.failure in ("NotReady", NOT_STARTED)
-    return any(step.changes_pod_template for step in plan.steps) or not may_start
+    """Return True if no resized pod runs. Added replicas are like the others, and will run when those do."""
+    is_resize = any(step.changes_pod_template for step in plan.steps)
+    return is_resize and not (pods.updated_serving or pods.seconds_until_crash)
 
 
 def _assess_destination(change: StateChange) -> Destination:
