@@ -93,6 +93,25 @@ async def test_the_page_for_a_lost_node_does_not_cover_errors_that_begin_much_la
     assert await site.run(300, lambda: bool(site.pages)), site.list_messages()
 
 
+@pytest.mark.parametrize(("tag", "errors"), [("bad-1", 0.0), ("", 0.7), ("", 0.0)])
+async def test_the_wait_for_a_lost_node_ends_if_errors_outlast_the_replacement_of_its_pod(tag, errors):
+    site = Site("30m")
+    await site.run(600)
+    site.lose_node()
+    await site.run(50)
+    site.fail_requests(0.7)
+    await site.run(250)
+    assert "effect of Incident" in str(site.list_messages())
+    site.behaviour = Behaviour(error_ratio=errors)
+    if tag:
+        site.web.roll_out(tag=tag)
+    assert await site.run(120, lambda: sum(map(is_ready, site.list_pods())) >= 3)
+    if not tag:
+        site.fail_requests(errors)
+    await site.run(300)
+    assert bool(site.pages or site.list_actions()) == bool(tag or errors), site.list_messages()
+
+
 @pytest.mark.parametrize(("seconds", "pages"), [(30, 0), (290, 1)])
 async def test_a_smaller_failure_during_verification_pages_although_its_alert_never_resolved(seconds, pages):
     site = Site(window="1h")

@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 
 from incident_commander.api._failure import CurrentFailure
 from incident_commander.api.incident import Alert
-from incident_commander.coordinator._failure.courses import has_paused, is_about_pods, is_breaching
+from incident_commander.coordinator._failure.courses import has_paused, is_about_pods, is_breaching, is_breaching_since
 from incident_commander.coordinator._failure.identity import has_verdict_of_recovery, list_firing
 from incident_commander.coordinator._failure.rule import MAX_HARM_DELAY
 from incident_commander.coordinator._symptom_check import read_tenant
@@ -75,6 +75,19 @@ async def describe_hidden_outage(
         had_recovered = is_excused or has_paused(symptom, since[symptom.fingerprint], pause)
         if had_recovered and symptom.quantity.is_service_level and is_breaching(symptom, view.now):
             return f"{symptom.noun} had recovered, and is now {symptom.format_value(symptom.points[-1][1])}"
+    return ""
+
+
+async def describe_outage_after_replacement(
+    cluster: Cluster, metrics: Metrics, view: View, failure: CurrentFailure, ready_since: datetime | None
+) -> str:
+    """Describe a series that still fails after a lost node's pods were replaced, or return an empty string."""
+    if ready_since is None or ready_since <= (failure.changed_at or began_at(view.incident) or view.now):
+        return ""
+    for symptom in await _read_series(cluster, metrics, view, list_firing(view.incident)):
+        if is_breaching_since(symptom, ready_since, view.now):
+            level = symptom.format_value(symptom.points[-1][1])
+            return f"the node's pods have been replaced, but {symptom.noun} is {level}"
     return ""
 
 

@@ -36,6 +36,11 @@ def is_breaching(symptom: Symptom, now: datetime) -> bool:
     return bool(recent) and recent[-1] and sum(recent) >= _MIN_BREACH_RATIO * len(recent)
 
 
+def is_breaching_since(symptom: Symptom, since: datetime, now: datetime) -> bool:
+    """Return True if the series is breaching in samples that were taken after ``since``."""
+    return (now - since).total_seconds() >= _BREACH_RANGES * symptom.window_seconds and is_breaching(symptom, now)
+
+
 def has_paused(symptom: Symptom, since: datetime, duration: timedelta) -> bool:
     """Return True if the series was normal for ``duration`` without interruption, at some time after ``since``."""
     points = (point for point in symptom.points if point[0] >= since.timestamp())

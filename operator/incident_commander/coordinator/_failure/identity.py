@@ -51,7 +51,7 @@ class Symptoms:
     ready_since: datetime | None = None
     """When the last pod became ready, if all are."""
     hidden_outage: str = ""
-    """How a series that had recovered fails again, while its alert has fired throughout."""
+    """How a series fails although the known failure has ended, while its alert has fired throughout."""
 
 
 def list_firing(incident: Incident) -> list[Alert]:
@@ -62,6 +62,12 @@ def list_firing(incident: Incident) -> list[Alert]:
 def is_held(incident: Incident) -> bool:
     """Return True if the Incident waits for the one that deals with its cause."""
     return incident.status.phase is Phase.PENDING and incident.status.cascade is not None
+
+
+def is_held_for_node(incident: Incident) -> bool:
+    """Return True if the Incident waits for that of a node. Any other root is in its own namespace."""
+    root = incident.status.cascade.incident if incident.status.cascade else ""
+    return is_held(incident) and not root.startswith(f"{incident.metadata.namespace}/")
 
 
 def has_verdict_of_recovery(incident: Incident) -> bool:

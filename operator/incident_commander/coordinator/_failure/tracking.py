@@ -14,12 +14,14 @@ from incident_commander.coordinator._failure.alert_series import (
     describe_harm_after_recovery,
     describe_harm_since,
     describe_hidden_outage,
+    describe_outage_after_replacement,
 )
 from incident_commander.coordinator._failure.baseline import is_failure_followed
 from incident_commander.coordinator._failure.identity import (
     Symptoms,
     has_new_alert,
     has_verdict_of_recovery,
+    is_held_for_node,
     list_firing,
     observe_symptoms,
 )
@@ -56,7 +58,8 @@ async def add_symptoms(cluster: Cluster, view: View, metrics: Metrics | None = N
         return view
     follows_pods = incident.status.phase is not Phase.VERIFYING or find_unchecked_fix(view) is not None
     is_degraded = ready_pods(target) < desired_pods(target) and follows_pods
-    related = await read_related(cluster, target) if is_released or is_degraded else {}
+    awaits_node = is_held_for_node(incident)
+    related = await read_related(cluster, target) if is_released or is_degraded or awaits_node else {}
     symptoms = observe_symptoms(incident, target, related, view.now)
     is_silenced = (incident.status.problem or Problem()).silenced_since is not None
     if is_silenced and not has_new_alert(symptoms.identity, failure.identity):
@@ -64,6 +67,8 @@ async def add_symptoms(cluster: Cluster, view: View, metrics: Metrics | None = N
     may_serve = ready_pods(target) or fields.text(target, "kind") == kinds.SERVICE.kind  # A Service counts no pods.
     if metrics is not None and incident.status.phase is not Phase.VERIFYING:
         outage = await describe_hidden_outage(cluster, metrics, view, failure, is_released=is_released)
+        if awaits_node and not outage:
+            outage = await describe_outage_after_replacement(cluster, metrics, view, failure, symptoms.ready_since)
         symptoms = replace(symptoms, hidden_outage=outage)
     may_worsen = may_serve and not has_verdict_of_recovery(incident)
     if metrics is not None and (is_released or incident.status.phase is not Phase.VERIFYING) and may_worsen:

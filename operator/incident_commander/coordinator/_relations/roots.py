@@ -137,12 +137,13 @@ def _match_diagnoses(
     if member is None:
         return
     leads = [ref for _, ref in _list_leads(incident)] if cause is Cause.UNKNOWN else []
+    began_at = (incident.status.failure and incident.status.failure.changed_at) or member.started_at
     for other in sorted(others, key=lambda other: (str(other.spec.target_ref) != subject, other.key)):
         root, (other_cause, other_subject) = build_member(other), _get_diagnosis(other, topology)
         if root is None or root.target == member.target:
             continue
         suspects = [subject]
-        if abs(root.started_at - member.started_at) <= _MAX_LEAD_GAP:
+        if abs(root.started_at - began_at) <= _MAX_LEAD_GAP:
             suspects += [*leads, root.target] if _is_caller_with_same_lead(incident, other) else leads
         related = (root.target, other_subject, _resolve_backend(root.target, topology))
         if not (shared := next((ref for ref in suspects if ref in related), "")):
