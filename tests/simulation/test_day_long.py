@@ -55,6 +55,12 @@ async def test_the_page_of_a_node_whose_pods_were_replaced_covers_nothing():
     assert "silent-outage" in await list_violations(day)
 
 
+def test_added_workers_get_no_credit_for_a_backlog_that_was_already_draining():
+    trial = Trial(11400001, (MAILER,), (Fault("node-loss", MAILER.key, 1951),))
+    result = run_trial(trial, INPUTS, trace=True)
+    assert ("ScaleWorkload" in result.actions, result.violations) == (True, ()), "\n".join(result.trace)
+
+
 def test_a_right_fix_passes_with_and_without_checkpoints():
     result, day = run_trial(BACKLOG, INPUTS), Day(BACKLOG, INPUTS)
     asyncio.run(day.run())

@@ -78,11 +78,24 @@ def locate_backlog_steps(workload: str, symptoms: Iterable[Symptom], written_at:
     """Yield the turning point of each queue or rate that has returned within its alert's threshold."""
     for symptom in (symptom for symptom in symptoms if not symptom.quantity.is_service_level):
         points = [(symptom.sign * value, at) for at, value in symptom.points if at >= written_at.timestamp()]
-        if points and symptom.threshold is not None:
+        if turn := _find_earlier_turn(symptom, written_at.timestamp()):
+            yield ServiceStep(workload, Trend.BETTER, turn, is_abrupt=True)
+        elif points and symptom.threshold is not None:
             peak, at = max(points)
             if points[-1][0] < symptom.sign * symptom.threshold < peak:
                 onset = (at - symptom.window_seconds - _MAX_TURN_SECONDS, at + symptom.scrape_seconds)
                 yield ServiceStep(workload, Trend.BETTER, onset, is_abrupt=True)
+
+
+def _find_earlier_turn(symptom: Symptom, written_at: float) -> tuple[float, float] | None:
+    """Return when a backlog turned, if before the write it was falling as fast as a fix would be expected to end it."""
+    start = written_at - BASELINE.total_seconds()
+    before = [(symptom.sign * value, at) for at, value in symptom.points if start <= at < written_at]
+    if not before or symptom.threshold is None or max(before) == before[-1]:
+        return None
+    (peak, peak_at), (last, last_at) = max(before), before[-1]
+    expected = last - _MAX_TURN_SECONDS * (peak - last) / max(last_at - peak_at, symptom.scrape_seconds)
+    return (peak_at, last_at) if expected < symptom.sign * symptom.threshold < peak else None
 
 
 def locate_breakdown(
