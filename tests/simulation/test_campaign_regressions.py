@@ -53,6 +53,10 @@ def test_added_replicas_stay_while_all_pods_crash():
     assert "scale-up-1: Finished: Unverified" in trace, trace
 
 
+def test_a_rollback_gets_credit_although_the_coordinator_was_down_when_its_pods_recovered():
+    assert "VerificationPassed" in run_without_violations(generate_trial(11500134, Inputs()))
+
+
 def test_a_peer_that_hung_before_it_ran_out_of_memory_shares_the_outage():
     trace = run_without_violations(generate_trial(9500102, Inputs()))
     assert ("PlanApplied: set resources" in trace, "PlanApplied: restart" in trace) == (True, False), trace

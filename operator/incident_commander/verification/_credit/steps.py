@@ -127,13 +127,20 @@ def locate_pod_steps(
     """Yield the recovery of failing pods, and the failure of the newest unready pod."""
     unready = [pod for pod in members if not (pods.is_ready(pod) or pods.is_terminating(pod) or pods.is_finished(pod))]
     if were_failing and healthy_since:
-        yield _build_pod_step(workload, Trend.BETTER, healthy_since, _MAX_PROBE_DELAY)
+        recovered_at = _date_recovery(members, written_at, healthy_since)
+        yield _build_pod_step(workload, Trend.BETTER, recovered_at, _MAX_PROBE_DELAY)
     for pod in sorted(unready, key=lambda pod: fields.created(pod) or written_at)[-1:]:
         created = fields.created(pod) or written_at
         if healthy_since and created < healthy_since:
             yield _build_pod_step(workload, Trend.WORSE, readiness_changed_at(pod) or healthy_since, _MAX_PROBE_DELAY)
         else:
             yield _build_pod_step(workload, Trend.WORSE, created + _SECOND, _SECOND)  # Its time is rounded down.
+
+
+def _date_recovery(members: Sequence[Object], written_at: datetime, seen_at: datetime) -> datetime:
+    """Return when the pods recovered. The poll that saw it is late if the coordinator was down."""
+    ready_at = max(filter(None, map(readiness_changed_at, members)), default=seen_at)
+    return ready_at if written_at < ready_at < seen_at - _MAX_PROBE_DELAY else seen_at
 
 
 def _assess_symptom(symptom: Symptom, worst: float, written_at: datetime, now: datetime) -> Trend | None:
