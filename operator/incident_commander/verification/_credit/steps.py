@@ -78,11 +78,24 @@ def locate_backlog_steps(workload: str, symptoms: Iterable[Symptom], written_at:
     """Yield the turning point of each queue or rate that has returned within its alert's threshold."""
     for symptom in (symptom for symptom in symptoms if not symptom.quantity.is_service_level):
         points = [(symptom.sign * value, at) for at, value in symptom.points if at >= written_at.timestamp()]
-        if points and symptom.threshold is not None:
+        if turn := _find_earlier_turn(symptom, written_at.timestamp()):
+            yield ServiceStep(workload, Trend.BETTER, turn, is_abrupt=True)
+        elif points and symptom.threshold is not None:
             peak, at = max(points)
             if points[-1][0] < symptom.sign * symptom.threshold < peak:
                 onset = (at - symptom.window_seconds - _MAX_TURN_SECONDS, at + symptom.scrape_seconds)
                 yield ServiceStep(workload, Trend.BETTER, onset, is_abrupt=True)
+
+
+def _find_earlier_turn(symptom: Symptom, written_at: float) -> tuple[float, float] | None:
+    """Return when a backlog turned, if before the write it was falling as fast as a fix would be expected to end it."""
+    start = written_at - BASELINE.total_seconds()
+    before = [(symptom.sign * value, at) for at, value in symptom.points if start <= at < written_at]
+    if not before or symptom.threshold is None or max(before) == before[-1]:
+        return None
+    (peak, peak_at), (last, last_at) = max(before), before[-1]
+    expected = last - _MAX_TURN_SECONDS * (peak - last) / max(last_at - peak_at, symptom.scrape_seconds)
+    return (peak_at, last_at) if expected < symptom.sign * symptom.threshold < peak else None
 
 
 def locate_breakdown(
@@ -114,13 +127,20 @@ def locate_pod_steps(
     """Yield the recovery of failing pods, and the failure of the newest unready pod."""
     unready = [pod for pod in members if not (pods.is_ready(pod) or pods.is_terminating(pod) or pods.is_finished(pod))]
     if were_failing and healthy_since:
-        yield _build_pod_step(workload, Trend.BETTER, healthy_since, _MAX_PROBE_DELAY)
+        recovered_at = _date_recovery(members, written_at, healthy_since)
+        yield _build_pod_step(workload, Trend.BETTER, recovered_at, _MAX_PROBE_DELAY)
     for pod in sorted(unready, key=lambda pod: fields.created(pod) or written_at)[-1:]:
         created = fields.created(pod) or written_at
         if healthy_since and created < healthy_since:
             yield _build_pod_step(workload, Trend.WORSE, readiness_changed_at(pod) or healthy_since, _MAX_PROBE_DELAY)
         else:
             yield _build_pod_step(workload, Trend.WORSE, created + _SECOND, _SECOND)  # Its time is rounded down.
+
+
+def _date_recovery(members: Sequence[Object], written_at: datetime, seen_at: datetime) -> datetime:
+    """Return when the pods recovered. The poll that saw it is late if the coordinator was down."""
+    ready_at = max(filter(None, map(readiness_changed_at, members)), default=seen_at)
+    return ready_at if written_at < ready_at < seen_at - _MAX_PROBE_DELAY else seen_at
 
 
 def _assess_symptom(symptom: Symptom, worst: float, written_at: datetime, now: datetime) -> Trend | None:
