@@ -111,7 +111,11 @@ def _is_confirmed(hypothesis: Json) -> bool:
 
 def _is_right(case: Case, hypothesis: Json) -> bool:
     cause, text = case.fault.cause, _describe(hypothesis).lower()
-    if cause is None or (cause.categories and hypothesis["cause"] not in cause.categories):
+    if (
+        cause is None
+        or hypothesis["cause"] == "Unknown"
+        or (cause.categories and hypothesis["cause"] not in cause.categories)
+    ):
         return False
     return all(any(word.lower() in text for word in group) for group in cause.keywords)
 
