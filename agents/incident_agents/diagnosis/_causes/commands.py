@@ -95,7 +95,7 @@ def _check_change(short_ref: str, namespace: str | None) -> Check:
     if short_ref.startswith("Secret/"):
         output = ("--show-managed-fields", "-o", "jsonpath={.metadata.managedFields[*].time}")
         return _build_check("get", *target, *output, reading="a recent time means that this Secret is what changed")
-    reading = "expect the diff to touch what fails, though only a recovery after its revert is proof"
+    reading = "check whether the changed code or setting is the one that fails"
     return _build_check("incident", "changes", *target, reading=reading)
 
 

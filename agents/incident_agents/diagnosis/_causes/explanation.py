@@ -40,7 +40,7 @@ def add_guidance(case: Case, finding: Finding, hypothesis: Hypothesis) -> Hypoth
     step = next_step(hypothesis, finding)
     source = None if finding.reason_is_guess else to_change(case, hypothesis, step)
     check = choose_check(case, finding, explanation.certainty, explanation.error, source.object if source else None)
-    specifics = describe_location(step, source) if source else describe_specifics(case, finding, explanation.error)
+    specifics = describe_location(step, source) if source else describe_specifics(case, finding, explanation)
     update = {**check._asdict(), "specifics": citing.redact_and_truncate(specifics, _MAX_LENGTH)}
     return hypothesis.model_copy(update={"explanation": explanation.model_copy(update=update)})
 

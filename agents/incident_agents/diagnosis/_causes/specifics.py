@@ -16,7 +16,7 @@ from incident_agents.diagnosis.symptoms.known_errors import ALL
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.api.statement import Citation
+from incident_commander.api.statement import Certainty, Citation, Explanation
 from incident_commander.evidence.collect.gaps import format_names
 from incident_commander.evidence.kube.mounts import get_sources
 from incident_commander.evidence.kube.storage import has_claims
@@ -28,7 +28,7 @@ _MAX_ONSET_SECONDS = 120
 _FIXED_BY_ROLLBACK = frozenset(error.name for error in ALL if error.rollback)
 
 
-def describe_specifics(case: Case, finding: Finding, error: Citation | None) -> str:
+def describe_specifics(case: Case, finding: Finding, explanation: Explanation) -> str:
     """Return what the finding's advice leaves unnamed, or an empty string."""
     workload = case.by_ref.get(str(finding.object))
     if workload is None or case.evidence.pasted:
@@ -36,13 +36,15 @@ def describe_specifics(case: Case, finding: Finding, error: Citation | None) -> 
     if finding.cause is Cause.DATABASE_CREDENTIALS_INVALID:
         return _describe_inputs(workload)
     if finding.cause is Cause.HARMFUL_CHANGE and finding.coincides:
-        return _describe_named_callee(case, workload, error)
+        return _describe_named_callee(case, workload, explanation.error)
     if finding.cause is Cause.APP_NOT_ANSWERING:
         return _describe_restart(finding, workload)
     if config_map := finding.facts.get("changedConfigMap"):
         is_named = finding.cause in (Cause.HARMFUL_CHANGE, Cause.CONFIGURATION_CHANGED)
+        if is_named or explanation.certainty is Certainty.CONFIRMED:
+            return ""
         command = shlex.join(("kubectl", "incident", "changes", f"ConfigMap/{config_map}", "-n", workload.namespace))
-        return "" if is_named else _add_command(f"also check the recent edit of ConfigMap/{config_map}", command)
+        return _add_command(f"also check the recent edit of ConfigMap/{config_map}", command)
     return _describe_rollback(case, finding, workload)
 
 

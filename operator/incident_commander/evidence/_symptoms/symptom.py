@@ -161,7 +161,7 @@ class Symptom:
             return f"{round(100 * value, 0 if value >= 0.1 else 2):zg}%"
         if self.quantity is Quantity.LATENCY:
             return f"{value:.3g} s" if value >= 0.9995 else f"{1000 * value:.3g} ms"
-        return f"{value:,.0f}" if abs(value) >= 100 else f"{value:.3g}"
+        return f"{value:,.0f}" if abs(value) >= 100 else f"{value:z.3g}"
 
     @property
     def noun(self) -> str:

@@ -13,6 +13,7 @@ _PREFIX = compile_lazily(
     r"(?:[A-Z]\d{4,6} [\d:.]+ +\d+ \S+:\d+\] "  # klog, glog
     r"|[\w.-]{1,63} [\w./@-]{1,60}(?:\[\d+\]|(?<=kernel)): +(?:\[ *[\d.]+\] )?"  # journalctl, syslog
     r"|\d+:[A-Z] \d\d [A-Z][a-z]{2} \d{4} [\d:.]+ [*#.-] "  # Redis
+    r"|[DIWEF], \[[^\]]{1,60}\] +[A-Z]{4,5} -- [\w.-]{0,60}:"  # Ruby's Logger
     r"|\d+#\d+: (?:\*\d+ )?"  # nginx: process, connection
     r"|\d+(?= +(?:\[|-{3} |<|[A-Z]{4,8}\b))|-{3} |(?:nginx|initdb|npm|bundler)(?=[: ]+(?:\[|(?i:err)))"
     r"|\[(?:[^\]\[:]|:(?! )){0,80}\](?=[: \[])|<[\w.]+>(?= )|\{[\w-]*\}(?= )|\*\*(?= \()"

@@ -15,6 +15,7 @@ from incident_commander.evidence.logs.gist import extract_message
         ("2026/03/03 11:58:01 [emerg] 1#1: unknown directive", "unknown directive"),
         ("2026-03-03T11:58:05.950Z ERROR 1 --- [main] o.s.boot.Main : run failed", "run failed"),
         ("INFO 1 --- [a] [  main] liquibase.lockservice        : Waiting", "Waiting"),
+        ("E, [2026-03-03T11:58:05.725288 #1] ERROR -- shop: disk is full", "disk is full"),
         ("ERROR c.x.pool.Pool - no connection", "no connection"),
         ("Caused by: java.lang.IllegalStateException: closed", "IllegalStateException: closed"),
         ('level=fatal msg="agent stopped" err="key retired"', "key retired; agent stopped"),
