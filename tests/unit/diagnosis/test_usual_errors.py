@@ -59,8 +59,13 @@ def test_a_rare_route_is_a_failure_if_it_used_to_succeed():
     assert verdict != "Healthy"
 
 
-def test_without_metrics_a_failing_route_is_not_healthy_and_gets_no_unrelated_cause():
-    verdict, top = diagnose(TRAFFIC | {INVOICE: RARE, EXPIRED: range(9, 600, 12)})
+@pytest.mark.parametrize(("released", "verdict"), [(None, "Healthy"), (910, "Unknown")])
+def test_without_metrics_a_long_log_since_before_the_release_shows_what_is_usual(released, verdict):
+    assert diagnose({SERVED: range(900), INVOICE: range(3, 900, 40)}, released=released)[0] == verdict
+
+
+def test_without_metrics_or_a_long_log_a_failing_route_is_not_healthy_and_gets_no_unrelated_cause():
+    verdict, top = diagnose({SERVED: TRAFFIC[SERVED][:1200], INVOICE: RARE[:25], EXPIRED: range(9, 300, 12)})
     assert (verdict, "certificate" in f"{top.summary} {top.explanation.error}") == ("Unknown", False)
 
 

@@ -7,22 +7,24 @@ from statistics import fmean
 
 from incident_agents.diagnosis._attribution.outages import build_request_graph, list_outages
 from incident_agents.diagnosis._failure.messages import Message, build_history, list_messages
+from incident_agents.diagnosis._failure.timing import find_onset
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.metrics.movements import find_error_ratios
 from incident_agents.diagnosis.topology.calls import transitive_callees, transitive_callers
 from incident_agents.diagnosis.workload import Workload
+from incident_commander.evidence.kube import fields
 from incident_commander.evidence.logs._attempts import FailedOperation, iter_failed_operations, parse_route
 from incident_commander.evidence.logs._course import MAX_USUAL_ERROR_RATIO, StatusCounts, count_statuses
 from incident_commander.evidence.logs._errors import is_probe, parse_http_status
 from incident_commander.evidence.logs._rates import MAX_RATE_FACTOR, Occurrences, Trend, mask_variables
 from incident_commander.evidence.logs.transcript import IndexedLog
 
-_MIN_BASELINE_SECONDS = 120
+_MIN_BASELINE_SECONDS, _MIN_LOG_SECONDS = 120, 600
 
 
 @cached_per_case
 def find_usual_responses(case: Case, workload: Workload) -> frozenset[str]:
-    """Return the lines of the 5xx responses that are rare, and that the earlier error ratio accounts for."""
+    """Return the lines of the 5xx responses that are rare, and that the earlier metrics or logs account for."""
     if case.unfiltered is not None:
         return find_usual_responses(case.unfiltered, case.unfiltered.by_ref[workload.ref])
     failed = (m for m in list_messages(case, workload) if parse_http_status(m.line) >= "5" and not is_probe(m.line))
@@ -75,7 +77,16 @@ def _is_usual(case: Case, message: Message) -> bool:
         level = outage.symptom.level
         if outage.symptom.quantity.is_ratio and level and MAX_RATE_FACTOR * ratio >= level.value - outage.step.before:
             return False
-    return MAX_RATE_FACTOR * _measure_error_ratio(case, message.workload, seen.times[0]) >= ratio
+    if _list_error_ratios(case, message.workload):
+        return MAX_RATE_FACTOR * _measure_error_ratio(case, message.workload, seen.times[0]) >= ratio
+    return find_onset(case) is None and _has_long_log(case, message) and predates_releases(case, message.workload, seen)
+
+
+def _has_long_log(case: Case, message: Message) -> bool:
+    """Return True if the logs reach back far enough to replace the error ratio, or to the workload's creation."""
+    start, created = min(start for start, _ in message.seen.windows), fields.created(message.workload.object)
+    is_complete = created is not None and start <= created.timestamp() + _MIN_BASELINE_SECONDS
+    return is_complete or start <= case.now.timestamp() - _MIN_LOG_SECONDS
 
 
 def _estimate_ratio(case: Case, message: Message) -> float:
