@@ -15,12 +15,15 @@ from incident_rehearsal.dataplane.traffic import Traffic
 from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
+from tests.unit.diagnosis.test_attribution import monitor_errors_as
 
 
 class Teams:
     """Each team has a Deployment ``api``, whose release ``bad`` fails most requests."""
 
-    def __init__(self, alerting=None, has_known_metrics=True, for_seconds=60, reverts_objects=False, **upstreams):
+    def __init__(
+        self, alerting=None, has_known_metrics=True, for_seconds=60, reverts_objects=False, monitoring=None, **upstreams
+    ):
         self.world, self.pager, self.errors, self.apis = World(1), Pager(), {}, {}
         self.delay = 0.0
         self.system = RehearsedSystem(
@@ -30,7 +33,7 @@ class Teams:
             reverts_objects=reverts_objects,
         )
         self.world.add_node("node-1", cpu="32", memory="64Gi")
-        monitoring = RequestMonitoring(for_seconds=for_seconds, is_proxy=True)
+        monitoring = monitoring or RequestMonitoring(for_seconds=for_seconds, is_proxy=True)
         Traffic(self.world, monitoring.with_known_names() if has_known_metrics else monitoring)
         for team, host in upstreams.items():
             self.world.add_namespace(team, managed=True)
@@ -201,3 +204,15 @@ async def test_a_release_during_a_shared_outage_gets_its_own_page_with_an_offer(
     own = str(teams.pager.notices[-1])
     assert "3 other workloads also began failing" in own
     assert "Deployment/api was released" in own
+
+
+async def test_the_release_of_a_proxy_whose_requests_are_refused_is_offered_and_never_automatic():
+    teams = Teams(has_known_metrics=False, monitoring=monitor_errors_as("404"), shop="")
+    proxy = Service(teams.world, "shop", "proxy", lambda _: Behaviour(), ("1", "2"), 1, env={"URL": "http://api"})
+    proxy.deploy()
+    await teams.fail(900)
+    proxy.roll_out(tag="2")
+    await teams.fail(500, shop=1.0)
+    (incident,) = teams.system.incidents()
+    assert (teams.list_fixed(), incident.status.phase) == ([], Phase.AWAITING_APPROVAL)
+    assert [step.target.name for step in incident.status.plan.steps] == ["proxy"]

@@ -327,8 +327,7 @@ def test_a_random_or_fading_step_has_a_caveat(ratios, rate, caveat):
     assert [caveat in text for text in iter_caveats(symptom, symptom.step)] == [True] * bool(caveat)
 
 
-@pytest.mark.parametrize(("code", "is_automatic"), [("403", False), ("404", False), ("500", True)])
-async def test_a_release_that_denies_requests_needs_approval(code, is_automatic):
+def monitor_errors_as(code):
     class ClientErrors(RequestMonitoring):
         def build_rules(self):
             return (replace(r, expression=r.expression.replace("5..", "[45]..")) for r in super().build_rules())
@@ -338,10 +337,28 @@ async def test_a_release_that_denies_requests_needs_approval(code, is_automatic)
                 is_error = own.get(self.status_label, "").startswith("5")
                 yield name, {**own, self.status_label: code} if is_error else own, value
 
-    shop = Shop(ClientErrors())
+    return ClientErrors()
+
+
+@pytest.mark.parametrize(("code", "is_automatic"), [("403", False), ("404", False), ("500", True)])
+async def test_a_release_that_denies_requests_needs_approval(code, is_automatic):
+    shop = Shop(monitor_errors_as(code))
     shop.web.roll_out(tag="failing")
     hypotheses = await shop.diagnose()
     assert (hypotheses[0].cause, authorises_revert(hypotheses)) == (Cause.HARMFUL_CHANGE, is_automatic)
+
+
+@pytest.mark.parametrize(("code", "is_offered"), [("404", True), ("500", False)])
+async def test_a_callers_release_is_offered_only_if_its_requests_are_refused(code, is_offered):
+    shop = Shop(monitor_errors_as(code))
+    proxy = Service(shop.world, "shop", "proxy", lambda _: Behaviour(), ("1", "2"), 1, env={"URL": "http://web:8080"})
+    proxy.deploy()
+    shop.wait(900)
+    proxy.roll_out(tag="2")
+    shop.degrade("web")
+    hypotheses = await shop.diagnose()
+    offers = [h for h in hypotheses if h.confidence >= 50 and h.facts.get("releasedWorkloads") == "Deployment/proxy/1"]
+    assert (bool(offers), authorises_revert(hypotheses)) == (is_offered, False)
 
 
 async def test_a_change_that_trades_latency_for_errors_may_be_a_mitigation():

@@ -19,6 +19,7 @@ from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
 from incident_agents.diagnosis.topology.callers import known_services
 from incident_commander.evidence._attribution.facts import Alternative, Harm, Link, Reach, Timing
 from incident_commander.evidence._attribution.timing import PROPAGATION_SECONDS, compare_with_step, is_loaded_by_pods
+from incident_commander.evidence._symptoms.symptom import Quantity
 from incident_commander.evidence._workloads.changes import Change, ChangeKind
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.revisions import pods_of_revision
@@ -45,6 +46,8 @@ def observe_requests(
     yield from iter_links(case, change, outage.path - broken, findings)
     is_on_path = _is_on_path(case, outage, change)
     yield from [(Link.PATH, "")] if is_on_path else iter_neighbour_links(case, change, outage.path)
+    if _shapes_requests(case, outage, change):
+        yield Link.NEIGHBOUR, f"only the timing and its calls to {outage.workload.short_ref} link them"
     yield Link.NONE, f"{outage.workload.short_ref} is not known to depend on it"
     yield from ((Reach.MISFITS, note) for note in _iter_misfits(case, outage, change, rollouts, broken))
     yield from ((Reach.UNCERTAIN, note) for note in _iter_wider_failures(case, outage, change))
@@ -111,6 +114,14 @@ def _is_on_path(case: Case, outage: Outage, change: Change) -> bool:
     return is_called or is_reached
 
 
+def _shapes_requests(case: Case, outage: Outage, change: Change) -> bool:
+    """Return True if a caller was changed, and its requests are now refused or no longer arrive."""
+    symptom = outage.symptom
+    depends_on_caller = symptom.is_refusal or (symptom.quantity is Quantity.RATE and symptom.sign < 0)
+    callers = list_dependants(case, frozenset({outage.workload.ref})) - outage.path
+    return depends_on_caller and is_loaded_by_pods(change) and not callers.isdisjoint(change.workloads)
+
+
 def _iter_rollouts(case: Case, outage: Outage, change: Change) -> Iterator[_Rollout]:
     for edit in change.edits:
         workload = case.by_ref.get(str(edit.object))
@@ -144,7 +155,8 @@ def _iter_misfits(
         yield f"{unrelated[0]} and other unrelated services got worse at the same time"
     if failing := sorted(broken & outage.path - (frozenset() if change.kind is ChangeKind.ROUTE else dependants)):
         yield f"the pods of {failing[0]} fail, which do not depend on it"
-    if not _is_on_path(case, outage, change) and outage.is_healthy_at(change.workloads):
+    is_connected = _is_on_path(case, outage, change) or _shapes_requests(case, outage, change)
+    if not is_connected and outage.is_healthy_at(change.workloads):
         yield "only its callers fail, while its own metrics are normal"
 
 

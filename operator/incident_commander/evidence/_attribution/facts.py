@@ -37,7 +37,7 @@ class Link(Flag):
     PATH = auto()
     """The failing requests pass through something that it changed."""
     NEIGHBOUR = auto()
-    """It started or stopped a workload that uses a service or a volume on that path."""
+    """It started or stopped a user of a service or volume on that path, or changed a caller whose requests fail."""
     NONE = auto()
     """No connection is known."""
 
