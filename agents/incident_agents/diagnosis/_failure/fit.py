@@ -214,7 +214,7 @@ def _compare_with_requests(case: Case, message: Message, failed: FailedRequests)
         return Fit.ONSET
     factor = message.variants.measure_rate(latest) / failed.per_pod_second
     if factor * MAX_RATE_FACTOR >= 1 and has_rate:
-        if _misses_failures(message, failed):
+        if find_onset(case) is None and _misses_failures(message, failed):  # in an outage, it may be a retry loop
             return Fit.WEAK if names_dependency(case, message) else Fit.BACKGROUND
         return Fit.RATE if factor <= MAX_RATE_FACTOR or _accompanies(message, failed) else Fit.WEAK
     first = message.variants.times[0]

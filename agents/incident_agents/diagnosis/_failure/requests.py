@@ -16,7 +16,6 @@ from incident_agents.diagnosis.onset import MAX_ALERT_DELAY
 from incident_agents.diagnosis.symptoms.answering import find_serving_workloads
 from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callers
 from incident_agents.diagnosis.workload import Workload
-from incident_commander.evidence._symptoms.symptom import Quantity
 from incident_commander.evidence.logs._course import (
     MAX_USUAL_ERROR_RATIO,
     Course,
@@ -43,7 +42,7 @@ class FailedRequests:
     times: Sequence[float] = ()
     """When they failed, if the workload has an access log."""
     caller_times: Sequence[float] = ()
-    """When they failed, according to a caller's access log."""
+    """When they failed, if a caller's access log is the only sign of the failure."""
 
 
 @cached_per_case
@@ -53,17 +52,14 @@ def count_failed_requests(case: Case, workload: Workload) -> FailedRequests | No
         return None
     if logged := _count_logged_failures(case, workload):
         return logged
-    callers = (case.by_ref[ref] for ref in sorted(transitive_callers(build_call_graph(case), workload.ref)))
-    caller = next((caller for caller in callers if caller.ready and _count_logged_failures(case, caller)), None)
-    logged = _count_logged_failures(case, caller) if caller else None
-    times = logged.times if logged else ()
     for outage in list_outages(case):
         if workload.ref in outage.path and (rate := outage.failed_per_second):
-            is_errors = outage.symptom.quantity is Quantity.ERROR_RATIO and not outage.symptom.is_refusal
-            return FailedRequests(rate / len(workload.ready), outage.onset, caller_times=times if is_errors else ())
-    if caller is None or logged is None:
-        return None
-    return FailedRequests(logged.per_pod_second * len(caller.ready) / len(workload.ready), logged.onset, (), times)
+            return FailedRequests(rate / len(workload.ready), outage.onset)
+    for caller in (case.by_ref[ref] for ref in sorted(transitive_callers(build_call_graph(case), workload.ref))):
+        if caller.ready and (logged := _count_logged_failures(case, caller)):
+            rate = logged.per_pod_second * len(caller.ready) / len(workload.ready)
+            return FailedRequests(rate, logged.onset, caller_times=logged.times)
+    return None
 
 
 @cached_per_case
