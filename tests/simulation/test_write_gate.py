@@ -24,7 +24,8 @@ async def test_rollback_stays_when_extra_replicas_have_no_room():
     await shop.system.engine.run(seconds=70)
     shop.scale_beyond_room()
     status = (await first_end(shop.system)).status
-    assert (status.phase, status.verification.effect) == (Phase.ESCALATED, "Better"), status.message
+    assert (status.phase, status.execution.attempts[0].outcome) == (Phase.ESCALATED, "Applied"), status.message
+    assert "wait for a node" in status.message
     assert sum(map(is_ready, shop.world.api.store.scan(kinds.POD))) == shop.service.replicas
 
 
