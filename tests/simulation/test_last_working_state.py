@@ -141,7 +141,7 @@ class Site:
     def incident(self):
         return next(incident for incident in self.system.incidents() if incident.metadata.name == self.name)
 
-    async def approve(self, *writes):
+    async def approve(self, *writes, outcome=Outcome.REMEDIATED):
         """Check the request, approve it and wait for the verified fix."""
         status = self.incident.status
         assert (status.phase, status.execution.attempts) == (Phase.AWAITING_APPROVAL, []), describe(status)
@@ -154,7 +154,7 @@ class Site:
             return Phase(self.world.api.get(kinds.INCIDENT, "shop", self.name)["status"]["phase"]).terminal
 
         await self.system.engine.run(seconds=1500, until=is_finished)
-        assert self.incident.status.outcome is Outcome.REMEDIATED, describe(self.incident.status)
+        assert self.incident.status.outcome is outcome, describe(self.incident.status)
         assert sum(map(is_ready, self.list_pods())) == 3
 
 

@@ -12,7 +12,7 @@ from incident_agents import evidence_source
 from incident_agents.diagnosis._attribution.findings import build_change_finding
 from incident_agents.diagnosis.engine import build_case, build_hypothesis
 from incident_commander.api import kinds
-from incident_commander.api.incident import Phase, StepOutcome
+from incident_commander.api.incident import Outcome, Phase, StepOutcome
 from incident_commander.api.role import LOG_READERS
 from incident_commander.cli.apps import full_app
 from incident_commander.cli.work.session import Connection, Session
@@ -120,8 +120,8 @@ async def test_suspended_cron_job_is_resumed(blame):
     add_client(kinds.CRON_JOB)(site)
     await site.run(lambda s: s.patch(kinds.CRON_JOB, "export", spec={"suspend": True}), Site.fail_requests)
     assert "a run that it missed" in site.incident.status.plan.summary, describe(site.incident.status)
-    site.world.clock.after(30, site.lose_pods)
-    await site.approve("RevertChange CronJob/export")
+    site.world.clock.after(30, site.lose_pods)  # That ends the errors, so the revert gets no credit.
+    await site.approve("RevertChange CronJob/export", outcome=Outcome.INCONCLUSIVE)
     assert not read_spec(site, kinds.CRON_JOB, "export").get("suspend")
     await undo(site)
     assert read_spec(site, kinds.CRON_JOB, "export")["suspend"]
@@ -134,8 +134,8 @@ async def test_external_name_is_restored_after_approval():
     site = build_site(address={"STOCK_URL": "http://stock"})
     site.create(kinds.SERVICE, "stock", spec={"type": "ExternalName", "externalName": "api.shop.svc.cluster.local"})
     await site.run(point_to("apl.shop.svc.cluster.local"), Site.fail_requests, pause=2)
-    site.world.clock.after(30, site.lose_pods)
-    await site.approve("RevertChange Service/stock")
+    site.world.clock.after(30, site.lose_pods)  # That ends the errors, so the revert gets no credit.
+    await site.approve("RevertChange Service/stock", outcome=Outcome.INCONCLUSIVE)
     await undo(site)
     assert read_spec(site, kinds.SERVICE, "stock")["externalName"].startswith("apl.")
 
