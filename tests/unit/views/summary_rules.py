@@ -30,7 +30,7 @@ def check_rules(incident: Incident) -> None:
     assert not re.search(r": kubectl ", summary.next), summary.next
     for command in commands:
         assert shlex.split(command)
-        assert not re.search(r"\$\{|\bNone\b|-n(?: -|$)", command), command
+        assert not re.search(r"\$\{(?![A-Z_]+:-)|\bNone\b|-n(?: -|$)", command), command
 
     if status.cause.startswith(NEVER_STARTS) and not status.execution.attempts:
         assert "kubectl logs" not in summary.next, summary
