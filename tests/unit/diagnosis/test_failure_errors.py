@@ -1,19 +1,22 @@
 """An error is quoted only if it belongs to the failure, and a finding is a cause only if there is one."""
 
 import random
+from copy import deepcopy
 from dataclasses import replace
 
 import pytest
 
 from incident_agents.diagnosis import engine
+from incident_agents.diagnosis._failure.fit import assess_fit
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import build_workload_finding
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Certainty, Citation, CitationKind
 from incident_commander.evidence import citing
+from incident_commander.evidence._causes.facts import Fit
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.ports import Series
-from tests.unit.diagnosis.builders import NOW, log
+from tests.unit.diagnosis.builders import NOW, event, log
 from tests.unit.diagnosis.shop import shop
 
 SERVED, FAILED = (f'INFO "GET /orders HTTP/1.1" {status} 12' for status in (200, 500))
@@ -129,3 +132,15 @@ def test_a_cause_must_be_able_to_produce_the_failure(monkeypatch, cause, is_caus
     evidence = record({FAILED: range(200), BUG: range(200)})
     diagnosis = diagnose_invented(monkeypatch, evidence, [cause], random.Random(0))
     assert (diagnosis.hypotheses[0].cause is cause) is is_cause
+
+
+@pytest.mark.parametrize(("is_shared", "fit"), [(True, Fit.BACKGROUND), (False, Fit.UNKNOWN)])
+def test_a_warning_that_a_ready_pod_also_gets_does_not_explain_its_failing_peer(is_shared, fit):
+    app = shop()
+    peer = app.pods["peer"] = deepcopy(app.pods["orders"])
+    peer["metadata"] |= {"name": f"{peer['metadata']['name'][:-1]}z", "uid": "peer"}
+    peer["status"]["conditions"][1]["lastTransitionTime"] = "2020-01-01T00:00:00Z"
+    app.restarts("orders")
+    warnings = [event(pod, "DNSConfigForming", "Nameserver limits were exceeded") for pod in (app.pods["orders"], peer)]
+    app.more += warnings[: 1 + is_shared]
+    assert assess_fit(engine.build_case(app.evidence(), None, NOW), citing.cite_event(warnings[0])) is fit

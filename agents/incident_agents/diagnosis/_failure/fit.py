@@ -37,11 +37,13 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.evidence._causes.facts import FITS, Fit
+from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs._errors import get_severity, parse_http_status
 from incident_commander.evidence.logs._rates import MAX_RATE_FACTOR, Trend, mask_variables
 from incident_commander.evidence.trim import event_time
+from incident_commander.ports import Object
 
 _UNDECIDED = Fit.RATE | Fit.UNKNOWN | Fit.WEAK
 _MAX_LEAD_SECONDS, _MAX_LAG_SECONDS = 120, 30
@@ -81,6 +83,8 @@ def _assess_event(case: Case, citation: Citation) -> Fit:
     kind, events = kinds.find_kind_by_name(source.kind), case.events(citation.ref, citation.path)
     obj = case.find(kind, source.namespace, source.name) if kind else None
     workload = case.workload_of(obj) if obj is not None else None
+    if events and workload and _is_shared_with_ready_pod(case, workload, events[0]):
+        return Fit.BACKGROUND
     if not events or case.evidence.pasted or (workload and case.list_unhealthy_pods(workload)):
         return Fit.UNKNOWN
     last = fields.parse_moment(event_time(events[0])) or case.now
@@ -88,6 +92,20 @@ def _assess_event(case: Case, citation: Citation) -> Fit:
         return Fit.BACKGROUND if workload and (case.symptom_at or case.now) - last > MAX_ALERT_DELAY else Fit.UNKNOWN
     first = fields.moment(events[0], "firstTimestamp") if find_outages(case) else None
     return Fit.BACKGROUND if (first or last).timestamp() < onset - _MAX_LEAD_SECONDS else Fit.UNKNOWN
+
+
+def _is_shared_with_ready_pod(case: Case, workload: Workload, event: Object) -> bool:
+    """Return True if a failing workload's healthy pod has kept getting the same Event since it became ready."""
+    reason, failing = fields.text(event, "reason"), case.list_unhealthy_pods(workload)
+    if not failing or reason == "Unhealthy":  # a ready pod can fail single probes for the same cause
+        return False
+    return any(
+        other.get("message") == event.get("message")
+        and (fields.parse_moment(event_time(other)) or case.now) > (readiness_changed_at(pod) or case.now)
+        for pod in workload.ready
+        if pod not in failing
+        for other in case.events(pod, reason)
+    )
 
 
 @cached_per_case
