@@ -10,7 +10,7 @@ from statistics import fmean
 from incident_agents.diagnosis._attribution.outages import list_outages
 from incident_agents.diagnosis._failure.messages import find_start
 from incident_agents.diagnosis._failure.timing import find_onset
-from incident_agents.diagnosis._failure.usual import find_usual_responses, iter_unusual_operations
+from incident_agents.diagnosis._failure.usual import find_usual_responses, list_unusual_operations
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.onset import MAX_ALERT_DELAY
 from incident_agents.diagnosis.symptoms.answering import find_serving_workloads
@@ -140,7 +140,7 @@ def assess_serving(case: Case, workload: Workload, log: IndexedLog) -> bool | No
 
 @cached_per_case
 def _has_failed_route(case: Case, workload: Workload, log: IndexedLog) -> bool:
-    operations = iter_unusual_operations(case, workload, log)
+    operations = list_unusual_operations(case, workload, log)
     return any(operation.is_identified and parse_http_status(operation.line) >= "5" for operation in operations)
 
 

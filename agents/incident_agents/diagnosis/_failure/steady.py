@@ -22,7 +22,7 @@ from incident_agents.diagnosis._failure.timing import (
     is_quiet,
     list_alerts,
 )
-from incident_agents.diagnosis._failure.usual import iter_unusual_operations
+from incident_agents.diagnosis._failure.usual import list_unusual_operations
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.symptoms.rejected_requests import find_rejected_requests
 from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees
@@ -111,7 +111,7 @@ def _has_steady_failures(case: Case, workload: Workload) -> bool:
         or any(
             f.line in lines
             and (f.is_identified or not (is_quiet(case) or is_undisturbed(case) or is_working(case, workload)))
-            for f in iter_unusual_operations(case, workload, log)
+            for f in list_unusual_operations(case, workload, log)
         )
         for log, lines in steady.items()
     )

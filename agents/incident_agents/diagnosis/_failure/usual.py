@@ -32,7 +32,8 @@ def find_usual_responses(case: Case, workload: Workload) -> frozenset[str]:
     return frozenset(group.line for message in usual for groups in message.groups.values() for group in groups)
 
 
-def iter_unusual_operations(case: Case, workload: Workload, log: IndexedLog) -> Iterator[FailedOperation]:
+@cached_per_case
+def list_unusual_operations(case: Case, workload: Workload, log: IndexedLog) -> Iterator[FailedOperation]:
     """Yield the operations that keep failing, except a rare route that has never been seen to do better."""
     for operation in iter_failed_operations(log, case.now):
         if operation.has_regressed or operation.line not in find_usual_responses(case, workload):

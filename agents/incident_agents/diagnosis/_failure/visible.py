@@ -12,7 +12,7 @@ from incident_agents.diagnosis._failure.measured import iter_degraded_requests, 
 from incident_agents.diagnosis._failure.messages import EXCEPTION, match_signature
 from incident_agents.diagnosis._failure.requests import is_working
 from incident_agents.diagnosis._failure.timing import has_telemetry
-from incident_agents.diagnosis._failure.usual import is_usual_rejection, iter_unusual_operations
+from incident_agents.diagnosis._failure.usual import is_usual_rejection, list_unusual_operations
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.complaints._relevance import is_routine_database_message
 from incident_agents.diagnosis.symptoms._membership import list_standalone_messages
@@ -107,7 +107,7 @@ def _is_routine(case: Case, log: IndexedLog, line: str) -> bool:
 def _iter_failed_operations(case: Case) -> Iterator[Symptom]:
     for workload in (w for w in case.workloads if w.ready and case.is_in_scope(w.ref, w.namespace)):
         for log in (log for log in case.listen_to(workload) if not (log.log.previous or log.log.sampled)):
-            for failed in iter_unusual_operations(case, workload, log):
+            for failed in list_unusual_operations(case, workload, log):
                 is_chronic = any(group.line == failed.line for group in log.excluded)
                 is_minor = is_chronic or failed.count < _MIN_FAILURES_WHILE_SERVING
                 is_tolerated = is_minor and not failed.is_identified and _is_harmless(case, workload, failed.line)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from functools import lru_cache
 
 from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.logs.failures import match_failure
@@ -45,9 +46,12 @@ _RELAYED_LEVEL = compile_lazily(r"ERROR|FATAL|PANIC|SEVERE|CRITICAL")
 _SUCCESS = compile_lazily(
     r"no longer exceeded|(?<!not )\b(?:succe(?:ss|eded)|(?:re)?connected to|recovered|are synced|ready to accept)"
 )
+_MAX_CACHED_LINES = 2048
+"""A diagnosis classifies each distinct line of a log many times."""
 _PROBE = compile_lazily(r"kube-probe|/(?:health|ready|live|ping|metrics)")
 
 
+@lru_cache(_MAX_CACHED_LINES)
 def get_severity(line: str) -> Level:
     """Return a record's level, or that of a subprocess's error which the record relays at a lower level."""
     level = get_level(line)
@@ -61,6 +65,7 @@ def is_below_warning(line: str) -> bool:
     return Level.UNKNOWN < get_severity(line) < Level.WARN
 
 
+@lru_cache(_MAX_CACHED_LINES)
 def parse_http_status(line: str) -> str:
     """Return the response status in an access log line, or an empty string."""
     request = _REQUEST.search(line) if any(verb in line for verb in _REQUEST_MARKERS) else None
