@@ -71,11 +71,11 @@ async def test_a_plan_is_offered_for_approval_if_half_the_voters_require_it(monk
 
 @pytest.mark.slow
 async def test_an_undone_fix_verifies_offline_after_the_next_plan_is_deferred():
-    step = {"name": "scale", "action": "ScaleWorkload", "actOn": "Object", "parameters": {"replicas": "6"}}
+    step = {"name": "scale", "action": "ScaleWorkload", "actOn": "Object", "parameters": {"replicas": "2"}}
     spec = {"match": {"causes": ["MemoryLimitTooLow"]}, "priority": 900, "steps": [step]}
 
     def add_useless_runbook(system):
-        system.world.apply(RUNBOOK, None, {"metadata": {"name": "scale-out"}, "spec": spec})
+        system.world.apply(RUNBOOK, None, {"metadata": {"name": "scale-in"}, "spec": spec})
 
     run = await rehearse(
         "memory-limit-too-low", 1, disturb=add_useless_runbook, limits={"maxAttempts": 3, "cooldownSeconds": 3000}
