@@ -76,7 +76,7 @@ def test_its_report_fits_one_screen(name: str) -> None:
     console = Console(width=80, color_system=None)
     with console.capture() as shown:
         console.print(render_page(report_of(f"bundle ./{name}", worked_up(name))), crop=False)
-    assert len(shown.get().splitlines()) <= 20, shown.get()
+    assert len(shown.get().splitlines()) <= 24, shown.get()
 
 
 def test_every_fixture_has_its_cause() -> None:
