@@ -29,7 +29,7 @@ from incident_agents.diagnosis._failure.timing import (
     is_quiet,
     limit_baseline,
 )
-from incident_agents.diagnosis._failure.usual import find_usual_responses, predates_releases
+from incident_agents.diagnosis._failure.usual import estimate_ratio, find_usual_responses, predates_releases
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.onset import MAX_ALERT_DELAY
 from incident_agents.diagnosis.symptoms.rejected_requests import find_rejected_requests
@@ -40,7 +40,9 @@ from incident_commander.evidence._causes.facts import FITS, Fit
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.logs import Level
-from incident_commander.evidence.logs._errors import get_severity, parse_http_status
+from incident_commander.evidence.logs._attempts import MAX_ATTEMPT_TAIL
+from incident_commander.evidence.logs._course import MAX_USUAL_ERROR_RATIO
+from incident_commander.evidence.logs._errors import get_severity, is_error, parse_http_status
 from incident_commander.evidence.logs._rates import MAX_RATE_FACTOR, Trend, mask_variables
 from incident_commander.evidence.trim import event_time
 from incident_commander.ports import Object
@@ -213,9 +215,10 @@ def _is_tolerated(case: Case, message: Message) -> bool:
         return False
     if not message.seen.is_flat() or is_state(case, message):
         return False
-    return has_telemetry(case) or (
-        message.recurs and not has_failing_log(case) and predates_releases(case, message.workload, message.seen)
-    )
+    if has_telemetry(case):
+        return True
+    is_rare = message.recurs and estimate_ratio(case, message) <= MAX_USUAL_ERROR_RATIO
+    return is_rare and not has_failing_log(case) and predates_releases(case, message.workload, message.seen)
 
 
 def _compare_with_requests(case: Case, message: Message, failed: FailedRequests) -> Fit:
@@ -285,6 +288,17 @@ def _compare_pods(case: Case, message: Message) -> Fit:
         )
         if would_show:
             return Fit.LOCATION
-    if message.is_from_startup and get_severity(message.line) is Level.WARN and not is_state(case, message):
+    is_warning = message.is_from_startup and get_severity(message.line) is Level.WARN
+    if is_warning and not is_state(case, message) and not _is_exit_reason(message):
         return Fit.BACKGROUND  # a process continues after a warning, and a new pod does not make it new
     return Fit.ONSET if trend is Trend.RISEN and not message.is_from_startup else Fit.UNKNOWN
+
+
+def _is_exit_reason(message: Message) -> bool:
+    """Return True if only warnings explain an exit: the message ends a previous run that logged no error."""
+    return any(
+        log.log.previous
+        and log.get_time_after(groups[-1].last) <= MAX_ATTEMPT_TAIL
+        and not any(is_error(group.line) for group in log.remarks)
+        for log, groups in message.groups.items()
+    )

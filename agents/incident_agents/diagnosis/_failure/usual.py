@@ -69,7 +69,7 @@ def predates_releases(case: Case, workload: Workload, seen: Occurrences) -> bool
 
 
 def _is_usual(case: Case, message: Message) -> bool:
-    seen, ratio = message.seen, _estimate_ratio(case, message)
+    seen, ratio = message.seen, estimate_ratio(case, message)
     if not 0 < ratio <= MAX_USUAL_ERROR_RATIO or not seen.is_flat():
         return False
     for outage in (o for o in list_outages(case) if o.workload.ref in _list_path(case, message.workload)):
@@ -90,8 +90,8 @@ def _has_long_log(case: Case, message: Message) -> bool:
     return is_complete or start <= case.now.timestamp() - _MIN_LOG_SECONDS
 
 
-def _estimate_ratio(case: Case, message: Message) -> float:
-    """Return the fraction of requests that end in this response. A log of failures alone leaves that to the metrics."""
+def estimate_ratio(case: Case, message: Message) -> float:
+    """Return the fraction of requests that log this message. A log of failures alone leaves that to the metrics."""
     counts = _count_responses(case, message.workload)
     if all(count.requests == count.failed + count.rejected for count in counts):
         return _measure_error_ratio(case, message.workload, case.now.timestamp())
