@@ -79,6 +79,14 @@ def test_ready_pods_follow_the_controllers_order(states, spec, remaining):
 
 
 @pytest.mark.parametrize(
+    ("states", "spec", "allowed"),
+    [("DRD", PARALLEL, False), ("RDD", PARALLEL, True), ("DRD", {}, True), ("DDDR", {"kind": "Deployment"}, True)],
+)
+def test_a_ready_pod_is_not_stopped_below_the_floor_even_if_others_have_recovered_by_then(states, spec, allowed):
+    assert check_min_healthy(restart(states, **spec)).allowed is allowed
+
+
+@pytest.mark.parametrize(
     ("reason", "declared", "allowed"),
     [("floor", 1, True), ("floor", 2, False), ("other", None, False), (None, 1, False)],
 )

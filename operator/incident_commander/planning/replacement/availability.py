@@ -44,7 +44,7 @@ def find_floor_shortfall(
         return Shortfall(disruption.message, 0, is_unknown=True)
     percent = get_bounds(policy).min_healthy_percent
     floor = -(-disruption.desired * percent // 100)
-    if not disruption.takes_ready_pods or disruption.remaining >= floor:
+    if not disruption.falls_below(floor):
         return None
     owner = "the workload" if step.target.kind == "Pod" else step.target
     return Shortfall(
@@ -59,7 +59,8 @@ def find_budget_shortfall(step: Step, disruption: Disruption | Unknown, situatio
     """Return how the step may violate a PodDisruptionBudget, or None. Only an eviction is limited for unready pods."""
     if isinstance(disruption, Unknown):
         return Shortfall(disruption.message, 0, is_unknown=True)
-    if not disruption.takes_ready_pods and step.action is not ActionName.EVICT_POD:
+    stops_ready_pod = disruption.takes_ready_pods or disruption.falls_below(disruption.desired)
+    if not stops_ready_pod and step.action is not ActionName.EVICT_POD:
         return None
     remaining = disruption.remaining
     for budget in list_budgets(situation):
@@ -71,7 +72,7 @@ def find_budget_shortfall(step: Step, disruption: Disruption | Unknown, situatio
             for key in ("disruptionsAllowed", "currentHealthy", "desiredHealthy")
         )
         if step.action not in TAKES_ONE_POD:
-            if remaining < required:
+            if disruption.falls_below(required):
                 message = f"{step.action} may leave {remaining} pods ready; {name} requires {required}"
                 return Shortfall(message, remaining, disruption.retry_at)
         elif allowed <= 0 and (

@@ -42,11 +42,18 @@ class Disruption:
     remaining: int
     retry_at: datetime | None = None
     """When to retry, if all the affected pods may be ready only between crashes."""
+    after_stop: int | None = None
+    """The fewest ready pods right after a ready one is stopped. Replacements can raise this to ``ready`` or more."""
 
     @property
     def takes_ready_pods(self) -> bool:
         """Whether the step may lower the number of ready pods."""
         return self.remaining < self.ready
+
+    def falls_below(self, required: int) -> bool:
+        """Return True if stopping a ready pod may leave fewer than ``required``."""
+        fewest = self.remaining if self.takes_ready_pods else self.after_stop
+        return fewest is not None and fewest < required
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,9 +79,11 @@ def predict_disruption(plan: Plan, step: Step, situation: Situation, now: dateti
         down = count_scaled_down(step, target) or rollouts.max_unavailable(target)
         return Disruption(ready, desired, min(ready, max(0, desired - down)))
     ready = sum(map(pods.is_ready, active))
-    remaining = max(0, min([ready, *_count_ready_at_each_stop(plan, step, situation, now)]))
+    after_stop = min(_count_ready_at_each_stop(plan, step, situation, now), default=None)
+    remaining = ready if after_stop is None else max(0, min(ready, after_stop))
     steady = sum(pods.is_ready(pod) and not has_crashed_recently(pod, now) for pod in active)
-    return Disruption(ready, desired, remaining, now + _RETRY_INTERVAL if steady <= remaining < ready else None)
+    retry_at = now + _RETRY_INTERVAL if steady <= remaining < ready else None
+    return Disruption(ready, desired, remaining, retry_at, after_stop)
 
 
 def list_replaced_pods(step: Step, situation: Situation) -> list[Object]:
