@@ -23,7 +23,7 @@ from incident_commander.evidence.logs._course import (
     count_statuses,
     is_serving,
 )
-from incident_commander.evidence.logs._errors import is_probe, parse_http_status
+from incident_commander.evidence.logs._errors import is_failed_response, parse_http_status
 from incident_commander.evidence.logs._rates import MessageHistory
 from incident_commander.evidence.logs.transcript import IndexedLog, LineGroup
 
@@ -99,7 +99,7 @@ def _count_logged_failures(case: Case, workload: Workload) -> FailedRequests | N
 
 @cached_per_case
 def _list_failed_responses(case: Case, workload: Workload, log: IndexedLog) -> list[LineGroup]:
-    failed = (g for g in log.iter_containing(("50",)) if parse_http_status(g.line) >= "5" and not is_probe(g.line))
+    failed = (group for group in log.iter_containing(("50",)) if is_failed_response(group.line))
     return [group for group in failed if group.line not in find_usual_responses(case, workload)]
 
 

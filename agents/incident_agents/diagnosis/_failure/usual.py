@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 from statistics import fmean
 
-from incident_agents.diagnosis._attribution.outages import build_request_graph, list_outages
+from incident_agents.diagnosis._attribution.outages import build_request_graph, list_dependants, list_outages
 from incident_agents.diagnosis._failure.messages import Message, build_history, list_messages
 from incident_agents.diagnosis._failure.timing import find_onset
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.metrics.movements import find_error_ratios
-from incident_agents.diagnosis.topology.calls import transitive_callees, transitive_callers
+from incident_agents.diagnosis.topology.calls import transitive_callees
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.logs._attempts import FailedOperation, iter_failed_operations, parse_route
 from incident_commander.evidence.logs._course import MAX_USUAL_ERROR_RATIO, StatusCounts, count_statuses
-from incident_commander.evidence.logs._errors import is_probe, parse_http_status
+from incident_commander.evidence.logs._errors import is_failed_response
 from incident_commander.evidence.logs._rates import MAX_RATE_FACTOR, Occurrences, Trend, mask_variables
 from incident_commander.evidence.logs.transcript import IndexedLog
 
@@ -27,7 +27,7 @@ def find_usual_responses(case: Case, workload: Workload) -> frozenset[str]:
     """Return the lines of the 5xx responses that are rare, and that the earlier metrics or logs account for."""
     if case.unfiltered is not None:
         return find_usual_responses(case.unfiltered, case.unfiltered.by_ref[workload.ref])
-    failed = (m for m in list_messages(case, workload) if parse_http_status(m.line) >= "5" and not is_probe(m.line))
+    failed = (m for m in list_messages(case, workload) if is_failed_response(m.line))
     usual = (message for message in failed if _is_usual(case, message))
     return frozenset(group.line for message in usual for groups in message.groups.values() for group in groups)
 
@@ -124,6 +124,6 @@ def _list_error_ratios(case: Case, workload: Workload) -> list[list[tuple[float,
 
 
 @cached_per_case
-def _list_path(case: Case, workload: Workload) -> set[str]:
-    graph = build_request_graph(case)
-    return {workload.ref, *transitive_callees(graph, workload.ref), *transitive_callers(graph, workload.ref)}
+def _list_path(case: Case, workload: Workload) -> frozenset[str]:
+    callees = transitive_callees(build_request_graph(case), workload.ref)
+    return callees | list_dependants(case, frozenset({workload.ref}))

@@ -127,6 +127,11 @@ def is_probe(line: str) -> bool:
     return _PROBE.search(line.lower()) is not None and bool(parse_http_status(line))
 
 
+def is_failed_response(line: str) -> bool:
+    """Return True for the access log line of a 5xx response to a client other than a probe or a scrape."""
+    return parse_http_status(line) >= "5" and not is_probe(line)
+
+
 def is_success(line: str) -> bool:
     """Return True if the record states that something succeeded or recovered."""
     return _SUCCESS.search(line.lower()) is not None and get_severity(line) < Level.WARN
