@@ -40,7 +40,7 @@ test("a fix that needs follow-up is not green in playback", async ({ page }) => 
 test("a resolved Incident leads with its fix and links to the alert's query and runbook", async ({ page }) => {
   await openIncident(page, { namespace: "billing-eu" });
   await expect(getRegion(page, "Verdict").getByRole("heading")).toHaveText(
-    /^Volume full, affecting Deployment\/ledger: the operator expanded .*ledger-data.*15Gi\); recovery is verified\.$/,
+    /^Volume full, affecting Deployment\/ledger \(confirmed\): the operator expanded .*ledger-data.*15Gi\); recovery is verified\.$/,
   );
   await expect(getRegion(page, "Timeline")).toContainText("recovery is verified");
   await expect(page.getByRole("main")).not.toContainText("WorkloadHealthy");
