@@ -25,11 +25,15 @@ GENERATED = (
 TRACKED = subprocess.run(["git", "ls-files"], cwd=ROOT, capture_output=True, text=True, check=True).stdout.splitlines()
 PHRASES = "agents/incident_agents/diagnosis/symptoms/known_errors/"
 """Each of them may say which cause is right; "A new phrase" tells of them."""
+COMMANDS = "agents/incident_agents/diagnosis/_causes/commands.toml"
+"""Optional data, which the text below the recipe describes."""
 DEPRECATED = "operator/incident_commander/compat/"
 BY_HAND = [
     file
     for file in TRACKED
-    if file.startswith(PRODUCT) and not file.startswith((*GENERATED, PHRASES, DEPRECATED)) and (ROOT / file).is_file()
+    if file.startswith(PRODUCT)
+    and not file.startswith((*GENERATED, PHRASES, COMMANDS, DEPRECATED))
+    and (ROOT / file).is_file()
 ]
 
 
