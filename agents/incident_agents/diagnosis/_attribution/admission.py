@@ -16,7 +16,6 @@ from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.revisions import pods_of_revision
 from incident_commander.ports import Object
 
-ADMISSION_KINDS = (ChangeKind.QUOTA, ChangeKind.ADMISSION, ChangeKind.NAMESPACE, ChangeKind.PRIORITY)
 _REFUSALS = {
     "ResourceQuota": r"quota: {name}[,:]",
     "LimitRange": r"(?:usage|ratio) per (?:Container|Pod)|must be less than or equal to \S+ limit",

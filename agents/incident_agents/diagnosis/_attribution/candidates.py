@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from datetime import timedelta
 
-from incident_agents.diagnosis._attribution.admission import ADMISSION_KINDS, list_mutated_pods
+from incident_agents.diagnosis._attribution.admission import list_mutated_pods
 from incident_agents.diagnosis._attribution.effects import (
     is_inert,
     is_new_client,
@@ -17,6 +17,7 @@ from incident_agents.diagnosis._attribution.effects import (
 from incident_agents.diagnosis.case import Case, cached_per_case, group_by
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
+from incident_commander.evidence._attribution.timing import ADMISSION_KINDS
 from incident_commander.evidence._symptoms.calls import iter_implied_calls
 from incident_commander.evidence._workloads.backends import list_backend_names
 from incident_commander.evidence._workloads.calls import parse_service_host

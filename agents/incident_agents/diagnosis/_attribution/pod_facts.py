@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from datetime import timedelta
 
-from incident_agents.diagnosis._attribution.admission import ADMISSION_KINDS, has_lowered_limit
+from incident_agents.diagnosis._attribution.admission import has_lowered_limit
 from incident_agents.diagnosis._attribution.effects import is_minor, is_new_client, list_differences
 from incident_agents.diagnosis._attribution.failures import MAX_PROBE_DELAY, Breakdown
 from incident_agents.diagnosis._attribution.links import iter_links, iter_neighbour_links, iter_reports
@@ -19,6 +19,7 @@ from incident_agents.diagnosis.workload import RECENT_ROLLOUT
 from incident_commander.api.causes import Cause
 from incident_commander.api.onset import MIN_HEALTHY_RUN
 from incident_commander.evidence._attribution.facts import Alternative, Harm, Link, Reach, Timing
+from incident_commander.evidence._attribution.timing import ADMISSION_KINDS
 from incident_commander.evidence._workloads.changes import Change, ChangeKind
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.healthy_runs import HealthyRun

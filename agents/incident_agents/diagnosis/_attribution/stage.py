@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from incident_agents.diagnosis._attribution.admission import ADMISSION_KINDS, has_lowered_limit
+from incident_agents.diagnosis._attribution.admission import has_lowered_limit
 from incident_agents.diagnosis._attribution.alternatives import is_about_lost_backend
 from incident_agents.diagnosis._attribution.explanations import explain
 from incident_agents.diagnosis._attribution.failures import Failure
@@ -34,6 +34,7 @@ from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.evidence import citing
 from incident_commander.evidence._attribution.facts import Alternative, Link, Timing
 from incident_commander.evidence._attribution.table import Decision, Rule
+from incident_commander.evidence._attribution.timing import ADMISSION_KINDS
 from incident_commander.evidence._causes.facts import CauseFacts, Fit, Path
 from incident_commander.evidence._symptoms.symptom import Quantity
 from incident_commander.evidence._workloads.changes import ChangeKind

@@ -9,6 +9,8 @@ MAX_DELAY_SECONDS = 600
 """A change that took effect longer than this before a step is no suspect."""
 PROPAGATION_SECONDS = 30
 """For a Service, route or replica count: DNS caches, proxies' reloads and open connections."""
+ADMISSION_KINDS = (ChangeKind.QUOTA, ChangeKind.ADMISSION, ChangeKind.NAMESPACE, ChangeKind.PRIORITY)
+"""The changes that act only when a pod is created."""
 _LOADED_BY_PODS = (ChangeKind.RELEASE, ChangeKind.CONFIG, ChangeKind.WORKLOAD)
 
 

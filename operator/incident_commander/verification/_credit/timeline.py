@@ -8,7 +8,7 @@ from datetime import datetime
 
 from incident_commander.evidence._attribution.facts import Alternative, ChangeFacts, Content, Harm, Link, Revert, Timing
 from incident_commander.evidence._attribution.table import Decision, attribute_change, rank_change
-from incident_commander.evidence._attribution.timing import compare_with_step
+from incident_commander.evidence._attribution.timing import ADMISSION_KINDS, compare_with_step, is_loaded_by_pods
 from incident_commander.evidence._service.comparison import Trend
 from incident_commander.evidence._workloads.changes import Change, ChangeKind
 from incident_commander.evidence._workloads.writes import find_scaling
@@ -120,6 +120,13 @@ class Timeline:
         is_sudden_recovery = step.trend is Trend.BETTER and step.is_abrupt
         return Timing.EARLIER if timing is Timing.DELAYED and is_sudden_recovery and self.acts_through_pods else timing
 
+    def _date_other(self, change: Change, step: ServiceStep) -> Timing:
+        """Date another change against a step. An earlier admission rule let in the pods of a revert, but cured none."""
+        timing = compare_with_step(change, step.onset, is_abrupt=step.is_abrupt)
+        is_earlier_rule = change.kind in ADMISSION_KINDS and change.at < self.fix.at
+        is_reverted = step.trend is Trend.BETTER and self.load is Load.RESTORED and is_loaded_by_pods(self.fix)
+        return Timing.OUTLIVED if is_earlier_rule and is_reverted else timing
+
     def _is_enough(self, decision: Decision, step: ServiceStep, link: Link) -> bool:
         """Return True if a step that no other change fits as well is the fix's own.
 
@@ -131,7 +138,7 @@ class Timeline:
         return step.harm is Harm.PODS or decision.is_suspected or (decision is Decision.LIST and not self.is_diagnosed)
 
     def _describe(self, change: Change, step: ServiceStep) -> ChangeFacts:
-        timing = compare_with_step(change, step.onset, is_abrupt=step.is_abrupt)
+        timing = self._date_other(change, step)
         revert = Revert.DIRECT if change.is_current else Revert.RESTORE
         return ChangeFacts(timing, self._find_link(change, step.workload), content=_get_content(change), revert=revert)
 
