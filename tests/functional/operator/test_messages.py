@@ -75,7 +75,7 @@ def test_a_message_survives_both(house: House, prometheus: StubPrometheus, chat:
     ((key, body),) = chat.got
     assert {key} == set(chat.refused), "it is the same message"
     assert (body["event"], body["uid"]) == ("Recommended", ended["metadata"]["uid"])
-    assert body["message"] == ended["status"]["hypotheses"][0]["summary"]
+    assert body["message"] == ended["status"]["hypotheses"][0]["summary"] + " (confirmed)"
 
     def recorded() -> bool:
         found = house.incident(case.namespace) or {}
