@@ -454,6 +454,34 @@ spec:
                   minimum: 0
                   maximum: 900
                   default: 180
+                namespaceGroups:
+                  description: >-
+                    Groups of namespaces that may see each other's health, changes and queue metrics. The groups of all policies
+                    apply, whatever their match. A policy that sets nothing else selects no target.
+                  type: array
+                  maxItems: 32
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [name]
+                  items:
+                    type: object
+                    required: [name, namespaces]
+                    properties:
+                      name:
+                        description: Name of the group, unique in its list.
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                      namespaces:
+                        description: >-
+                          Exact names of the members. Globs and selectors are not supported, so that a tenant cannot add itself.
+                        type: array
+                        minItems: 2
+                        maxItems: 32
+                        x-kubernetes-list-type: set
+                        items:
+                          type: string
+                          maxLength: 63
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
             status:
               description: Whether the policy is valid and effective.
               type: object

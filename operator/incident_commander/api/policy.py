@@ -230,6 +230,21 @@ class NetworkPolicies(enum.StrEnum):
     ENFORCED = "Enforced"
 
 
+NamespaceName = Annotated[str, Field(max_length=63, pattern="^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")]
+
+
+class NamespaceGroup(Model):
+    """Namespaces whose Incidents may show each other's health, changes and queue metrics.
+
+    Logs, the messages of Events and configuration values stay private.
+    """
+
+    name: Annotated[str, Field(min_length=1, max_length=63)]
+    """Name of the group, unique in its list."""
+    namespaces: Annotated[list[NamespaceName], Field(min_length=2, max_length=32)]
+    """Exact names of the members. Globs and selectors are not supported, so that a tenant cannot add itself."""
+
+
 @Rule(
     "!has(self.mode) || self.mode == 'Observe' || (has(self.actions) && size(self.actions) > 0)",
     "mode Approve or Auto needs spec.actions: list the actions that this policy allows, "
@@ -284,6 +299,15 @@ class RemediationPolicySpec(Model):
 
     Lost capacity or measured harm ends the wait. 0 disables it.
     """
+    namespace_groups: Annotated[list[NamespaceGroup] | None, Field(max_length=32), Key("name")] = None
+    """Groups of namespaces that may see each other's health, changes and queue metrics. The groups of all policies
+    apply, whatever their match. A policy that sets nothing else selects no target.
+    """
+
+    @property
+    def has_only_groups(self) -> bool:
+        """Whether the policy declares namespace groups and leaves every other field at its default."""
+        return bool(self.namespace_groups) and self == RemediationPolicySpec(namespace_groups=self.namespace_groups)
 
 
 class RemediationPolicyStatus(Model):
