@@ -454,6 +454,22 @@ spec:
                   minimum: 0
                   maximum: 900
                   default: 180
+                workers:
+                  description: >-
+                    Opt-ins for queue workers. Without them, a backlog alert is diagnosed and its fix is offered for approval.
+                  type: object
+                  default: {}
+                  properties:
+                    detection:
+                      description: >-
+                        Lets the detector open an Incident when a worker's consumption falls and its backlog grows. Requires
+                        the chart value detector.releaseAnalysis.
+                      type: boolean
+                    automaticFixes:
+                      description: >-
+                        Lets mode Auto fix a worker whose failure shows only in its queue. All other approval rules still
+                        apply.
+                      type: boolean
                 namespaceGroups:
                   description: >-
                     Groups of namespaces that may see each other's health, changes and queue metrics. The groups of all policies

@@ -220,6 +220,17 @@ class ReleaseAnalysis(enum.StrEnum):
     ENABLED = "Enabled"
 
 
+class WorkerPolicy(Model):
+    """Opt-ins for queue workers. Without them, a backlog alert is diagnosed and its fix is offered for approval."""
+
+    detection: bool = False
+    """Lets the detector open an Incident when a worker's consumption falls and its backlog grows. Requires the chart
+    value detector.releaseAnalysis.
+    """
+    automatic_fixes: bool = False
+    """Lets mode Auto fix a worker whose failure shows only in its queue. All other approval rules still apply."""
+
+
 class NetworkPolicies(enum.StrEnum):
     """Whether the network plugin enforces NetworkPolicies, which cannot be detected through the API.
 
@@ -299,6 +310,7 @@ class RemediationPolicySpec(Model):
 
     Lost capacity or measured harm ends the wait. 0 disables it.
     """
+    workers: WorkerPolicy = WorkerPolicy()
     namespace_groups: Annotated[list[NamespaceGroup] | None, Field(max_length=32), Key("name")] = None
     """Groups of namespaces that may see each other's health, changes and queue metrics. The groups of all policies
     apply, whatever their match. A policy that sets nothing else selects no target.

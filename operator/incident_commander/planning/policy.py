@@ -27,6 +27,7 @@ from incident_commander.api.policy import (
     RemediationPolicySpec,
     UserEdits,
     VerificationPolicy,
+    WorkerPolicy,
 )
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.api.statement import Severity
@@ -169,6 +170,10 @@ def _merge_specs(left: RemediationPolicySpec, right: RemediationPolicySpec) -> R
         user_edits=left.user_edits if left.user_edits is right.user_edits else UserEdits.REQUIRE_APPROVAL,
         revert_harmful_edits=left.revert_harmful_edits and right.revert_harmful_edits,
         restore_last_working_state=left.restore_last_working_state and right.restore_last_working_state,
+        workers=WorkerPolicy(
+            detection=left.workers.detection and right.workers.detection,
+            automatic_fixes=left.workers.automatic_fixes and right.workers.automatic_fixes,
+        ),
     )
 
 
@@ -244,6 +249,11 @@ def _max_optional(left: int | None, right: int | None) -> int | None:
 def is_detection_enabled(target: Object, policies: Sequence[RemediationPolicy]) -> bool:
     """Return True if the target's policy enables detection."""
     return all(spec.detection is Detection.WATCH for spec in _select_detector_specs(target, policies))
+
+
+def is_worker_detection_enabled(target: Object, policies: Sequence[RemediationPolicy]) -> bool:
+    """Return True if the target's policy lets the detector judge it by its queues."""
+    return all(spec.workers.detection for spec in _select_detector_specs(target, policies))
 
 
 def select_release_analysis(target: Object, policies: Sequence[RemediationPolicy]) -> ReleaseAnalysis:
