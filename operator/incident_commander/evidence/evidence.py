@@ -126,6 +126,8 @@ class Evidence:
     """The change journals' records of each workload's revisions, by UID."""
     since: datetime | None = None
     """The time of a fix, if everything earlier was dropped. An alert that began earlier is no evidence either."""
+    group_namespaces: frozenset[str] = frozenset()
+    """The namespace and those that share a group with it. Empty for a recording, or a scope without metrics."""
 
     def list_objects(self, kind: Kind) -> Sequence[Object]:
         """Return the objects of a kind; empty if there are none or they could not be read."""

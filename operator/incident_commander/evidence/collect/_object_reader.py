@@ -11,6 +11,7 @@ from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.errors import NotFound, NotRecorded, Throttled, Unavailable
+from incident_commander.evidence._namespace_groups import read_group_namespaces
 from incident_commander.evidence._workloads.possible_calls import list_hosts
 from incident_commander.evidence.bookkeeping import is_own
 from incident_commander.evidence.collect import ingress_controllers, narrowing
@@ -81,6 +82,13 @@ class ObjectReader:
         self.partial: list[Kind] = []
         self.omitted: set[ObjectName] = set()
         self.omitted_hosts: set[str] = set()
+        self.group_namespaces: frozenset[str] = frozenset()
+
+    async def read_group(self) -> None:
+        """Read which namespaces share a group with this one. If that fails, it shares nothing."""
+        if self._namespace is not None:
+            read = partial(read_group_namespaces, self._cluster, self._namespace)
+            self.group_namespaces = await self._calls.run("namespace groups", read) or frozenset({self._namespace})
 
     async def read_objects(self, scope: Scope) -> None:
         """Read all kinds in the scope, and the target's kind."""

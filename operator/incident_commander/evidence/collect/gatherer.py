@@ -90,6 +90,8 @@ async def gather(
     """
     gathering = _Gathering(cluster, metrics, clock, namespace, target, limits, alerts)
     await gathering.reader.read_objects(scope)
+    if scope.metrics and recording is None:
+        await gathering.reader.read_group()
     reads: list[Awaitable[None]] = [gathering.reader.read_custom()] if scope.custom else []
     if recording is not None:
         gathering.take(recording)
@@ -212,6 +214,7 @@ class _Gathering:
             ),
             partial=tuple(dict.fromkeys(kind.resource for kind in self.reader.partial)),
             omitted_hosts=frozenset(self.reader.omitted_hosts),
+            group_namespaces=self.reader.group_namespaces,
         )
 
     def take(self, recording: Recording) -> None:
