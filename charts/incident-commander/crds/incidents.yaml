@@ -1716,6 +1716,64 @@ spec:
                             description: The Secret, key, revision or dependency that the advice does not name.
                             type: string
                             maxLength: 256
+                          path:
+                            description: >-
+                              The objects from the target to the suspect, as they were when diagnosed. It is only displayed.
+                            type: array
+                            maxItems: 6
+                            x-kubernetes-list-type: atomic
+                            items:
+                              type: object
+                              x-kubernetes-map-type: atomic
+                              required: [ref]
+                              properties:
+                                ref:
+                                  description: Kind/namespace/name, or Kind/name for a cluster-scoped object.
+                                  type: string
+                                  maxLength: 1024
+                                health:
+                                  description: >-
+                                    Healthy, Degraded (ready but failing), Unhealthy or Unknown when diagnosed. Omitted if
+                                    the kind has no health.
+                                  type: string
+                                  enum: [Healthy, Degraded, Unhealthy, Unknown]
+                                change:
+                                  description: >-
+                                    The suspected change of the object, or else its latest recent one. It never has the changed
+                                    values.
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                  required: [at, kind]
+                                  properties:
+                                    kind:
+                                      description: >-
+                                        What happened to the object. Reconfigured means that a ConfigMap or Secret that it
+                                        reads was written.
+                                      type: string
+                                      enum: [Released, Restarted, Scaled, Edited, Reconfigured, Created, Deleted]
+                                    at:
+                                      description: When the change was written.
+                                      type: string
+                                      format: date-time
+                                edge:
+                                  description: >-
+                                    The edge to the next object. Omitted for the last object, and if no dependency is known.
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                  required: [kind]
+                                  properties:
+                                    kind:
+                                      description: >-
+                                        How the object is related to the next one. Indirect stands for objects that are omitted.
+                                      type: string
+                                      enum: [Calls, CalledBy, Consumes, ConsumedBy, Produces, ProducedBy, SharesStore, Uses,
+                                        RunsOn, AffectedBy, Indirect]
+                                    source:
+                                      description: >-
+                                        Where the dependency was found. Omitted for an edge that is not in the dependency
+                                        graph.
+                                      type: string
+                                      enum: [Settings]
                 gaps:
                   description: Evidence that could not be read.
                   type: array

@@ -7,8 +7,10 @@ import { capitalize, humanize } from "../design/format";
 import { Notice } from "../design/Notice";
 import { StatusItem } from "../design/StatusItem";
 import { Effects } from "./Effects";
+import { SuspectPath } from "./SuspectPath";
 
-export function CauseCard({ incident: { hypotheses, ruleMatches, summary } }: { incident: Schemas["IncidentDetail"] }) {
+export function CauseCard({ incident }: { incident: Schemas["IncidentDetail"] }) {
+  const { alerts, hypotheses, path, ruleMatches, summary } = incident;
   const [leading, ...others] = hypotheses;
   return (
     <Card
@@ -44,6 +46,7 @@ export function CauseCard({ incident: { hypotheses, ruleMatches, summary } }: { 
       ) : (
         <p className="muted">No cause has been identified.</p>
       )}
+      {path && <SuspectPath path={path} alerts={alerts} />}
       <Effects root={summary} />
       {ruleMatches?.map(({ rule, noise, meaning, remedy, link, quote }) => (
         <Facts

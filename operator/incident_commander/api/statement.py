@@ -9,6 +9,7 @@ from typing import Annotated, Literal, NamedTuple
 from pydantic import Field
 
 from incident_commander.api._cited_fields import CitedField
+from incident_commander.api._suspect_path import MAX_PATH_NODES, PathNode
 from incident_commander.api.causes import Cause
 from incident_commander.api.hypothesis_check import HypothesisCheck
 from incident_commander.api.meta import LongText, Message, Model, Percent, ShortText, TargetRef, Text, Timestamp
@@ -140,6 +141,8 @@ class Explanation(Model):
     """How to read the command's output."""
     specifics: ShortText = ""
     """The Secret, key, revision or dependency that the advice does not name."""
+    path: Annotated[list[PathNode], Field(max_length=MAX_PATH_NODES)] | None = None
+    """The objects from the target to the suspect, as they were when diagnosed. It is only displayed."""
 
 
 class Hypothesis(Model):

@@ -36,6 +36,7 @@ from incident_commander.history.words.plans import undo_rows
 from incident_commander.history.words.story import began_at, build_readable_timeline, describe_status
 from incident_commander.ports.destination import Escalation, Summary
 from incident_commander.views._summary import summarise
+from incident_commander.views._suspect_path import PathNodeView, build_path
 from incident_commander.views.blockers import list_rejected_plans
 from incident_commander.views.insights import Insight, list_insights
 from incident_commander.views.plan import PlanView, build_plan_view
@@ -135,6 +136,8 @@ class IncidentDetail(Model):
     escalation: Escalation | None = None
     overview: Summary | None = None
     """The problem, its cause, the operator's work and the next step, in any phase."""
+    path: list[PathNodeView] | None = None
+    """The objects from the alert to the suspect. Absent without a suspect, and in Incidents of earlier releases."""
 
 
 def build_detail(
@@ -160,6 +163,7 @@ def build_detail(
         alerts=spec.alerts,
         snooze=spec.snooze,
         hypotheses=[_build_hypothesis_view(incident, hypothesis) for hypothesis in status.hypotheses],
+        path=build_path(incident) or None,
         gaps=status.gaps,
         rule_matches=status.rule_matches,
         insights=list_insights(incident) or None,

@@ -296,6 +296,7 @@ def build_document(report: Report) -> DiagnosisReport:
 
 def _convert_cause(hypothesis: Hypothesis) -> Cause:
     data = hypothesis.model_copy(update={"analyser": None, "brief": None}).to_json()
+    data.get("explanation", {}).pop("path", None)
     return Cause.model_validate({**data, "evidence": _convert_citations(hypothesis.evidence)})
 
 

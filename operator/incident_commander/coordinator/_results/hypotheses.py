@@ -155,7 +155,8 @@ def _withdraw_rollback(hypothesis: Hypothesis, revert: FailedRevert) -> Hypothes
 
 
 def _explain(hypothesis: Hypothesis, result: FixResult) -> Hypothesis:
-    explanation = _keep_failure(explain_result(result), hypothesis)
+    path = hypothesis.explanation and hypothesis.explanation.path
+    explanation = _keep_failure(explain_result(result), hypothesis).model_copy(update={"path": path})
     if not hypothesis.facts.get("doubt"):
         return hypothesis.model_copy(update={"explanation": explanation})
     brief = read_brief(hypothesis).model_copy(update={"cause": _state_cause(hypothesis)})

@@ -1,0 +1,99 @@
+"""The stored path from the alert to the suspect, for display. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import pairwise
+
+from incident_commander.api._suspect_path import (
+    PathChange,
+    PathEdge,
+    PathEdgeKind,
+    PathHealth,
+    PathNode,
+)
+from incident_commander.api.incident import Incident
+from incident_commander.evidence.redaction.tenancy import OTHER_NAMESPACE
+from incident_commander.history.audience import redact_for_audience
+from incident_commander.views._summary.subject import Subject
+from incident_commander.views.base import View
+
+_RELATIONS = {
+    PathEdgeKind.CALLS: "calls",
+    PathEdgeKind.CALLED_BY: "is called by",
+    PathEdgeKind.CONSUMES: "consumes from",
+    PathEdgeKind.CONSUMED_BY: "is consumed by",
+    PathEdgeKind.PRODUCES: "produces to",
+    PathEdgeKind.PRODUCED_BY: "is fed by",
+    PathEdgeKind.SHARES_STORE: "shares a store with",
+    PathEdgeKind.USES: "uses",
+    PathEdgeKind.RUNS_ON: "runs on",
+    PathEdgeKind.AFFECTED_BY: "is affected by",
+    PathEdgeKind.INDIRECT: "is indirectly linked to",
+}
+_NO_RELATION = "has no known link to"
+
+
+class PathNodeView(View):
+    """One object on the path from the alert to the suspect."""
+
+    kind: str
+    name: str
+    """Empty if the object is in a namespace that the Incident's readers may not see."""
+    namespace: str
+    """Empty unless it differs from the Incident's namespace."""
+    health: PathHealth | None = None
+    """The health when diagnosed. Absent if the kind has none, such as a ConfigMap."""
+    change: PathChange | None = None
+    edge: PathEdge | None = None
+    relation: str = ""
+    """The edge to the next object in words, such as `calls`. Empty for the last object."""
+
+
+def build_path(incident: Incident) -> list[PathNodeView]:
+    """Return the redacted path to the cause that the summary presents. Empty if the diagnosis stored none."""
+    suspect = Subject(incident).suspect
+    if suspect is None or suspect.explanation is None or not suspect.explanation.path:
+        return []
+    nodes = redact_for_audience(suspect.explanation.path, incident)
+    return [_build_node_view(node, incident, is_last=node is nodes[-1]) for node in nodes]
+
+
+def describe_path(path: Sequence[PathNodeView]) -> str:
+    """Return the path as one sentence, such as ``Deployment/web (degraded) calls Deployment/cart (unhealthy)``."""
+    clauses = (f"{node.relation} {_describe_node(following)}" for node, following in pairwise(path))
+    return f"{_describe_node(path[0])} {', which '.join(clauses)}".rstrip()
+
+
+def _build_node_view(node: PathNode, incident: Incident, *, is_last: bool) -> PathNodeView:
+    kind, _, location = node.ref.partition("/")
+    namespace, _, name = location.rpartition("/")
+    relation = "" if is_last else _RELATIONS[node.edge.kind] if node.edge else _NO_RELATION
+    if OTHER_NAMESPACE in location:
+        return PathNodeView(
+            kind=kind,
+            name="",
+            namespace="",
+            health=node.health and PathHealth.UNKNOWN,
+            edge=node.edge,
+            relation=relation,
+        )
+    return PathNodeView(
+        kind=kind,
+        name=name,
+        namespace="" if namespace == incident.metadata.namespace else namespace,
+        health=node.health,
+        change=node.change,
+        edge=node.edge,
+        relation=relation,
+    )
+
+
+def _describe_node(node: PathNodeView) -> str:
+    if not node.name:
+        return f"a {node.kind} in another namespace"
+    ref = "/".join(filter(None, (node.kind, node.namespace, node.name)))
+    health = node.health.lower() if node.health and node.health is not PathHealth.UNKNOWN else ""
+    change = f"{node.change.kind.lower()} at {node.change.at:%H:%M}Z" if node.change else ""
+    state = ", ".join(filter(None, (health, change)))
+    return f"{ref} ({state})" if state else ref
