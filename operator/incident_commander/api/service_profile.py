@@ -51,6 +51,15 @@ class RequestMetrics(Model):
     """Histogram or summary of latency in seconds, without _sum or _count, for example order_duration_seconds."""
 
 
+class DeclaredDependency(Model):
+    """A dependency that the operator cannot discover, for example because its address is in a Secret."""
+
+    kind: Literal["Service", "Deployment", "StatefulSet", "DaemonSet", "Store"]
+    """What the workloads call. Store is a database or cache, which they share with all that declare the same name."""
+    name: Annotated[str, Field(max_length=253, pattern=r"^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$")]
+    """Name in this namespace, or NAME.NAMESPACE for a Service elsewhere. Declaring a Service grants no access to it."""
+
+
 class ServiceProfileSpec(Model):
     """Selects workloads in the namespace and describes their business value.
 
@@ -74,6 +83,8 @@ class ServiceProfileSpec(Model):
     by_hand: ByHand | None = None
     """Manual recovery baseline. Reports use it to estimate avoided downtime until enough Incidents are recorded."""
     request_metrics: RequestMetrics | None = None
+    dependencies: Annotated[list[DeclaredDependency], Field(max_length=32)] | None = None
+    """Dependencies of the selected workloads, in addition to the discovered ones. All matching profiles apply."""
 
 
 class ServiceProfile(Model):
