@@ -1,51 +1,43 @@
-"""The calls between a namespace's workloads. Pure."""
+"""A namespace's workloads as release analysis selects them from the dependency graph. Pure."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable
 
-from incident_commander.api import kinds
-from incident_commander.evidence._workloads.calls import list_configured_services
-from incident_commander.evidence.dependencies import iter_calls
+from incident_commander.evidence._graph.build import build_object_graph
+from incident_commander.evidence._graph.edges import CONFIGURED_CALLS, STORES
+from incident_commander.evidence._graph.inventory import Inventory
 from incident_commander.evidence.evidence import Evidence, reference
-from incident_commander.evidence.kube.mounts import get_sources
-from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS, Topology
+from incident_commander.evidence.kube.topology import Topology
 from incident_commander.ports import Object
 
 
 class CallGraph:
-    """The calls that the workloads' configuration shows. Results list the nearest first."""
+    """Resolves the configured calls and shared stores to workloads. Results list the nearest first."""
 
     def __init__(self, evidence: Evidence) -> None:
         self.topology = Topology(evidence.objects)
-        self.workloads = {reference(w): w for kind in LONG_RUNNING_KINDS for w in evidence.list_objects(kind)}
-        self._calls = sorted({(link.effect, link.cause) for link in iter_calls(evidence.objects, self.topology)})
+        self.workloads = {reference(workload): workload for workload in self.topology.workloads}
+        self._inventory = Inventory(self.topology)
+        self._graph = build_object_graph(self._inventory)
 
     def list_callers(self, workload: Object) -> list[Object]:
         """Return the workloads whose requests pass through this one."""
-        return self._follow(workload, [(callee, caller) for caller, callee in self._calls])
+        return self._resolve(self._graph.select(CONFIGURED_CALLS).list_callers(reference(workload)))
 
     def list_callees(self, workload: Object, *, is_direct: bool = False) -> list[Object]:
         """Return the workloads that this one's requests reach."""
-        return self._follow(workload, [call for call in self._calls if not is_direct or call[0] == reference(workload)])
+        calls = self._graph.select(CONFIGURED_CALLS)
+        return self._resolve(calls.list_callees(reference(workload), is_direct=is_direct))
 
     def list_neighbours(self, client: Object) -> list[Object]:
-        """Return the workloads that a Job or workload is configured to call, then those with the same inputs.
+        """Return the workloads that a Job or workload is configured to call, then those that may share its store."""
+        stores, ref = self._graph.select(STORES), reference(client)
+        used = {edge.target for edge in stores.list_edges_from(ref)}
+        services = (service for _, service in sorted(self._inventory.services.items()) if reference(service) in used)
+        backends = (backend for service in services for backend in self.topology.select_workloads(service))
+        called = self.list_callees(self.topology.top(client), is_direct=True)
+        return [*backends, *called, *self._resolve(stores.list_sharing(ref))]
 
-        A common ConfigMap or Secret may hold the address of a common database.
-        """
-        topology = self.topology
-        called, sources = list_configured_services(client, topology), get_sources(client).keys()
-        services = filter(None, (topology.find(kinds.SERVICE, *key) for key in sorted(called)))
-        peers = (
-            workload
-            for workload in self.workloads.values()
-            if sources & get_sources(workload).keys() or called & list_configured_services(workload, topology)
-        )
-        return [*(backend for service in services for backend in topology.select_workloads(service)), *peers]
-
-    def _follow(self, workload: Object, edges: Sequence[tuple[str, str]]) -> list[Object]:
-        reached = [reference(workload)]
-        for ref in reached:
-            reached += [target for source, target in edges if source == ref and target not in reached]
-        return [self.workloads[ref] for ref in reached[1:] if ref in self.workloads]
+    def _resolve(self, refs: Iterable[str]) -> list[Object]:
+        return [self.workloads[ref] for ref in refs if ref in self.workloads]

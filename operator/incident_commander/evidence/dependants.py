@@ -8,8 +8,8 @@ from dataclasses import dataclass, replace
 from incident_commander.api import kinds
 from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.plan import Step
+from incident_commander.evidence._graph.build import find_direct_callers
 from incident_commander.evidence._workloads.backends import list_backend_names
-from incident_commander.evidence._workloads.calls import find_configured_calls
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.mounts import get_sources, keys_read, pod_spec
@@ -102,12 +102,17 @@ def find_operands(resource: Object, objects: Objects) -> list[Dependant]:
     return [Dependant(top, Dependency.OPERAND, topology.pods_of(top)) for _, top in sorted(operands.items())]
 
 
-def find_clients(services: Collection[Object], objects: Objects, dependency: Dependency) -> list[Dependant]:
-    """Return the workloads whose environment or arguments contain the address of one of the Services."""
-    if not services:
+def find_clients(
+    services: Collection[Object], objects: Objects, dependency: Dependency, *, workloads: Collection[str] = ()
+) -> list[Dependant]:
+    """Return the workloads that have the address of one of the Services in their settings.
+
+    Those whose ServiceProfile declares one of the Services, or one of the referenced ``workloads``, are included.
+    """
+    if not services and not workloads:
         return []
     topology = Topology(objects)
-    callers = {call.caller for call in find_configured_calls(topology, services)}
+    callers = find_direct_callers(topology, services, workloads)
     clients = (obj for obj in _active_workloads(objects) if reference(topology.top(obj)) in callers)
     grouped = _group(clients, dependency, topology) if callers else []
     return [replace(client, revisions=list_revisions(client.workload, objects)) for client in grouped]

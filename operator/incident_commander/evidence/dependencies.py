@@ -7,7 +7,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from incident_commander.api import kinds
-from incident_commander.evidence._workloads.calls import find_configured_calls
+from incident_commander.evidence._graph.build import select_configured_calls
+from incident_commander.evidence._graph.edges import EdgeSource
 from incident_commander.evidence._workloads.lost_pods import is_replaced
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
@@ -76,9 +77,11 @@ def _link_autoscalers(objects: Objects, topology: Topology) -> Iterator[Link]:
 
 
 def iter_calls(objects: Objects, topology: Topology) -> Iterator[Link]:
-    """Yield a link from each workload to the backends of the Services that it is configured to call."""
-    for caller, service, _ in find_configured_calls(topology, objects.get(kinds.SERVICE.resource, ())):
-        for backend in map(reference, topology.list_backends(service)):
-            if backend != caller:
-                reason = f"it is configured with the address of the Service {fields.name(service)}"
-                yield Link(caller, backend, Relation.CALLS, reason)
+    """Yield a link from each workload to the workloads that it is configured or declared to call."""
+    for edge in select_configured_calls(topology, objects.get(kinds.SERVICE.resource, ())).edges:
+        if edge.target != edge.origin and not edge.target.startswith("Service/"):
+            if edge.source is EdgeSource.PROFILE:
+                reason = "its ServiceProfile declares the dependency"
+            else:
+                reason = f"it is configured with the address of the Service {edge.address.rpartition('/')[2]}"
+            yield Link(edge.origin, edge.target, Relation.CALLS, reason)

@@ -12,8 +12,10 @@ from dataclasses import dataclass
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
+from incident_commander.evidence._graph.build import build_dependency_graph
+from incident_commander.evidence._graph.edges import KNOWN_CALLS, REQUEST_PATHS, Selection
+from incident_commander.evidence._graph.inventory import Inventory
 from incident_commander.evidence._workloads.backends import iter_route_backends
-from incident_commander.evidence._workloads.calls import find_calls
 from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.mounts import (
@@ -59,11 +61,15 @@ class Graph:
     unhealthy: frozenset[str]
 
 
-def build_graph(evidence: Evidence) -> Graph:
-    """Build the graph of all objects in the evidence. Referenced objects that were not read are included."""
+def build_graph(evidence: Evidence, *, with_implied: bool = False) -> Graph:
+    """Build the graph of all objects in the evidence. Referenced objects that were not read are included.
+
+    Its calls come from the dependency graph. ``with_implied`` adds those that the evidence only suggests.
+    """
     seen: dict[tuple[str, Relation, str], Edge] = {}
     topology = Topology(evidence.objects)
-    for edge in _build_edges(evidence, topology):
+    calls = _iter_selected_calls(evidence, topology, REQUEST_PATHS if with_implied else KNOWN_CALLS)
+    for edge in (*_build_edges(evidence, topology), *calls):
         if edge.source != edge.target:
             seen.setdefault((edge.source, edge.relation, edge.target), edge)
     edges = tuple(sorted(seen.values(), key=lambda e: (e.source, e.relation, e.target)))
@@ -107,7 +113,6 @@ def _build_edges(evidence: Evidence, topology: Topology) -> Iterator[Edge]:
                 reference(hpa), Relation.SCALES, reference(scaled), citing.cite_object(hpa, "spec.scaleTargetRef")
             )
     yield from _build_policy_edges(evidence, topology)
-    yield from iter_calls(evidence, topology)
 
 
 def _build_policy_edges(evidence: Evidence, topology: Topology) -> Iterator[Edge]:
@@ -163,6 +168,13 @@ def _build_route_edges(evidence: Evidence) -> Iterator[Edge]:
 
 
 def iter_calls(evidence: Evidence, topology: Topology) -> Iterator[Edge]:
-    """Yield workload-to-Service call edges from configured and logged addresses and from metric labels."""
-    for call in find_calls(evidence, topology):
-        yield Edge(call.caller, Relation.CALLS, reference(call.service), call.cite())
+    """Yield an edge from each workload to each Service that it calls, or to the workload if no Service is known."""
+    return _iter_selected_calls(evidence, topology, KNOWN_CALLS)
+
+
+def _iter_selected_calls(evidence: Evidence, topology: Topology, selection: Selection) -> Iterator[Edge]:
+    cited: set[tuple[str, str]] = set()
+    for call in build_dependency_graph(evidence, Inventory(topology)).select(selection).edges:
+        if not call.is_uninspected and (call.origin, call.address) not in cited:
+            cited.add((call.origin, call.address))
+            yield Edge(call.origin, Relation.CALLS, call.address, call.cite())

@@ -11,7 +11,6 @@ from datetime import timedelta
 
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
-from incident_commander.evidence._symptoms.calls import iter_implied_calls
 from incident_commander.evidence._workloads.changes import list_changes
 from incident_commander.evidence.evidence import Evidence, build_target_ref, reference
 from incident_commander.evidence.graph import Edge, Relation, build_graph
@@ -64,8 +63,7 @@ def assess_relevance(evidence: Evidence, ref: TargetRef) -> Concern:
         return Concern(True, routing_fault)
     if target is not None and _may_block_scheduling(topology, ref, target):
         return Concern(True, f"{ref} is cordoned, and {target} has unschedulable pods")
-    edges = [edge for edge in build_graph(evidence).edges if edge.relation in _DEPENDENCY_RELATIONS]
-    edges += iter_implied_calls(evidence)
+    edges = [edge for edge in build_graph(evidence, with_implied=True).edges if edge.relation in _DEPENDENCY_RELATIONS]
     if target_owner is not None and (
         _reaches(edges, target_owner, ref_owner) or _reaches(edges, ref_owner, target_owner)
     ):

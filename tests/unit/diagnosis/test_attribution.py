@@ -15,7 +15,8 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.detection import SOURCE_LABELS, DetectedFailure
 from incident_commander.api.incident import Alert, Incident
-from incident_commander.evidence._symptoms.calls import iter_implied_calls
+from incident_commander.evidence._graph.build import build_dependency_graph
+from incident_commander.evidence._graph.edges import REQUEST_PATHS
 from incident_commander.evidence._symptoms.recording import decode_symptoms, encode_symptoms
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.evidence.collect.gatherer import gather
@@ -263,8 +264,9 @@ async def test_a_proxy_calls_the_services_whose_requests_it_counts():
     counted = replace(
         evidence.symptoms[0], labels={"namespace": "shop", "pod": "search", "to": "shop-web-80@kubernetes"}
     )
-    edges = iter_implied_calls(replace(evidence, symptoms=[counted]))
-    assert [(edge.source, edge.target) for edge in edges] == [("Deployment/shop/search", "Service/shop/web")]
+    paths = build_dependency_graph(replace(evidence, symptoms=[counted])).select(REQUEST_PATHS)
+    edges = [edge for edge in paths.edges if edge.is_implied]
+    assert [(edge.origin, edge.address) for edge in edges] == [("Deployment/shop/search", "Service/shop/web")]
 
 
 async def test_timing_alone_only_offers_the_rollback():

@@ -6,8 +6,8 @@ from datetime import UTC, datetime
 import pytest
 
 from incident_commander.api import kinds
+from incident_commander.evidence._graph.build import select_configured_calls
 from incident_commander.evidence._workloads import ownership
-from incident_commander.evidence._workloads.calls import find_configured_calls
 from incident_commander.evidence._workloads.possible_calls import PossibleCalls
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube.topology import Topology
@@ -46,12 +46,12 @@ def generate_namespace(seed, size):
 def test_planning_diagnosis_and_the_detector_find_the_same_pods_and_calls(seed):
     objects, members, callees = generate_namespace(seed, 6)
     topology = Topology(objects)
-    calls = list(find_configured_calls(topology, objects["services"]))
+    calls = select_configured_calls(topology).edges
     for workload in list_workloads(objects, datetime.now(UTC)):
         obj, name = workload.object, workload.object["metadata"]["name"]
         expected = [pod for pod in objects["pods"] if pod["metadata"]["name"] in members[name]]
         assert workload.pods == topology.pods_of(obj) == ownership.Ownership(objects).pods_of(obj) == expected
-        assert {call.service["metadata"]["name"] for call in calls if call.caller == reference(obj)} == {callees[name]}
+        assert {call.service["metadata"]["name"] for call in calls if call.origin == reference(obj)} == {callees[name]}
         assert PossibleCalls(topology).callees[reference(obj)] == {f"Deployment/shop/{callees[name]}"}
 
 

@@ -18,7 +18,8 @@ from incident_agents.diagnosis.case import Case, cached_per_case, group_by
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.evidence._attribution.timing import ADMISSION_KINDS
-from incident_commander.evidence._symptoms.calls import iter_implied_calls
+from incident_commander.evidence._graph.implied import find_implied_calls
+from incident_commander.evidence._graph.inventory import Inventory
 from incident_commander.evidence._workloads.backends import list_backend_names
 from incident_commander.evidence._workloads.calls import parse_service_host
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, Interval, ObjectEdit, list_all_changes
@@ -128,8 +129,8 @@ def _iter_implied_callers(case: Case, edit: ObjectEdit) -> Iterator[str]:
         stub = build_stub(last)
         selecting = (service for service in case.services(last.namespace or "") if selects_template(service, stub))
         services = (stub,) if edit.kind is ChangeKind.SERVICE else tuple(selecting)
-        evidence = replace(case.evidence, objects={**case.evidence.objects, kinds.SERVICE.resource: services})
-        yield from (call.source for call in iter_implied_calls(evidence) if call.source not in edit.workloads)
+        implied = find_implied_calls(Inventory(case.topology, services), case.evidence.symptoms)
+        yield from (call.origin for call in implied if call.origin not in edit.workloads)
         if any(list_backend_names(route).intersection(map(fields.name, services)) for route in iter_routes(case)):
             yield from (workload.ref for workload in local if _serves_routes(workload))
 

@@ -14,9 +14,9 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.topology.stores import detect_datastore
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.detection import is_regression
+from incident_commander.evidence._graph.build import find_direct_callers
 from incident_commander.evidence._symptoms.steps import Step, average
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
-from incident_commander.evidence._workloads.calls import find_configured_calls
 from incident_commander.evidence._workloads.changes import Change, ChangeKind
 from incident_commander.evidence._workloads.ownership import selects_template
 from incident_commander.planning._approval.callers import describe_newer_caller
@@ -76,7 +76,7 @@ def _iter_newer_indirect_callers(case: Case, change: Change) -> Iterator[str]:
     for changed in (case.by_ref[ref] for ref in sorted(change.workloads.intersection(case.by_ref))):
         if callers := released & list_dependants(case, frozenset({changed.ref})) - change.workloads:
             services = (s for s in case.services(changed.namespace) if selects_template(s, changed.object))
-            configured = {call.caller for call in find_configured_calls(case.topology, services)}
+            configured = find_direct_callers(case.topology, services, {changed.ref})
             for ref in sorted(callers.intersection(case.by_ref)):
                 if ref not in configured or case.by_ref[ref].namespace != changed.namespace:
                     yield describe_newer_caller(ref)

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from functools import cache
+from functools import cache, partial
 
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
+from incident_commander.evidence import citing
+from incident_commander.evidence._graph.edges import Edge, EdgeKind, EdgeSource
 from incident_commander.evidence.trace_queries import SERVICE_GRAPH_GAP
 from incident_commander.ports import Series, Span
 
@@ -46,9 +48,22 @@ def iter_graph_edges(case: Case) -> Iterator[tuple[str, str, Series]]:
             yield caller, callee, series
 
 
+def iter_traced_edges(case: Case) -> Iterator[Edge]:
+    """Yield one edge for each call between two known workloads in the spans, and one for each in the service graph."""
+    for (caller, callee), span in _map_span_calls(case).items():
+        if caller and callee and caller != callee:
+            yield Edge(caller, callee, EdgeKind.CALLS, EdgeSource.TRACES, partial(citing.cite_span, span, "a call"))
+    for caller, callee, series in iter_graph_edges(case):
+        cite = partial(citing.cite_series, SERVICE_GRAPH_GAP, series, "")
+        yield Edge(caller, callee, EdgeKind.CALLS, EdgeSource.TRACES, cite)
+
+
 def list_traced_calls(case: Case) -> set[tuple[str, str]]:
     """Return (caller, callee) pairs. An unknown end is empty."""
+    return {*_map_span_calls(case), *(edge[:2] for edge in iter_graph_edges(case))}
+
+
+def _map_span_calls(case: Case) -> dict[tuple[str, str], Span]:
     nodes = build_span_trees(case) if case.evidence.spans else ()
-    calls = {(node.subject, node.peer) for node in nodes}
-    calls |= {(node.subject, child.subject) for node in nodes for child in node.children}
-    return calls | {edge[:2] for edge in iter_graph_edges(case)}
+    calls = {(node.subject, node.peer): node.span for node in nodes}
+    return calls | {(node.subject, child.subject): node.span for node in nodes for child in node.children}

@@ -6,9 +6,11 @@ import asyncio
 from collections.abc import Iterator
 from datetime import datetime, timedelta
 
+from incident_agents.diagnosis.case import group_by
 from incident_agents.diagnosis.localise.ranking import localise
 from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
 from incident_agents.diagnosis.symptoms import present
+from incident_agents.diagnosis.topology._dependencies import get_dependency_graph
 from incident_agents.investigation.scope import Scope, format_moment
 from incident_agents.investigation.tools._support.changes import describe_entry, find_installation_end, list_entries
 from incident_agents.investigation.tools.tool import Moment, Name, Rows, has_name, list_source_gaps, list_unread
@@ -20,7 +22,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import AlertStatus, Incident, IncidentSpec, IncidentStatus
 from incident_commander.api.meta import Model, ObjectMeta
 from incident_commander.api.statement import CitationKind
-from incident_commander.evidence._symptoms.calls import iter_implied_calls
+from incident_commander.evidence._graph.edges import REQUEST_PATHS, EdgeKind, Selection
 from incident_commander.evidence.changes import Change, build_timeline
 from incident_commander.evidence.citing import cite_alert, cite_event
 from incident_commander.evidence.evidence import Evidence, reference
@@ -31,6 +33,9 @@ from incident_commander.history.recorded_memory import search_similar_incidents
 from incident_commander.history.words.seen_before import describe_trial
 
 _SAME_WRITE = timedelta(seconds=2)
+_UNLISTED_RELATIONS = (Relation.RUNS_AS, Relation.CALLS)
+"""Calls come from the dependency graph instead, with their sources."""
+_LISTED_DEPENDENCIES = Selection(sources=REQUEST_PATHS.sources, with_implied=True)
 
 
 class SymptomRow(Model):
@@ -66,10 +71,11 @@ class ChangeRow(Model):
 
 
 class DependencyRow(Model):
-    """One object's dependencies."""
+    """One object's dependencies. ``sources`` are the kinds of evidence for its calls, queues and stores."""
 
     object: str
     depends_on: list[str]
+    sources: list[str] = []
 
 
 class PastIncidentRow(Model):
@@ -210,13 +216,22 @@ def _iter_creations(evidence: Evidence) -> Iterator[Change]:
 
 
 async def list_dependencies(scope: Scope, name: Name = "") -> Rows[DependencyRow]:
-    """List which objects call, select, read, mount or filter which others. `name` matches either side."""
-    targets: dict[str, dict[str, None]] = {}
-    for edge in (*build_graph(scope.case.evidence).edges, *iter_implied_calls(scope.case.evidence)):
-        is_wanted = has_name(edge.source, name) or has_name(edge.target, name)
-        if is_wanted and scope.includes(edge.source) and edge.relation is not Relation.RUNS_AS:
-            targets.setdefault(edge.source, {})[f"{edge.relation} {edge.target}"] = None
-    rows = [DependencyRow(object=source, depends_on=list(edges)) for source, edges in targets.items()]
+    """List which objects call, consume, select, read, mount or filter which others. `name` matches either side."""
+    relations = (edge for edge in build_graph(scope.case.evidence).edges if edge.relation not in _UNLISTED_RELATIONS)
+    links = [(edge.source, edge.target, f"{edge.relation} {edge.target}", "") for edge in relations]
+    for edge in get_dependency_graph(scope.case).select(_LISTED_DEPENDENCIES).edges:
+        if edge.kind is not EdgeKind.SHARES_STORE or not edge.is_implied:
+            text = f"{edge.kind} {edge.address}{' (not inspected)' if edge.is_uninspected else ''}"
+            links.append((edge.origin, edge.address, text, edge.source.value))
+    wanted = (link for link in links if scope.includes(link[0]) and any(has_name(end, name) for end in link[:2]))
+    rows = [
+        DependencyRow(
+            object=origin,
+            depends_on=sorted({text for _, _, text, _ in own}),
+            sources=sorted({source for *_, source in own if source}),
+        )
+        for origin, own in sorted(group_by(wanted, lambda link: link[0]).items())
+    ]
     return Rows(rows, "calls are inferred from configuration, logs and metrics, so some may be missing")
 
 

@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Collection
 from functools import partial
 
 from incident_commander.api import kinds
 from incident_commander.errors import Forbidden, NotFound
+from incident_commander.evidence._graph.build import select_configured_calls
+from incident_commander.evidence._service.profiles import read_profiles
 from incident_commander.evidence._workloads.calls import list_configured_hosts
-from incident_commander.evidence.dependencies import iter_calls
-from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.owners import Objects
 from incident_commander.evidence.kube.topology import Topology
-from incident_commander.evidence.reachability import find_reachable
 from incident_commander.ports import Clock, Cluster, Object
 from incident_commander.ports.cache import LoadingCache
 
@@ -25,42 +26,64 @@ class PeerCalls:
 
     def __init__(self, cluster: Cluster, clock: Clock) -> None:
         self._cluster = cluster
-        self._templates: LoadingCache[str, Object | None] = LoadingCache(clock, _MAX_CACHED, lambda _: _CACHE_SECONDS)
-        self._services: LoadingCache[str, list[Object]] = LoadingCache(clock, _MAX_CACHED, lambda _: _CACHE_SECONDS)
+        self._workloads: LoadingCache[str, Object | None] = LoadingCache(clock, _MAX_CACHED, lambda _: _CACHE_SECONDS)
+        self._namespaces: LoadingCache[str, Objects] = LoadingCache(clock, _MAX_CACHED, lambda _: _CACHE_SECONDS)
 
     async def classify(self, workload: str, peers: Collection[str]) -> tuple[set[str], set[str]]:
         """Return the workload's direct and indirect callers and dependencies. Peers in a cycle with it are neither."""
         if not peers:
             return set(), set()
-        pods = {
-            ref: pod
-            for ref in (workload, *sorted(peers)[:_MAX_PEERS])
-            if (pod := await self._templates.get(ref, partial(self._read_template, ref))) is not None
-        }
-        services: list[Object] = []
-        for namespace in sorted({fields.namespace(pod) for pod in pods.values()}):
-            services += await self._services.get(namespace, partial(self._cluster.list, kinds.SERVICE, namespace))
-        objects = {kinds.POD.resource: list(pods.values()), kinds.SERVICE.resource: services}
-        owners = {reference(pod): ref for ref, pod in pods.items()}
-        calls = [(owners[link.effect], owners[link.cause]) for link in iter_calls(objects, Topology(objects))]
-        callers = find_reachable(workload, lambda ref: (caller for caller, callee in calls if callee == ref))
-        dependencies = find_reachable(workload, lambda ref: (callee for caller, callee in calls if caller == ref))
-        return set(callers - dependencies), set(dependencies - callers)
+        objects: dict[str, list[Object]] = defaultdict(list)
+        known: set[str] = set()
+        for ref in dict.fromkeys((workload, *sorted(peers)[:_MAX_PEERS])):
+            if (obj := await self._get_workload(ref)) and (kind := kinds.find_kind_by_name(obj["kind"])):
+                known.add(ref)
+                objects[kind.resource].append(obj)
+                objects[kinds.POD.resource].append(_build_pod(obj))
+        for namespace in sorted({fields.namespace(pod) for pod in objects[kinds.POD.resource]}):
+            listed = await self._namespaces.get(namespace, partial(self._read_namespace, namespace))
+            for resource, items in listed.items():
+                objects[resource] += items
+        calls = select_configured_calls(Topology(objects))
+        callers, dependencies = known & {*calls.list_callers(workload)}, known & {*calls.list_callees(workload)}
+        return callers - dependencies, dependencies - callers
 
     async def list_hosts(self, workload: str) -> frozenset[str]:
         """Return the hosts that the workload is configured to call."""
-        return list_configured_hosts(await self._templates.get(workload, partial(self._read_template, workload)) or {})
+        return list_configured_hosts(fields.mapping(await self._get_workload(workload), "spec", "template"))
 
-    async def _read_template(self, ref: str) -> Object | None:
-        """Return a pod that represents the workload ``Kind/namespace/name``."""
+    async def _get_workload(self, ref: str) -> Object | None:
+        return await self._workloads.get(ref, partial(self._read_workload, ref))
+
+    async def _read_workload(self, ref: str) -> Object | None:
+        """Return the identity and pod template of the workload ``Kind/namespace/name``."""
         kind_name, _, key = ref.partition("/")
         namespace, _, name = key.partition("/")
         if (kind := kinds.find_kind_by_name(kind_name)) is None or not name:
             return None
         try:
-            template = fields.mapping(await self._cluster.get(kind, namespace, name), "spec", "template")
+            obj = await self._cluster.get(kind, namespace, name)
         except (NotFound, Forbidden):
             return None
-        labels = fields.strings(template, "metadata", "labels")
-        metadata = {"name": f"{kind_name}.{name}", "namespace": namespace, "uid": ref, "labels": labels}
-        return kinds.POD.body(metadata=metadata, spec=fields.mapping(template, "spec"))
+        metadata = {"name": name, "namespace": namespace, "labels": fields.strings(obj, "metadata", "labels")}
+        return kind.body(metadata=metadata, spec={"template": fields.mapping(obj, "spec", "template")})
+
+    async def _read_namespace(self, namespace: str) -> Objects:
+        return {
+            kinds.SERVICE.resource: await self._cluster.list(kinds.SERVICE, namespace),
+            kinds.SERVICE_PROFILE.resource: await read_profiles(self._cluster, namespace),
+        }
+
+
+def _build_pod(workload: Object) -> Object:
+    """Return a pod that represents the workload, so that its real pods need not be listed."""
+    template, name = fields.mapping(workload, "spec", "template"), fields.name(workload)
+    metadata = {
+        "name": f"{workload['kind']}.{name}",
+        "namespace": fields.namespace(workload),
+        "labels": fields.strings(template, "metadata", "labels"),
+        "ownerReferences": [
+            {"apiVersion": workload["apiVersion"], "kind": workload["kind"], "name": name, "controller": True}
+        ],
+    }
+    return kinds.POD.body(metadata=metadata, spec=fields.mapping(template, "spec"))

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 from functools import cached_property
 
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
+from incident_commander.evidence._graph.build import build_dependency_graph
+from incident_commander.evidence._graph.edges import KNOWN_CALLS
+from incident_commander.evidence._graph.graph import Subgraph
+from incident_commander.evidence._graph.inventory import Inventory
 from incident_commander.evidence._workloads.backends import list_backend_names
-from incident_commander.evidence._workloads.calls import find_calls, list_configured_services, parse_service_host
+from incident_commander.evidence._workloads.calls import list_configured_services, parse_service_host
 from incident_commander.evidence._workloads.ownership import selects_template
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.evidence import Evidence, reference
@@ -70,6 +73,8 @@ class Dependents:
         if kind in WORKLOAD_KINDS:
             services = self._list_services(kind, namespace, _list_states(obj, entry))
         refs = {ref for service in services for ref in self._callers.get((namespace, fields.name(service)), ())}
+        direct = self._calls.list_edges_to(reference(obj)) if kind in WORKLOAD_KINDS else ()
+        refs.update(edge.origin for edge in direct if edge.service is None)
         return [self._workloads[ref] for ref in sorted(refs) if ref in self._workloads]
 
     def list_workloads(self, namespace: str | None) -> list[Object]:
@@ -153,12 +158,16 @@ class Dependents:
         return selectors
 
     @cached_property
+    def _calls(self) -> Subgraph:
+        return build_dependency_graph(self._evidence, Inventory(self._topology, self._services)).select(KNOWN_CALLS)
+
+    @cached_property
     def _callers(self) -> dict[tuple[str, str], set[str]]:
         """The callers of each Service, directly or through an ExternalName."""
-        evidence = replace(self._evidence, objects={**self._evidence.objects, kinds.SERVICE.resource: self._services})
         callers: dict[tuple[str, str], set[str]] = {}
-        for call in find_calls(evidence, self._topology):
-            callers.setdefault((fields.namespace(call.service), fields.name(call.service)), set()).add(call.caller)
+        for call in self._calls.edges:
+            if service := call.service:
+                callers.setdefault((fields.namespace(service), fields.name(service)), set()).add(call.origin)
         for workload in self._workloads.values():
             for key in list_configured_services(workload, self._topology):
                 callers.setdefault(key, set()).add(reference(workload))

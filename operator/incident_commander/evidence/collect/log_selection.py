@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from incident_commander.api import kinds
+from incident_commander.evidence._graph.build import select_configured_calls
 from incident_commander.evidence.collect import ingress_controllers
 from incident_commander.evidence.collect.scope import Limits
-from incident_commander.evidence.dependencies import iter_calls
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import Objects, find_controller
@@ -89,11 +89,11 @@ def find_called_pods(target_pods: Sequence[Object], objects: Objects) -> list[Ob
     if not target_pods:
         return []
     topology = Topology(objects)
-    links = list(iter_calls(objects, topology))
+    calls = select_configured_calls(topology)
     reached = list(dict.fromkeys(reference(topology.top(pod)) for pod in target_pods))
     first = len(reached)
     for caller in reached:
-        reached += {link.cause: None for link in links if link.effect == caller and link.cause not in reached}
+        reached += {edge.target: None for edge in calls.list_edges_from(caller) if edge.target not in reached}
     namespaces = {fields.namespace(pod) for pod in target_pods}
     stateful_sets = (
         reference(obj) for obj in objects.get(kinds.STATEFUL_SET.resource, ()) if fields.namespace(obj) in namespaces
