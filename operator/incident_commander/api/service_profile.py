@@ -10,7 +10,7 @@ from pydantic import Field
 
 from incident_commander.api.impact import ByHand, Number
 from incident_commander.api.meta import Model, ObjectMeta, ShortText, TargetRef, Text
-from incident_commander.api.names import API_VERSION
+from incident_commander.api.names import API_VERSION, DNS_LABEL
 from incident_commander.api.policy import LabelSelector
 
 _SELECTOR = r'^\s*([a-zA-Z_:][a-zA-Z0-9_:]*\s*(\{[\s\S]*\})?|\{\s*"[\s\S]*\})\s*$'
@@ -60,6 +60,25 @@ class DeclaredDependency(Model):
     """Name in this namespace, or NAME.NAMESPACE for a Service elsewhere. Declaring a Service grants no access to it."""
 
 
+class Queue(Model):
+    """A queue, topic or stream that the workloads use."""
+
+    name: Annotated[str, Field(min_length=1, max_length=253)]
+    """The name in the broker's metrics, for example orders."""
+    role: Literal["Consumes", "Produces"] = "Consumes"
+    """Whether the workloads receive or send its messages."""
+    consumer_group: ShortText = ""
+    """The consumer group of Kafka or a Redis stream, or the durable consumer of NATS."""
+    namespace: Annotated[str, Field(pattern=f"^{DNS_LABEL}$")] | None = None
+    """The exporter's namespace. Another namespace is read only if it is in a namespace group with this one."""
+    match_labels: Annotated[dict[str, ShortText], Field(max_length=8)] = {}
+    """Labels that separate queues of the same name, for example vhost or service."""
+    backlog: Annotated[str, Field(max_length=1024, pattern=_SELECTOR)] | None = None
+    """Gauge of the waiting messages, for example jobs_pending{queue="mail"}. It replaces the known metrics."""
+    consumed: Annotated[str, Field(max_length=1024, pattern=_SELECTOR)] | None = None
+    """Counter of the successfully processed messages, for example jobs_done_total. It is read only with backlog."""
+
+
 class ServiceProfileSpec(Model):
     """Selects workloads in the namespace and describes their business value.
 
@@ -85,6 +104,8 @@ class ServiceProfileSpec(Model):
     request_metrics: RequestMetrics | None = None
     dependencies: Annotated[list[DeclaredDependency], Field(max_length=32)] | None = None
     """Dependencies of the selected workloads, in addition to the discovered ones. All matching profiles apply."""
+    queues: Annotated[list[Queue], Field(max_length=16)] | None = None
+    """The queues of the selected workloads. They replace the consumed queues that would be discovered."""
 
 
 class ServiceProfile(Model):

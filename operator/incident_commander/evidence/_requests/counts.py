@@ -22,10 +22,10 @@ from incident_commander.evidence.promql import METRIC_NAME
 from incident_commander.ports import Metrics, Query, Series
 
 MAX_INTERVALS = 1440
-_MAX_GAP_SECONDS = 300
+MAX_GAP_SECONDS = 300
 _PART = "request_part"
 
-_Scrape = dict[float, dict[str, float]]
+Scrape = dict[float, dict[str, float]]
 """The parts of the query's result for one scrape of one exporter, by time."""
 
 
@@ -70,7 +70,7 @@ def _iter_parts(source: Source, step: int) -> Iterator[tuple[str, str]]:
         return source.format_call(f"{function}_over_time", matchers, f"[{step}s]")
 
     def previous(matchers: Matchers) -> str:
-        return source.format_call("last_over_time", matchers, f"[{_MAX_GAP_SECONDS}s] offset {step}s")
+        return source.format_call("last_over_time", matchers, f"[{MAX_GAP_SECONDS}s] offset {step}s")
 
     def increase(*selectors: Matchers) -> str:
         # The alternatives share their exclusions, which are too long to repeat.
@@ -104,7 +104,7 @@ def _iter_parts(source: Source, step: int) -> Iterator[tuple[str, str]]:
 
 
 def _build_intervals(source: Source, results: Sequence[Series]) -> list[Interval]:
-    exporters: dict[tuple[str, str], dict[tuple[str, ...], _Scrape]] = defaultdict(lambda: defaultdict(dict))
+    exporters: dict[tuple[str, str], dict[tuple[str, ...], Scrape]] = defaultdict(lambda: defaultdict(dict))
     # VictoriaMetrics replaces the points of the last 30 s by copies of an earlier one, which then shows the wrong time.
     copied = {at for s in results if s.labels.get(_PART) == "clock" for at, value in s.points if abs(at - value) >= 1}
     for series in (series for series in results if series.labels.get(_PART) != "clock"):
@@ -117,17 +117,17 @@ def _build_intervals(source: Source, results: Sequence[Series]) -> list[Interval
     monitored = {at for series in results if series.labels.get(_PART) == "continued" for at, _ in series.points}
     rows = defaultdict(list)
     for (pod, _), scrapes in exporters.items():
-        for index, (at, parts) in enumerate(sorted(_deduplicate(scrapes).items())):
+        for index, (at, parts) in enumerate(sorted(deduplicate_scrapes(scrapes).items())):
             # After a monitoring outage or a relabelling, series look new but hold the totals of a lifetime.
-            is_new_exporter = index == 0 and any(0 <= at - seen <= _MAX_GAP_SECONDS for seen in monitored)
+            is_new_exporter = index == 0 and any(0 <= at - seen <= MAX_GAP_SECONDS for seen in monitored)
             if "continued" in parts or is_new_exporter:
                 rows[at, pod].append(_convert_parts(parts, source.seconds_per_unit))
     return [Interval(at, pod, *map(math.fsum, zip(*rows[at, pod], strict=True))) for at, pod in sorted(rows)]
 
 
-def _deduplicate(scrapes: Mapping[tuple[str, ...], _Scrape]) -> _Scrape:
+def deduplicate_scrapes(scrapes: Mapping[tuple[str, ...], Scrape]) -> Scrape:
     """Follow the most complete scrape, and others only beyond its ends. Each sees a request at a different time."""
-    merged: _Scrape = {}
+    merged: Scrape = {}
     for key in sorted(scrapes, key=lambda key: (-len(scrapes[key]), key)):
         first, last = min(merged, default=math.inf), max(merged, default=-math.inf)
         merged |= {at: parts for at, parts in scrapes[key].items() if not first <= at <= last}

@@ -8,7 +8,7 @@ from incident_commander.evidence._requests.sources import Matchers, RequestSigna
 from incident_commander.evidence.promql import METRIC_NAME
 from incident_commander.evidence.queries import RATE_WINDOW_SECONDS, escape
 
-_SCRAPE_LABELS = ("job", "service", "prometheus", "prometheus_replica", "replica")
+SCRAPE_LABELS = ("job", "service", "prometheus", "prometheus_replica", "replica")
 _WINDOW = f"[{RATE_WINDOW_SECONDS}s]"
 _MIN_AVERAGED_REQUESTS = 512
 
@@ -16,7 +16,7 @@ _MIN_AVERAGED_REQUESTS = 512
 def list_scrape_labels(source: Source) -> list[str]:
     """Return the labels that distinguish duplicate scrapes of one exporter."""
     selected = {matcher.label for matcher in (*source.scope, *source.requests)}
-    return [label for label in _SCRAPE_LABELS if label not in selected]
+    return [label for label in SCRAPE_LABELS if label not in selected]
 
 
 def add_label(promql: str, label: str, value: str) -> str:

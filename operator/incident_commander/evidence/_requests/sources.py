@@ -188,7 +188,7 @@ def list_profile_sources(workload: Object, objects: Sequence[Object]) -> list[So
         return []
     title = f"ServiceProfile {profile.metadata.name}"
     requests, failures, duration = (
-        _parse_selector(fields.text(selectors, field), f"{title}: spec.requestMetrics.{field}")
+        parse_selector(fields.text(selectors, field), f"{title}: spec.requestMetrics.{field}")
         if field != "durationSeconds" or selectors.get(field)
         else ()
         for field in ("requests", "failures", "durationSeconds")
@@ -221,7 +221,8 @@ def _separate_client_errors(source: Source) -> Source:
     )
 
 
-def _parse_selector(text: str, field: str) -> Matchers:
+def parse_selector(text: str, field: str) -> Matchers:
+    """Parse a selector of a ServiceProfile. Raises ``PromQLError``, which names the field."""
     try:
         node = parse(text)
         if isinstance(node, Selector) and node == Selector(node.matchers) and tree.get_metric(node):
