@@ -1733,10 +1733,9 @@ spec:
                                   maxLength: 1024
                                 health:
                                   description: >-
-                                    Healthy, Degraded (ready but failing), Unhealthy or Unknown when diagnosed. Omitted if
-                                    the kind has no health.
+                                    The health when diagnosed; Degraded is ready but failing. Omitted if the kind has no health.
                                   type: string
-                                  enum: [Healthy, Degraded, Unhealthy, Unknown]
+                                  enum: [Healthy, Degraded, Unhealthy, ScaledToZero, Unknown]
                                 change:
                                   description: >-
                                     The suspected change of the object, or else its latest recent one. It never has the changed
@@ -1773,7 +1772,12 @@ spec:
                                         Where the dependency was found. Omitted for an edge that is not in the dependency
                                         graph.
                                       type: string
-                                      enum: [Settings]
+                                      enum: [Settings, Routes, Metrics, Traces, Logs, KEDA, HPA, ServiceProfile]
+                                    implied:
+                                      description: >-
+                                        True if the evidence only suggests the edge, as a variable's name or a common Secret
+                                        does.
+                                      type: boolean
                 gaps:
                   description: Evidence that could not be read.
                   type: array

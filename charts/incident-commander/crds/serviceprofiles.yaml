@@ -184,3 +184,26 @@ spec:
                       type: string
                       maxLength: 1024
                       pattern: ^\s*([a-zA-Z_:][a-zA-Z0-9_:]*\s*(\{[\s\S]*\})?|\{\s*"[\s\S]*\})\s*$
+                dependencies:
+                  description: >-
+                    Dependencies of the selected workloads, in addition to the discovered ones. All matching profiles apply.
+                  type: array
+                  maxItems: 32
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    required: [kind, name]
+                    properties:
+                      kind:
+                        description: >-
+                          What the workloads call. Store is a database or cache, which they share with all that declare the
+                          same name.
+                        type: string
+                        enum: [Service, Deployment, StatefulSet, DaemonSet, Store]
+                      name:
+                        description: >-
+                          Name in this namespace, or NAME.NAMESPACE for a Service elsewhere. Declaring a Service grants no
+                          access to it.
+                        type: string
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$

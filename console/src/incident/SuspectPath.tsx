@@ -2,16 +2,23 @@ import { CircleHelp, History } from "lucide-react";
 import { useId } from "react";
 import type { Schemas } from "../api/client";
 import { Badge } from "../design/Badge";
-import { formatDateTime, formatDuration } from "../design/format";
+import { formatDateTime, formatDuration, humanize } from "../design/format";
 import { ToneIcon } from "../design/ToneIcon";
 import "./suspect-path.css";
 
 type PathNode = Schemas["PathNodeView"];
 
-const HEALTH_TONES = { Healthy: "good", Degraded: "warn", Unhealthy: "bad" } as const;
+const HEALTH_TONES = { Healthy: "good", Degraded: "warn", Unhealthy: "bad", ScaledToZero: "plain" } as const;
 
 const SOURCES: Record<Schemas["PathEdgeSource"], string> = {
   Settings: "settings",
+  Routes: "routes",
+  Metrics: "metrics",
+  Traces: "traces",
+  Logs: "logs",
+  KEDA: "KEDA",
+  HPA: "HPA",
+  ServiceProfile: "profile",
 };
 
 /** The objects from the alert to the suspect: a row if they fit, otherwise a column. It reads as an ordered list. */
@@ -57,7 +64,7 @@ function HealthBadge({ health }: { health: Schemas["PathHealth"] }) {
   ) : (
     <Badge tone={HEALTH_TONES[health]}>
       <ToneIcon tone={HEALTH_TONES[health]} />
-      {health}
+      {humanize(health)}
     </Badge>
   );
 }
@@ -82,8 +89,9 @@ function describeOffset(seconds: number): string {
 }
 
 function Edge({ node: { edge, relation } }: { node: PathNode }) {
+  const isUncertain = !edge || edge.implied || edge.kind === "Indirect";
   return (
-    <p className="path-edge small" data-kind={edge?.kind ?? "None"}>
+    <p className="path-edge small" data-uncertain={isUncertain || undefined}>
       <span>{relation}</span> <i aria-hidden />{" "}
       {edge?.source && <span className="muted">({SOURCES[edge.source]})</span>}
     </p>

@@ -10,11 +10,12 @@ MAX_PATH_NODES = 6
 
 
 class PathHealth(enum.StrEnum):
-    """The health when diagnosed. Degraded means that the pods were ready, but an alert or the requests showed harm."""
+    """The health when diagnosed. Degraded: the status was normal, but an alert, metric or log showed a failure."""
 
     HEALTHY = "Healthy"
     DEGRADED = "Degraded"
     UNHEALTHY = "Unhealthy"
+    SCALED_TO_ZERO = "ScaledToZero"
     UNKNOWN = "Unknown"
 
 
@@ -58,6 +59,13 @@ class PathEdgeSource(enum.StrEnum):
     """Where the dependency was found. Omitted for an edge that is not in the dependency graph."""
 
     SETTINGS = "Settings"
+    ROUTES = "Routes"
+    METRICS = "Metrics"
+    TRACES = "Traces"
+    LOGS = "Logs"
+    KEDA = "KEDA"
+    HPA = "HPA"
+    PROFILE = "ServiceProfile"
 
 
 class PathEdge(Model):
@@ -65,6 +73,8 @@ class PathEdge(Model):
 
     kind: PathEdgeKind
     source: PathEdgeSource | None = None
+    implied: bool | None = None
+    """True if the evidence only suggests the edge, as a variable's name or a common Secret does."""
 
 
 class PathNode(Model):
@@ -73,6 +83,13 @@ class PathNode(Model):
     ref: Text
     """Kind/namespace/name, or Kind/name for a cluster-scoped object."""
     health: PathHealth | None = None
-    """Healthy, Degraded (ready but failing), Unhealthy or Unknown when diagnosed. Omitted if the kind has no health."""
+    """The health when diagnosed; Degraded is ready but failing. Omitted if the kind has no health."""
     change: PathChange | None = None
     edge: PathEdge | None = None
+
+
+def split_ref(ref: str) -> tuple[str, str, str]:
+    """Return a node's kind, namespace and name. The namespace may be empty, and a queue's name may contain slashes."""
+    kind, _, location = ref.partition("/")
+    namespace, separator, name = location.partition("/")
+    return (kind, namespace, name) if separator else (kind, "", location)

@@ -11,6 +11,7 @@ from incident_commander.api._suspect_path import (
     PathEdgeKind,
     PathHealth,
     PathNode,
+    split_ref,
 )
 from incident_commander.api.incident import Incident
 from incident_commander.evidence.redaction.tenancy import OTHER_NAMESPACE
@@ -31,7 +32,13 @@ _RELATIONS = {
     PathEdgeKind.AFFECTED_BY: "is affected by",
     PathEdgeKind.INDIRECT: "is indirectly linked to",
 }
-_NO_RELATION = "has no known link to"
+_NO_RELATION = "has no known dependency on"
+_HEALTH_WORDS: dict[PathHealth | None, str] = {
+    PathHealth.HEALTHY: "healthy",
+    PathHealth.DEGRADED: "degraded",
+    PathHealth.UNHEALTHY: "unhealthy",
+    PathHealth.SCALED_TO_ZERO: "no replicas",
+}
 
 
 class PathNodeView(View):
@@ -66,18 +73,11 @@ def describe_path(path: Sequence[PathNodeView]) -> str:
 
 
 def _build_node_view(node: PathNode, incident: Incident, *, is_last: bool) -> PathNodeView:
-    kind, _, location = node.ref.partition("/")
-    namespace, _, name = location.rpartition("/")
-    relation = "" if is_last else _RELATIONS[node.edge.kind] if node.edge else _NO_RELATION
-    if OTHER_NAMESPACE in location:
-        return PathNodeView(
-            kind=kind,
-            name="",
-            namespace="",
-            health=node.health and PathHealth.UNKNOWN,
-            edge=node.edge,
-            relation=relation,
-        )
+    kind, namespace, name = split_ref(node.ref)
+    relation = "" if is_last else _describe_edge(node.edge)
+    if OTHER_NAMESPACE in node.ref:
+        health = PathHealth.UNKNOWN
+        return PathNodeView(kind=kind, name="", namespace="", health=health, edge=node.edge, relation=relation)
     return PathNodeView(
         kind=kind,
         name=name,
@@ -89,11 +89,16 @@ def _build_node_view(node: PathNode, incident: Incident, *, is_last: bool) -> Pa
     )
 
 
+def _describe_edge(edge: PathEdge | None) -> str:
+    if edge is None:
+        return _NO_RELATION
+    return f"possibly {_RELATIONS[edge.kind]}" if edge.implied else _RELATIONS[edge.kind]
+
+
 def _describe_node(node: PathNodeView) -> str:
     if not node.name:
         return f"a {node.kind} in another namespace"
     ref = "/".join(filter(None, (node.kind, node.namespace, node.name)))
-    health = node.health.lower() if node.health and node.health is not PathHealth.UNKNOWN else ""
     change = f"{node.change.kind.lower()} at {node.change.at:%H:%M}Z" if node.change else ""
-    state = ", ".join(filter(None, (health, change)))
+    state = ", ".join(filter(None, (_HEALTH_WORDS.get(node.health), change)))
     return f"{ref} ({state})" if state else ref

@@ -10,6 +10,7 @@ from incident_agents.diagnosis._causes.commands import choose_check
 from incident_agents.diagnosis._causes.quotes import settle_quote
 from incident_agents.diagnosis._causes.specifics import describe_leads, describe_specifics
 from incident_agents.diagnosis._failure.scope import describe_scope
+from incident_agents.diagnosis._suspect_path.build import build_path
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.report.next_step import next_step
@@ -28,8 +29,9 @@ def explain_finding(case: Case, finding: Finding, ranked: Sequence[Finding]) -> 
     if explanation.certainty not in _CAUSES:
         return finding, explanation
     scope = _describe_scope(case) if finding is ranked[0] else ""
+    path = build_path(case, finding)
     finding, error = settle_quote(case, finding)
-    return finding, explanation.model_copy(update={"error": error, "scope": scope})
+    return finding, explanation.model_copy(update={"error": error, "scope": scope, "path": path})
 
 
 def add_guidance(case: Case, finding: Finding, hypothesis: Hypothesis) -> Hypothesis:
