@@ -103,6 +103,10 @@ rules:
   - apiGroups: [incidentcommander.io]
     resources: [incidents]
     verbs: [get, list, patch, watch]
+  # A team's own request metrics, and declared dependencies.
+  - apiGroups: [incidentcommander.io]
+    resources: [serviceprofiles]
+    verbs: [list]
   # Evidence: the network path from a client to a pod.
   - apiGroups: [networking.k8s.io]
     resources: [ingresses, networkpolicies]

@@ -36,6 +36,7 @@ _BASE_KINDS = (
     kinds.JOB,
     kinds.CRON_JOB,
     kinds.SERVICE,
+    kinds.SERVICE_PROFILE,
     kinds.HORIZONTAL_POD_AUTOSCALER,
     kinds.CONFIG_MAP,
     kinds.EVENT,

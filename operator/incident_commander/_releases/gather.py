@@ -39,6 +39,8 @@ async def read_evidence(
 ) -> Evidence:
     """Read the objects of a namespace. They serve every release in it, and are not redacted."""
     objects = {_SOURCE_OBJECTS: await read_objects(cluster, namespace)}
+    profiles = (obj for obj in objects[_SOURCE_OBJECTS] if obj.get("kind") == kinds.SERVICE_PROFILE.kind)
+    objects[kinds.SERVICE_PROFILE.resource] = list(profiles)
     for kind in (*LONG_RUNNING_KINDS, kinds.REPLICA_SET, kinds.CONTROLLER_REVISION, kinds.POD, kinds.SERVICE):
         objects[kind.resource] = await cluster.list(kind, namespace)
     with suppress(Forbidden):

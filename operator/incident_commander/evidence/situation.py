@@ -16,6 +16,8 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import ANNOTATION_OFFER, GROUP
 from incident_commander.errors import Forbidden, NotFound, NotRecorded
+from incident_commander.evidence._graph.declared import list_declared_names
+from incident_commander.evidence._service.profiles import read_profiles
 from incident_commander.evidence._workloads.ownership import list_claims
 from incident_commander.evidence._workloads.possible_calls import list_mentioned_hosts
 from incident_commander.evidence._workloads.situation import Situation
@@ -23,7 +25,7 @@ from incident_commander.evidence.collect.listing import format_selector
 from incident_commander.evidence.collect.narrowing import format_exclusion, select_skippable
 from incident_commander.evidence.collect.scope import VOTER_SCOPE
 from incident_commander.evidence.dependants import WORKLOAD_KINDS, Dependant, find_clients
-from incident_commander.evidence.evidence import build_target_ref
+from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.mounts import Source, get_sources, pod_spec, read_by, skip_identical_replicas
 from incident_commander.evidence.kube.owners import MAX_OWNER_DEPTH, Objects, Owner, find_controller, selects
@@ -47,6 +49,8 @@ _RELATED_KINDS: dict[str, tuple[Kind, ...]] = {
     "PersistentVolumeClaim": WORKLOAD_KINDS,
 }
 """Kinds listed in the target's namespace, by target kind."""
+_KINDS_WITH_CLIENTS = ("ConfigMap", "Service", "Ingress", "HTTPRoute")
+"""Kinds besides workloads whose change reaches callers, which a ServiceProfile may declare."""
 _REVERTIBLE_KINDS = (
     kinds.CONFIG_MAP,
     kinds.SERVICE,
@@ -105,6 +109,8 @@ async def read_situation(
         related_kind: cluster.list(related_kind, namespace, labels=selector if related_kind == history else None)
         for related_kind in _RELATED_KINDS.get(target.kind, ())
     }
+    if (history is not None and with_callers) or target.kind in _KINDS_WITH_CLIENTS:
+        requests[kinds.SERVICE_PROFILE] = read_profiles(cluster, namespace)
     defers_pods = trust_templates and with_callers and history == kinds.REPLICA_SET
     if target.kind in _RUNS_PODS and not defers_pods:
         requests[kinds.POD] = cluster.list(kinds.POD, namespace, labels=selector)
@@ -230,7 +236,7 @@ async def _select_non_callers(cluster: Cluster, workload: Object, listed: Object
     replica_sets = listed[kinds.REPLICA_SET.resource]
     own = set(map(fields.name, _select_owned(replica_sets, [workload])))
     others = [o for o in replica_sets if fields.integer(o, "status", "replicas") and fields.name(o) not in own]
-    if not select_skippable(others, replica_sets):
+    if not select_skippable(others, replica_sets) or _is_declared_callee(workload, listed):
         return []
     names = set(map(fields.name, _list_own_services(workload, listed)))
     config_maps = await _read_caller_config(cluster, workload, others) if names and with_config else []
@@ -241,20 +247,29 @@ async def _select_non_callers(cluster: Cluster, workload: Object, listed: Object
 async def _read_callers(
     cluster: Cluster, workload: Object, listed: Objects, skipped: Sequence[Object], with_config: bool
 ) -> list[Dependant]:
-    """Return the workload's callers. Their controllers are listed only if a pod has the address of its Service."""
-    services = _list_own_services(workload, listed)
-    if not services:
+    """Return the workload's callers. Controllers are listed only if a pod or a ServiceProfile shows a call."""
+    services, is_declared = _list_own_services(workload, listed), _is_declared_callee(workload, listed)
+    if not services and not is_declared:
         return []
     distinct_pods = list(skip_identical_replicas(listed[kinds.POD.resource], _identify_pod_group))
     if with_config:
         config_maps = await _read_caller_config(cluster, workload, distinct_pods, skipped)
         listed = {**listed, kinds.CONFIG_MAP.resource: config_maps}
-    if not find_clients(services, {**listed, kinds.POD.resource: distinct_pods}, Dependency.CALLER):
+    sample = {**listed, kinds.POD.resource: distinct_pods}
+    if not is_declared and not find_clients(services, sample, Dependency.CALLER):
         return []
     missing = [kind for kind in WORKLOAD_KINDS if kind.resource not in listed]
     lists = await _run_requests(cluster, [cluster.list(kind, fields.namespace(workload)) for kind in missing])
     objects = {**listed, **{kind.resource: items for kind, items in zip(missing, lists, strict=True)}}
-    return find_clients(services, objects, Dependency.CALLER)
+    return find_clients(services, objects, Dependency.CALLER, workloads={reference(workload)})
+
+
+def _is_declared_callee(workload: Object, listed: Objects) -> bool:
+    """Return True if a ServiceProfile may declare a call to the workload or to one of its Services."""
+    declared = list_declared_names(listed.get(kinds.SERVICE_PROFILE.resource, ()))
+    return bool(declared) and not declared.isdisjoint(
+        map(fields.name, (workload, *_list_own_services(workload, listed)))
+    )
 
 
 async def read_config_maps(

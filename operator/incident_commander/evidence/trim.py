@@ -10,7 +10,7 @@ from typing import Any
 
 from pydantic_core import to_json
 
-from incident_commander.api.kinds import ALL, CONFIG_MAP, EVENT, POD, SECRET, SERVICE, Kind
+from incident_commander.api.kinds import ALL, CONFIG_MAP, EVENT, POD, SECRET, SERVICE, SERVICE_PROFILE, Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.consensus.canonical import compute_digest
 from incident_commander.evidence.addressing import (
@@ -27,6 +27,8 @@ from incident_commander.ports import Object
 LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 _BUILT_IN_KINDS = frozenset(ALL)
 _MAX_EDITS, _MAX_FIELDS = 20, 50
+_PROFILE_FIELDS = ("targets", "selector", "dependencies", "queues", "requestMetrics")
+"""A ServiceProfile's costs and contacts are no evidence, and must not reach a bundle or a model."""
 _SECRET_FIELDS: tuple[str, ...] = ("apiVersion", "kind", "metadata", "type", "immutable")
 
 
@@ -77,6 +79,8 @@ def _trim(kind: Kind, obj: Object, services: Collection[str]) -> Object:
     trimmed: Object = {"apiVersion": kind.api_version, "kind": kind.kind, **obj, "metadata": meta}
     if kind == EVENT and (message := fields.text(obj, "message")):
         trimmed["message"] = strip_aggregation_prefix(message)
+    if kind == SERVICE_PROFILE:
+        trimmed["spec"] = {key: value for key, value in fields.mapping(obj, "spec").items() if key in _PROFILE_FIELDS}
     if kind == CONFIG_MAP:
         for part in ("data", "binaryData"):
             if part in trimmed:

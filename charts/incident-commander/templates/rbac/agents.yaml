@@ -50,12 +50,10 @@ rules:
   - apiGroups: [incidentcommander.io]
     resources: [incidents]
     verbs: [get, list, patch, watch]
-  {{- if (.Values.detector).releaseAnalysis }}
-  # A team's own request metrics.
+  # A team's own request metrics, and declared dependencies.
   - apiGroups: [incidentcommander.io]
     resources: [serviceprofiles]
     verbs: [list]
-  {{- end }}
   # Evidence: the network path from a client to a pod.
   - apiGroups: [networking.k8s.io]
     resources: [ingresses, networkpolicies]

@@ -63,7 +63,7 @@ rules:
   - apiGroups: [incidentcommander.io]
     resources: [agents/status, diagnosisrules/status, incidents/status, notificationpolicies/status, remediationpolicies/status, runbooks/status]
     verbs: [patch]
-  # Outage cost estimates.
+  # Outage cost estimates, and declared dependencies.
   - apiGroups: [incidentcommander.io]
     resources: [serviceprofiles]
     verbs: [list]

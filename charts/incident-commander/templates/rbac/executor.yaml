@@ -56,6 +56,10 @@ rules:
   - apiGroups: [incidentcommander.io]
     resources: [incidents/status]
     verbs: [patch]
+  # Declared callers belong to the blast radius.
+  - apiGroups: [incidentcommander.io]
+    resources: [serviceprofiles]
+    verbs: [list]
   # An Ingress whose edit is reverted or escalated.
   - apiGroups: [networking.k8s.io]
     resources: [ingresses]

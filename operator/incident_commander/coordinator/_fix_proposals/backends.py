@@ -16,6 +16,7 @@ from incident_commander.evidence._requests.catalogue import Shape
 from incident_commander.evidence._requests.discovery import read_objects
 from incident_commander.evidence._service.gather import read_requests
 from incident_commander.evidence._service.history import RequestSeries
+from incident_commander.evidence._service.profiles import read_profiles
 from incident_commander.evidence._workloads.possible_calls import PossibleCalls, extract_hosts
 from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube import fields
@@ -84,6 +85,7 @@ async def _read_topology(cluster: Cluster, namespace: str) -> Topology:
     objects: dict[str, list[Object]] = {}
     for kind in (*LONG_RUNNING_KINDS, kinds.SERVICE):
         objects[kind.resource] = [kind.body(**obj) for obj in await cluster.list(kind, namespace)]
+    objects[kinds.SERVICE_PROFILE.resource] = await read_profiles(cluster, namespace)
     return await read_configured_topology(cluster, namespace, objects)
 
 

@@ -7,6 +7,7 @@ from functools import partial
 
 from incident_commander.api import kinds
 from incident_commander.coordinator._relations.roots import NamespaceTopology
+from incident_commander.evidence._service.profiles import read_profiles
 from incident_commander.evidence._workloads.rollouts import ready_pods
 from incident_commander.evidence.dependencies import Link, list_links
 from incident_commander.evidence.evidence import reference
@@ -50,5 +51,6 @@ class Topologies:
 
     async def _read(self, namespace: str) -> NamespaceTopology:
         objects = {kind.resource: await self._cluster.list(kind, namespace) for kind in _KINDS}
+        objects[kinds.SERVICE_PROFILE.resource] = await read_profiles(self._cluster, namespace)
         workloads = (obj for kind in LONG_RUNNING_KINDS for obj in objects.get(kind.resource, ()))
         return NamespaceTopology(list_links(objects), frozenset(reference(obj) for obj in workloads if ready_pods(obj)))

@@ -12,6 +12,10 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.coordinator._verification.capacity import find_capacity_doubts, read_suspect_nodes
+from incident_commander.evidence._graph.build import build_object_graph
+from incident_commander.evidence._graph.edges import STORES
+from incident_commander.evidence._graph.inventory import Inventory
+from incident_commander.evidence._graph.stores import LOCAL_HOSTS
 from incident_commander.evidence._workloads.calls import list_configured_hosts
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, Interval, ObjectEdit, list_all_changes
 from incident_commander.evidence._workloads.possible_calls import PossibleCalls
@@ -33,13 +37,20 @@ from incident_commander.verification._credit.load import Load, acts_through_pods
 from incident_commander.verification._credit.timeline import Timeline
 
 _SCOPE = Scope(
-    (*LONG_RUNNING_KINDS, kinds.REPLICA_SET, kinds.CONTROLLER_REVISION, kinds.POD, kinds.SERVICE),
+    (
+        *LONG_RUNNING_KINDS,
+        kinds.REPLICA_SET,
+        kinds.CONTROLLER_REVISION,
+        kinds.POD,
+        kinds.SERVICE,
+        kinds.SERVICE_PROFILE,
+    ),
     logs=False,
     metrics=False,
 )
 _SYNC_NOTICE_DELAY = timedelta(minutes=1)
 """How long a merged fix may have been deployed before the executor notices."""
-_LOCAL_HOSTS = ("127.", "0.0.0.0")
+_DECLARED_STORES = replace(STORES, with_implied=False)
 _MAX_TERMINATION = timedelta(minutes=2)
 """A StatefulSet replaces a pod only after it has terminated."""
 _MAX_LEAD = timedelta(minutes=1)
@@ -122,11 +133,12 @@ async def read_configured_topology(cluster: Cluster, namespace: str | None, obje
 
 
 def _list_callees(topology: Topology) -> dict[str, set[str]]:
-    """Return each workload's possible callees, with the hosts that it may share with others, such as a database."""
-    callees = PossibleCalls(topology).callees
+    """Return each workload's possible callees, with the hosts and declared stores that it may share with others."""
+    callees, stores = PossibleCalls(topology).callees, build_object_graph(Inventory(topology)).select(_DECLARED_STORES)
     for workload in topology.workloads:
         hosts = list_configured_hosts(fields.mapping(workload, "spec", "template"))
-        callees[reference(workload)] |= {host for host in hosts if "." in host and not host.startswith(_LOCAL_HOSTS)}
+        callees[reference(workload)] |= {host for host in hosts if "." in host and not host.startswith(LOCAL_HOSTS)}
+        callees[reference(workload)].update(stores.list_callees(reference(workload)))
     return callees
 
 

@@ -11,6 +11,7 @@ from incident_commander.evidence._graph.graph import DependencyGraph, Finder, Su
 from incident_commander.evidence._graph.implied import find_implied_calls
 from incident_commander.evidence._graph.inventory import Inventory
 from incident_commander.evidence._graph.logs import find_logged_calls
+from incident_commander.evidence._graph.queues import find_queue_edges
 from incident_commander.evidence._graph.settings import find_config_map_calls, find_container_calls, find_route_calls
 from incident_commander.evidence._graph.stores import find_possible_stores
 from incident_commander.evidence._graph.telemetry import find_measured_calls
@@ -58,5 +59,6 @@ def _list_object_finders(inventory: Inventory) -> tuple[Finder, ...]:
         Finder(_CALLS, _SETTINGS, partial(find_config_map_calls, inventory)),
         Finder((*_CALLS, *_STORES), (EdgeSource.PROFILE,), partial(find_declared_edges, inventory)),
         Finder(_CALLS, (EdgeSource.ROUTES,), partial(find_route_calls, inventory)),
+        Finder((EdgeKind.CONSUMES, EdgeKind.PRODUCES), tuple(EdgeSource), partial(find_queue_edges, inventory)),
         Finder(_STORES, _SETTINGS, partial(find_possible_stores, inventory), is_implied=True),
     )

@@ -14,7 +14,7 @@ from incident_commander.evidence._graph.inventory import Inventory
 from incident_commander.evidence._graph.settings import name_remote_service, resolve_host
 from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS
-from incident_commander.evidence.queries import matches
+from incident_commander.evidence.queries import equals, matches
 from incident_commander.ports import Object, Query, Series
 
 OBSERVED_CALLS = "observed_calls"
@@ -68,18 +68,18 @@ CALL_METRICS = (
 """Only the existence of a call is read, so it does not matter that both of Istio's proxies report it."""
 
 
-def build_call_query(namespaces: Collection[str]) -> Query:
-    """Build the one instant query for the recent calls within and between these namespaces.
+def build_call_query(namespace: str, group: Collection[str] = ()) -> Query:
+    """Build the one instant query for a namespace's recent calls, within itself and to its namespace group.
 
-    A call to or from any other namespace is not returned, except as a host that one of their own clients addressed.
+    A call to any other namespace is not returned, except as a host that one of the namespace's own clients addressed.
     """
-    pattern, parts = "|".join(sorted(namespaces)), []
+    visible, parts = "|".join(sorted({namespace, *group})), []
     for row in CALL_METRICS:
-        where = [matches(label, pattern) for label, _ in (row.caller, row.callee) if label]
+        where = [equals(row.caller[0], namespace), *([matches(row.callee[0], visible)] if row.callee[0] else [])]
         where += [f'{row.caller[1]}!=""', f'{row.callee[1]}!=""', *filter(None, [row.condition])]
         by = ", ".join(filter(None, (*row.caller, *row.callee)))
         parts.append(f"(sum by ({by}) (rate({row.name}{{{','.join(where)}}}[{_WINDOW_SECONDS}s])) > 0)")
-    return Query(OBSERVED_CALLS, " or ".join(parts), {"namespaces": pattern}, "per second")
+    return Query(OBSERVED_CALLS, " or ".join(parts), {"namespace": namespace}, "per second")
 
 
 def find_measured_calls(inventory: Inventory, evidence: Evidence) -> Iterator[Edge]:
@@ -107,6 +107,8 @@ def _build_edges(
         yield from inventory.iter_calls(origin, service, row.source, cite)
     elif not other and (remote := name_remote_service(inventory, name, namespace)):
         yield Edge(origin, remote, EdgeKind.CALLS, row.source, cite)
+    elif other not in ("", namespace):  # Its objects were not read. A Service is usually named after its workload.
+        yield Edge(origin, f"Service/{other}/{name}", EdgeKind.CALLS, row.source, cite, is_implied=True)
 
 
 def _find_workload(inventory: Inventory, namespace: str, name: str) -> Object | None:

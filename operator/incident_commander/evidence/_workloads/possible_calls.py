@@ -1,15 +1,19 @@
-"""An upper bound on the configured calls, from pod templates alone. Pure.
+"""An upper bound on the graph's configured calls, from pod templates and ServiceProfiles alone. Pure.
 
-It decides which pods to read, so any mention of a Service is treated as a call. ``calls`` requires an address.
+It decides which pods to read, so any mention of a Service is treated as a call. The graph requires an address.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterable
+from dataclasses import replace
 from functools import cached_property
 
 from incident_commander.api import kinds
+from incident_commander.evidence._graph.build import build_object_graph
+from incident_commander.evidence._graph.edges import CONFIGURED_CALLS, EdgeSource
+from incident_commander.evidence._graph.inventory import Inventory
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube._cache import cached_per_version
@@ -18,6 +22,7 @@ from incident_commander.evidence.kube.topology import Topology
 from incident_commander.ports import Object
 
 _HOST = re.compile(r"\d+\.\d+\.\d+\.\d+|[a-z0-9][a-z0-9-]*")
+_DECLARED_CALLS = replace(CONFIGURED_CALLS, sources=frozenset({EdgeSource.PROFILE}))
 
 
 class PossibleCalls:
@@ -43,7 +48,7 @@ class PossibleCalls:
         for service, _ in self.backends:
             if alias := fields.text(service, "spec", "externalName"):
                 by_host[fields.name(service)] |= by_host.get(alias.partition(".")[0], set())
-        return {
+        callees = {
             reference(caller): {
                 ref
                 for revision in topology.list_active_replica_sets(caller) or [caller]
@@ -52,6 +57,11 @@ class PossibleCalls:
             }
             for caller in topology.workloads
         }
+        for edge in build_object_graph(Inventory(topology)).select(_DECLARED_CALLS).edges:
+            targets = by_host[fields.name(edge.service)] if edge.service else {edge.target}
+            if edge.origin in callees:
+                callees[edge.origin].update(ref for ref in targets if ref in callees)
+        return callees
 
 
 def list_mentioned_hosts(workload: Object, topology: Topology) -> set[str]:

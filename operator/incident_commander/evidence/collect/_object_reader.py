@@ -262,6 +262,8 @@ class ObjectReader:
             self.unanswered.append(listing.kind)
             raise
         except NotRecorded:
+            if listing.kind == kinds.SERVICE_PROFILE:
+                return []  # A dump or a paste is complete without the operator's own configuration.
             self._never_recorded.add(listing.kind)
             raise
 

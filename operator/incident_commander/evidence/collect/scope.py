@@ -41,6 +41,7 @@ _NAMESPACED_KINDS: tuple[Kind, ...] = (
     kinds.ROLE_BINDING,
     kinds.VERTICAL_POD_AUTOSCALER,
     kinds.LEASE,
+    kinds.SERVICE_PROFILE,
 )
 _CLUSTER_KINDS: tuple[Kind, ...] = (
     kinds.NODE,

@@ -66,13 +66,19 @@ def _may_remove_behaviour(write: Write) -> bool:
 def _list_callers(write: Write) -> Sequence[Dependant]:
     """Return the callers of the target, and of the workloads that read it or that it routes to."""
     direct = (d for d in write.impact.dependants if d.dependency in (Dependency.CALLER, Dependency.CLIENT))
-    return [*direct, *find_clients(_list_services(write), write.situation.related, Dependency.CALLER)]
+    behind = {reference(workload) for workload in _list_workloads_behind(write)}
+    return [*direct, *find_clients(_list_services(write), write.situation.related, Dependency.CALLER, workloads=behind)]
+
+
+def _list_workloads_behind(write: Write) -> list[Object]:
+    """Return the workloads that read the target, or that it routes to."""
+    return [d.workload for d in write.impact.dependants if d.dependency in (Dependency.READER, Dependency.BACKEND)]
 
 
 def _list_services(write: Write, *workloads: Object) -> list[Object]:
     """Return the Services of the given workloads, and of those that read the target or that it routes to."""
-    behind = (d.workload for d in write.impact.dependants if d.dependency in (Dependency.READER, Dependency.BACKEND))
-    serving, services = [*workloads, *behind], write.situation.related.get(kinds.SERVICE.resource, ())
+    serving = [*workloads, *_list_workloads_behind(write)]
+    services = write.situation.related.get(kinds.SERVICE.resource, ())
     return [service for service in services if any(selects_template(service, workload) for workload in serving)]
 
 
