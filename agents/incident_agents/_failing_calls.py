@@ -1,10 +1,11 @@
-"""Name the Service in another namespace to which an Incident's alerts should be forwarded. Pure."""
+"""Name the Services in other namespaces that an Incident's alerts are forwarded to, or that were not read. Pure."""
 
 from __future__ import annotations
 
 from collections import Counter
 from contextlib import closing
 
+from incident_agents._group_dependencies import list_called_services, list_path_workloads
 from incident_agents.diagnosis.engine import build_case
 from incident_commander.api import kinds
 from incident_commander.api._forwarding import LABEL_REPORTED_BY_CALLER, REMOTE_SERVICE_FACT, Consent, list_own_alerts
@@ -13,6 +14,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.statement import MAX_FACTS, MIN_CONFIDENCE, Diagnosis
 from incident_commander.evidence.addresses import parse_hosts
 from incident_commander.evidence.citing import redact_and_truncate
+from incident_commander.evidence.collect.gaps import format_names
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.logs.heads import get_level
 from incident_commander.evidence.logs.levels import Level
@@ -22,6 +24,8 @@ from incident_commander.evidence.remote_services import resolve_remote_service
 _MIN_ERRORS = 3
 _SYMPTOMS = frozenset({Cause.UNKNOWN, Cause.APPLICATION_ERROR, Cause.DEPENDENCY_DOWN, Cause.DEPENDENCY_SLOW})
 """Causes that a remote dependency may explain."""
+_UNEXPLAINED = (Cause.UNKNOWN, Cause.APPLICATION_ERROR)
+_MAX_ADDRESSES = 3
 
 
 def mark_failing_call(evidence: Evidence, incident: Incident, diagnosis: Diagnosis) -> Diagnosis:
@@ -29,13 +33,15 @@ def mark_failing_call(evidence: Evidence, incident: Incident, diagnosis: Diagnos
 
     Failing calls to several Services suggest a fault of the caller or the network, so none is named.
     """
-    consent, namespace = Consent(evidence.list_objects(kinds.NAMESPACE)), evidence.namespace or ""
+    namespace = evidence.namespace or ""
+    consent = Consent(evidence.list_objects(kinds.NAMESPACE), {namespace: evidence.group_namespaces})
     is_forwardable = incident.spec.target_ref is not None and list_own_alerts(incident.spec.alerts)
     may_report = namespace in consent.managed and len(consent.managed) > 1
     if not (namespace in consent.callers or may_report) or not is_forwardable or not diagnosis.hypotheses:
         return diagnosis
     top, *others = diagnosis.hypotheses
-    if top.cause not in _SYMPTOMS and top.confidence >= MIN_CONFIDENCE:
+    is_marked = any(REMOTE_SERVICE_FACT in hypothesis.facts for hypothesis in diagnosis.hypotheses)
+    if is_marked or (top.cause not in _SYMPTOMS and top.confidence >= MIN_CONFIDENCE):
         return diagnosis
     services = _list_failing_services(evidence, str(top.object))
     if len(services) != 1:
@@ -50,6 +56,40 @@ def mark_failing_call(evidence: Evidence, incident: Incident, diagnosis: Diagnos
     facts = dict([*top.facts.items()][: MAX_FACTS - 1]) | {REMOTE_SERVICE_FACT: f"{callee}/{name}"}
     top = top.model_copy(update={"facts": facts, "summary": redact_and_truncate(top.summary, 1024 - len(note)) + note})
     return diagnosis.model_copy(update={"hypotheses": [top, *others]})
+
+
+def name_uninspected_services(evidence: Evidence, diagnosis: Diagnosis) -> Diagnosis:
+    """Add the Services outside the group that the target is configured to call, if no local cause is known.
+
+    Only the Service and its namespace are taken from an address, so no credential, path or query can appear.
+    """
+    leads = (h for h in diagnosis.hypotheses if h.confidence >= MIN_CONFIDENCE or h.cause is Cause.UNKNOWN)
+    lead = next(leads, None)
+    if diagnosis.healthy or lead is None or lead.cause not in _UNEXPLAINED:
+        return diagnosis
+    inspected = {evidence.namespace, *evidence.group_namespaces}
+    with closing(build_case(evidence, None, evidence.captured_at)) as case:
+        called = [service for caller in list_path_workloads(case) for service in list_called_services(case, caller)]
+    addresses = [
+        f"{name}.{namespace}"
+        for namespace, name in dict.fromkeys(called)
+        if namespace not in inspected
+        and (namespace, name) not in evidence.shared_health
+        and resolve_remote_service(evidence, f"{name}.{namespace}")
+    ]
+    if not addresses:
+        return diagnosis
+    names = format_names(addresses, _MAX_ADDRESSES)
+    note = f"the settings name {names}, which could not be inspected outside a namespace group"
+    update: dict[str, object] = {"summary": _append(lead.summary, note)}
+    if lead.brief and (lead.brief.cause or lead.cause is Cause.UNKNOWN):
+        update["brief"] = lead.brief.model_copy(update={"cause": _append(lead.brief.cause, note)})
+    hypotheses = [h.model_copy(update=update) if h is lead else h for h in diagnosis.hypotheses]
+    return diagnosis.model_copy(update={"hypotheses": hypotheses})
+
+
+def _append(text: str, note: str) -> str:
+    return "; ".join(filter(None, (redact_and_truncate(text, 1022 - len(note)), note)))
 
 
 def require_owners_approval(incident: Incident, diagnosis: Diagnosis) -> Diagnosis:

@@ -9,7 +9,8 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from weakref import WeakValueDictionary
 
-from incident_agents._failing_calls import mark_failing_call, require_owners_approval
+from incident_agents._failing_calls import mark_failing_call, name_uninspected_services, require_owners_approval
+from incident_agents._group_dependencies import add_shared_changes
 from incident_agents.alert_series import AlertSeries
 from incident_agents.diagnosis._survey.namespace import survey_namespace
 from incident_agents.diagnosis.certainty import MIN_CERTAIN_CONFIDENCE, confirm_cause, get_required_kinds
@@ -18,12 +19,14 @@ from incident_agents.diagnosis.predicted import apply_forecast
 from incident_agents.diagnosis.topology.callers import list_failed_calls
 from incident_agents.pacing import Pacer
 from incident_agents.remote_calls import add_shared_health
+from incident_commander.api._forwarding import get_origin_namespace
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, Incident, IncidentSpec
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
 from incident_commander.api.statement import MIN_CONFIDENCE, Diagnosis, Hypothesis
 from incident_commander.errors import Unavailable
+from incident_commander.evidence._namespace_groups import read_group_namespaces
 from incident_commander.evidence._symptoms.regressions import measure_regressions
 from incident_commander.evidence.collect.gatherer import gather
 from incident_commander.evidence.collect.narrowing import (
@@ -132,6 +135,8 @@ class EvidenceSource:
         namespace, now = incident.metadata.namespace or self._operator_namespace, self._clock.now()
         if self._metrics is None:
             return False
+        if (origin := get_origin_namespace(alert)) and origin in await read_group_namespaces(self._cluster, namespace):
+            namespace = origin
         symptoms = await measure_regressions(self._cluster, self._metrics, [alert], namespace, now, with_counts=False)
         return any(symptom.is_ongoing(now) for symptom in symptoms)
 
@@ -212,6 +217,7 @@ class EvidenceSource:
         if snapshot.diagnosed is None or snapshot.diagnosed[0] != incident.spec:
             series = AlertSeries(self._cluster, self._metrics, self._clock, incident, self._operator_namespace)
             evidence = await add_shared_health(self._cluster, self._clock, await series.infer_target(snapshot.evidence))
+            evidence = await add_shared_changes(self._cluster, self._clock, self._history, evidence)
             async with self._pacer.take_turn():
                 if snapshot.diagnosed is not None and snapshot.diagnosed[0] == incident.spec:
                     return snapshot.evidence, snapshot.diagnosed[1]  # computed while this task waited
@@ -221,6 +227,7 @@ class EvidenceSource:
             diagnosis = require_owners_approval(incident, diagnosis)
             if self._full_scope.custom:  # Voters do not publish their diagnosis.
                 diagnosis = mark_failing_call(evidence, incident, await series.annotate(diagnosis))
+                diagnosis = name_uninspected_services(evidence, diagnosis)
             runway = await read_runway(self._cluster, self._metrics, self._clock, incident, self._operator_namespace)
             if runway is not None:
                 diagnosis = apply_forecast(diagnosis, incident, runway)

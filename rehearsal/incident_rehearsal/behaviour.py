@@ -85,6 +85,8 @@ class Behaviour:
     """The path of the requests that the container generates."""
     failing_paths: tuple[str, ...] = ()
     """Paths on which every request fails."""
+    breaks_callers: bool = False
+    """Whether callers fail on its successful responses without logging an error, as after a renamed field."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -73,7 +73,7 @@ def _assemble(case: Case, outage: Outage | None, cause: str) -> Brief:
 def _describe_symptom(case: Case, outage: Outage) -> str:
     """State whose requests fail, by how much, which of them, and which workloads make them."""
     workload, symptom = outage.workload, outage.symptom
-    failure = _FAILURES.get(symptom.quantity, "at {},").format(workload.ref)
+    failure = _FAILURES.get(symptom.quantity, "at {},").format(outage.location)
     refs = list_dependants(case, frozenset({workload.ref})) - {workload.ref}
     callers = sorted(w.ref for w in case.workloads if w.ref in refs and w.namespace == workload.namespace)
     dependants = f"it serves {format_names(callers, _MAX_CALLERS)}" if callers else ""

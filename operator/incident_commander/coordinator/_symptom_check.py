@@ -8,6 +8,7 @@ from datetime import datetime, timedelta
 
 from incident_commander.actions._patch.effects import is_stopped_by
 from incident_commander.api import kinds
+from incident_commander.api._forwarding import find_group_copy
 from incident_commander.api.detection import are_all_detected, is_regression
 from incident_commander.api.incident import Attempt, Check, Incident
 from incident_commander.api.meta import TargetRef
@@ -17,6 +18,7 @@ from incident_commander.coordinator._verification.credit import Effects, select_
 from incident_commander.coordinator._verification.handover import Handover, follow_handover
 from incident_commander.coordinator._verification.timeline import Surroundings, get_write_time
 from incident_commander.errors import Forbidden, MetricsUnavailable, NotFound, QueryRefused
+from incident_commander.evidence._namespace_groups import read_group_namespaces
 from incident_commander.evidence._service.comparison import Trend
 from incident_commander.evidence._service.gather import read_service
 from incident_commander.evidence._service.history import ServiceHistory
@@ -24,7 +26,7 @@ from incident_commander.evidence._service.pods import MEASURED_KINDS
 from incident_commander.evidence._symptoms.gather import measure_pending_symptoms, measure_symptoms
 from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
 from incident_commander.evidence._symptoms.recovery import Course
-from incident_commander.evidence._symptoms.regressions import measure_regressions
+from incident_commander.evidence._symptoms.regressions import measure_forwarded_regressions, measure_regressions
 from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence._symptoms.tenancy import ADDRESSED_KINDS, Tenant
 from incident_commander.evidence.situation import read_situation
@@ -239,6 +241,8 @@ async def observe_symptoms(
         pending = await measure_pending_symptoms(metrics, measured, incident.spec.target_ref, tenant, now)
         symptoms += [s for s in pending if s.step and s.step.first_bad_at > (attempt.finished_at or now).timestamp()]
         symptoms += await measure_regressions(cluster, metrics, alerts, tenant.namespace, now)
+        if find_group_copy(alerts):
+            symptoms += await measure_forwarded_regressions(cluster, metrics, alerts, tenant.callers, now)
     except MetricsUnavailable as error:
         symptoms, problem = [], str(error)
     if symptoms:
@@ -268,7 +272,7 @@ async def read_tenant(cluster: Cluster, incident: Incident) -> Tenant:
     namespaces: list[Object] = []
     with suppress(Forbidden):
         namespaces = await cluster.list(kinds.NAMESPACE)
-    return Tenant.of(namespace, addressed, namespaces)
+    return Tenant.of(namespace, addressed, namespaces, await read_group_namespaces(cluster, namespace))
 
 
 async def _read_times(cluster: Cluster, plan: Plan, attempt: Attempt, is_overtaken: bool) -> FixTimes:

@@ -18,6 +18,7 @@ from incident_commander.ports._revision_records import RevisionRecords
 
 if TYPE_CHECKING:
     from incident_commander.evidence._symptoms.symptom import Symptom
+    from incident_commander.evidence._workloads.shared_changes import SharedChange
 
 
 @dataclass(frozen=True, slots=True)
@@ -128,6 +129,8 @@ class Evidence:
     """The time of a fix, if everything earlier was dropped. An alert that began earlier is no evidence either."""
     group_namespaces: frozenset[str] = frozenset()
     """The namespace and those that share a group with it. Empty for a recording, or a scope without metrics."""
+    shared_changes: Sequence[SharedChange] = ()
+    """The changes of the target's dependencies in the other namespaces of its group."""
 
     def list_objects(self, kind: Kind) -> Sequence[Object]:
         """Return the objects of a kind; empty if there are none or they could not be read."""

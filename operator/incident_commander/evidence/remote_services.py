@@ -24,7 +24,7 @@ def resolve_remote_service(evidence: Evidence, host: str) -> tuple[str, str] | N
 
 
 def list_followed_namespaces(evidence: Evidence) -> set[str]:
-    """Return the namespaces that the evidence's namespace follows calls to and that share their health with it."""
+    """Return the other namespaces of the group, and those that agree by annotation to have calls followed."""
     caller = evidence.namespace or ""
     annotations = {
         fields.name(obj): fields.strings(obj, "metadata", "annotations")
@@ -34,7 +34,7 @@ def list_followed_namespaces(evidence: Evidence) -> set[str]:
     def allows(owner: str, annotation: str, other: str) -> bool:
         return any(name.strip() in ("*", other) for name in annotations.get(owner, {}).get(annotation, "").split(","))
 
-    return {
+    return {*evidence.group_namespaces} - {caller} | {
         callee
         for callee in annotations
         if allows(caller, ANNOTATION_FOLLOW_CALLS_TO, callee) and allows(callee, ANNOTATION_SHARE_HEALTH_WITH, caller)

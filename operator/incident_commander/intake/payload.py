@@ -17,7 +17,7 @@ from typing import Any
 
 from pydantic_core import from_json
 
-from incident_commander.api._forwarding import FORWARDED_FROM
+from incident_commander.api._forwarding import FORWARDED_FROM, FORWARDED_IN_GROUP
 from incident_commander.api.evaluation import STATE_REASON
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.names import GROUP
@@ -34,7 +34,7 @@ from incident_commander.intake.times import has_zone, read_time
 POLLED_FROM = f"{GROUP}/polled-from"
 """On a recorded alert: a digest of the Alertmanager URL from which it was polled."""
 _PRIORITY_KEYS = ("alertname", "severity", *TARGET_LABELS, STATE_REASON)
-_GATEWAY_ANNOTATIONS = (*OWN_ANNOTATIONS, *RESOLUTION_ANNOTATIONS, FORWARDED_FROM, POLLED_FROM)
+_GATEWAY_ANNOTATIONS = (*OWN_ANNOTATIONS, *RESOLUTION_ANNOTATIONS, FORWARDED_FROM, FORWARDED_IN_GROUP, POLLED_FROM)
 _RESERVED_ANNOTATIONS = (*OWN_ANNOTATIONS, *RESOLUTION_ANNOTATIONS, STATE_REASON, POLLED_FROM)
 """Annotations that an alert may get once it is recorded."""
 _FINGERPRINT_LIMIT = 64

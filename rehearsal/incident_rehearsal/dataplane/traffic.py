@@ -102,13 +102,15 @@ class Traffic:
         self._success_ratios[server] = 0.0 if container.is_disk_full else 1 / max(1.0, _get_utilisation(server))
         self._success_ratios[server] *= 1 - container.behaviour.error_ratio
         for upstream in container.behaviour.upstreams:
-            ratios = [self._compute_success_ratio(end) for end in self._network.find_endpoints(server, upstream)]
+            ends = self._network.find_endpoints(server, upstream)
+            ratios = [self._compute_success_ratio(end) for end in ends]
             ratio = fmean(ratios or [0.0])
             if ratio < 1:
                 error = "503 Service Unavailable" if ratios else self._network.describe_failure(server, upstream)
                 line = f"{kube_time(self._clock.now())} ERROR GET http://{upstream}/api failed: {error}"
                 container.write_log(line, lasts_seconds=_INTERVAL_SECONDS)
-            self._success_ratios[server] *= ratio
+            usable = fmean([not end.container.behaviour.breaks_callers for end in ends] or [1.0])
+            self._success_ratios[server] *= ratio * usable
         return self._success_ratios[server]
 
     def _compute_delay(self, server: Process) -> float:

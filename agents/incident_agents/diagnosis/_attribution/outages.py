@@ -13,6 +13,8 @@ from incident_agents.diagnosis.topology.calls import build_call_graph, transitiv
 from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
+from incident_commander.api._forwarding import find_group_copy, get_origin_namespace
+from incident_commander.api.incident import Alert
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
 from incident_commander.evidence._symptoms.calls import iter_implied_calls
@@ -53,6 +55,15 @@ class Outage:
     """The error and latency series that did not."""
     compared: Sequence[Reading]
     """All error and latency series but the alert's, including those that got worse at another time."""
+    forwarded: Alert | None = None
+    """The alert, if a caller in the namespace group forwarded it. The series is then that caller's."""
+
+    @property
+    def location(self) -> str:
+        """The workload whose requests the series measures."""
+        if self.forwarded is None:
+            return self.workload.ref
+        return f"a caller in namespace {get_origin_namespace(self.forwarded)}"
 
     @property
     def on_path(self) -> list[Symptom]:
@@ -82,7 +93,7 @@ class Outage:
 
     def describe(self) -> str:
         """State the symptom in words and units."""
-        return f"at {self.workload.ref}, {self.symptom.describe()}"
+        return f"at {self.location}, {self.symptom.describe()}"
 
     def cite(self) -> Citation:
         """Cite the series with a plot."""
@@ -157,7 +168,9 @@ def _group_outages(case: Case, readings: Sequence[Reading], candidates: Iterable
         path = transitive_callees(build_request_graph(case), ref) | {ref, main.exporter}
         if main.symptom.step and case.is_in_scope(ref, case.by_ref[ref].namespace):
             steady = [r for r in others if r not in ongoing and _has_recent_samples(case, r.symptom)]
-            yield Outage(main.symptom, main.symptom.step, case.by_ref[ref], path, [main, *stepped], steady, others)
+            copy = find_group_copy(alert for alert in case.alerts if alert.fingerprint == main.symptom.fingerprint)
+            workload = case.by_ref[ref]
+            yield Outage(main.symptom, main.symptom.step, workload, path, [main, *stepped], steady, others, copy)
 
 
 @cached_per_case

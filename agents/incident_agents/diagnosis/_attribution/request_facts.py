@@ -17,6 +17,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
 from incident_agents.diagnosis.topology.callers import known_services
+from incident_commander.api._forwarding import describe_caller_report
 from incident_commander.evidence._attribution.facts import Alternative, Harm, Link, Reach, Timing
 from incident_commander.evidence._attribution.timing import PROPAGATION_SECONDS, compare_with_step, is_loaded_by_pods
 from incident_commander.evidence._symptoms.symptom import Quantity
@@ -35,7 +36,7 @@ def observe_requests(
     case: Case, outage: Outage, change: Change, findings: Sequence[Finding], broken: Set[str]
 ) -> Iterator[Observation]:
     """Yield the facts of a change. ``broken`` are the workloads whose pods fail."""
-    timing = compare_with_step(change, outage.onset, is_abrupt=_is_abrupt(outage))
+    timing = compare_with_step(change, outage.onset, is_abrupt=is_abrupt(outage))
     if timing is Timing.OUTLIVED:
         return
     rollouts = list(_iter_rollouts(case, outage, change))
@@ -73,7 +74,7 @@ def observe_logs(case: Case, outage: Outage, suspect: Suspect) -> Iterator[Obser
     if change.at - began > _MAX_LOG_SKEW and not suspect.link:
         yield Timing.LATER, "the logs show that the errors began before that"
     healthy_seconds = (began - max(log_began, change.effective[-1].end)).total_seconds()
-    if is_loaded_by_pods(change) and healthy_seconds > PROPAGATION_SECONDS and _is_abrupt(outage):
+    if is_loaded_by_pods(change) and healthy_seconds > PROPAGATION_SECONDS and is_abrupt(outage):
         yield Timing.EARLIER, _WAS_HEALTHY
 
 
@@ -98,7 +99,7 @@ def _find_relapse(outage: Outage) -> tuple[float, float] | None:
     return normal[-1] - (step.last_normal_at - outage.onset[0]), bad[0]
 
 
-def _is_abrupt(outage: Outage) -> bool:
+def is_abrupt(outage: Outage) -> bool:
     """Return True if requests jumped to their level. A leak or a backlog from an earlier change builds up instead."""
     step, symptom = outage.step, outage.symptom
     early = (value for at, value in symptom.points if 0 <= at - step.first_bad_at <= symptom.window_seconds)
@@ -178,6 +179,8 @@ def _iter_harm(case: Case, outage: Outage, change: Change, broken: Set[str]) -> 
         yield Harm.NONE, "its new pods are still starting"
     if not symptom.quantity.is_service_level:
         yield Harm.INDIRECT, "the value does not show that requests are served worse"
+    if outage.forwarded is not None:
+        yield Harm.DOUBTFUL, describe_caller_report(outage.forwarded)
     if not is_traffic_known(outage) and not symptom.is_total_failure:
         yield Harm.DOUBTFUL, "no request rate shows whether the traffic changed"
     yield from ((Harm.DOUBTFUL, caveat) for caveat in iter_change_caveats(case, outage, change))

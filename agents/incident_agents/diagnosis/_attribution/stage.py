@@ -15,8 +15,14 @@ from incident_agents.diagnosis._attribution.reloads import find_reload
 from incident_agents.diagnosis._attribution.replicas import describe_affected_pods, find_degraded_replica
 from incident_agents.diagnosis._attribution.results import assess_fix_result
 from incident_agents.diagnosis._attribution.reversals import plan_revert
+from incident_agents.diagnosis._attribution.shared_changes import (
+    explain_shared,
+    is_effect_of_shared,
+    mark_for_forwarding,
+)
 from incident_agents.diagnosis._attribution.suspect import Suspect
 from incident_agents.diagnosis._attribution.suspects import (
+    choose_shared_suspect,
     choose_suspect,
     find_runner_up,
     has_only_ready_pods,
@@ -88,6 +94,11 @@ def attribute(case: Case, ranked: Sequence[Finding]) -> list[Attributed]:
     ]
     suspects = list_suspects(case, [*ranked, *(entry.finding for entry in attributed)])
     best = choose_suspect(case, suspects)
+    remote = choose_shared_suspect(case, [*ranked, *(entry.finding for entry in attributed)], suspects)
+    if remote and remote.shared and best is None:
+        finding = _finish(case, explain_shared(case, remote, remote.shared), remote.failure)
+        keys = frozenset(f.key for f in ranked if is_effect_of_shared(case, remote.shared, f))
+        return [*attributed, Attributed(finding, keys)]
     for suspect in _select_reported(case, best, suspects):
         is_offer = suspect is best and not _is_whole_explanation(case, suspect)
         known = [*(entry.finding for entry in reversed(attributed) if not entry.is_offer), *ranked]
@@ -95,6 +106,8 @@ def attribute(case: Case, ranked: Sequence[Finding]) -> list[Attributed]:
         explained = {key for entry in attributed for key in entry.effects}
         mechanisms = [f for f in effects if f.key not in explained and _is_mechanism(case, suspect, f)]
         finding = explain(case, suspect, confident, mechanisms, is_offer=is_offer)
+        if remote and remote.shared and suspect is best:
+            finding = mark_for_forwarding(finding, remote.shared)
         finding = _finish(case, _add_runner_up(case, finding, suspect, suspects), suspect.failure)
         attributed.append(Attributed(finding, frozenset(f.key for f in effects), suspect if is_offer else None))
     return attributed

@@ -11,6 +11,7 @@ from incident_agents.diagnosis._attribution.failures import Failure
 from incident_commander.evidence._attribution.facts import Alternative, ChangeFacts, Harm, Link, Reach, Revert, Timing
 from incident_commander.evidence._attribution.table import POINTS, Decision, Rule, attribute_change
 from incident_commander.evidence._workloads.changes import Change
+from incident_commander.evidence._workloads.shared_changes import SharedChange
 
 Observation = tuple[Flag, str]
 """A fact's value, and a clause that states the evidence for it."""
@@ -45,6 +46,8 @@ class Suspect:
     notes: Mapping[Flag, str] = field(default_factory=dict)
     includes_earlier_setting: bool = False
     """Whether the change has a ConfigMap or Secret edit that a separate release's pods were the first to load."""
+    shared: SharedChange | None = None
+    """Set if the change belongs to another namespace of the group."""
 
     def observe(self, observations: Iterable[Observation]) -> Suspect:
         """Return the suspect with each observed fact replaced. The first observation of a fact wins."""

@@ -18,6 +18,7 @@ from incident_agents.diagnosis._attribution.pod_inputs import observe_kept_input
 from incident_agents.diagnosis._attribution.request_facts import observe_logs, observe_requests
 from incident_agents.diagnosis._attribution.results import assess_revert
 from incident_agents.diagnosis._attribution.reversals import plan_revert
+from incident_agents.diagnosis._attribution.shared_changes import list_shared_suspects
 from incident_agents.diagnosis._attribution.suspect import Observation, Suspect
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding
@@ -47,7 +48,7 @@ def list_suspects(case: Case, findings: Sequence[Finding]) -> list[Suspect]:
         recent = [s.observe(_describe(case, s)) for s in compared if s.facts.timing is not Timing.OUTLIVED]
         restricted = [s for s in recent if s.link and any(is_earlier_restriction(s, other) for other in recent)]
         recent = [suspect for suspect in recent if suspect not in restricted]
-        fitting = list(filter(_fits, recent))
+        fitting = list(filter(_fits, (*recent, *list_shared_suspects(case, failure, confident))))
         # Not every voter reads logs, so they never clear a rival or prove a change.
         weighed = (suspect.observe(_iter_rivals(suspect, fitting)) for suspect in recent)
         suspects += observe_kept_inputs(case, [s.observe(_read_logs(case, s, confident)) for s in weighed])
@@ -69,6 +70,17 @@ def choose_suspect(case: Case, suspects: Sequence[Suspect]) -> Suspect | None:
     candidates = chain((_widen(case, s, suspected) for s in suspected), suspected, assumed) if names else ()
     confirmed = (s for s in candidates if s.decision.is_suspected and identify_change(s.change) in names)
     return next(chain(confirmed, (_widen(case, suspect, suspected) for suspect in suspected)), None)
+
+
+def choose_shared_suspect(case: Case, findings: Sequence[Finding], suspects: Sequence[Suspect]) -> Suspect | None:
+    """Return the best change in another namespace of the group, unless the failure points to a local one."""
+    if not case.evidence.shared_changes or any(s.link and s.decision.is_suspected for s in suspects):
+        return None
+    confident = [finding for finding in findings if finding.confidence >= CONFIDENCE_THRESHOLD]
+    shared = [s for failure in iter_failures(case, confident) for s in list_shared_suspects(case, failure, confident)]
+    fitting = list(filter(_fits, (*suspects, *shared)))
+    weighed = (s.observe(_iter_rivals(s, [other for other in fitting if other.change != s.change])) for s in shared)
+    return max((suspect for suspect in weighed if suspect.decision.is_suspected), key=_rank, default=None)
 
 
 def find_runner_up(case: Case, best: Suspect, suspects: Sequence[Suspect]) -> Change | None:
@@ -145,13 +157,15 @@ def _iter_rivals(suspect: Suspect, fitting: Sequence[Suspect]) -> Iterator[Obser
         is_reload = other.change.kind is ChangeKind.RESTART and other.change.workloads <= suspect.change.workloads
         is_serious = suspect.facts.timing is Timing.AT_ONSET or other.decision.is_suspected
         if other is not suspect and is_serious and not is_reload:
-            yield Alternative.POSSIBLE, _describe_rival(suspect.change, other.change)
+            yield Alternative.POSSIBLE, _describe_rival(suspect.change, other)
             return
 
 
-def _describe_rival(change: Change, rival: Change) -> str:
+def _describe_rival(change: Change, other: Suspect) -> str:
     """State the doubt. Changes that were loaded together are reported together, so neither is new to the reader."""
-    if _is_loaded_together(change, rival):
+    if other.shared is not None:
+        return f"{other.shared.describe()} at about the same time"
+    if _is_loaded_together(change, rival := other.change):
         first, second = sorted(each.main_edit.object.short_ref for each in (change, rival))
         return f"either {first} or {second} may be at fault"
     return f"{rival.main_edit.object.short_ref} was {rival.main_edit.verb} at about the same time"

@@ -128,6 +128,7 @@ SHARED_FACTS: Mapping[str, str] = {
     "rate": "the observed request rate",
     "reason": "the reason code or error message behind the diagnosis",
     "releasedWorkloads": "the workloads that the change released, as `Kind/name/REVISION` with the earlier revision",
+    "remoteService": "the Service, as `namespace/name`, to whose owners the alert is forwarded",
     "remedy": "a manual fix that is more specific than the default advice for the cause",
     "replicas": "the workload's replica count",
     "replicasBefore": "the replica count before the scaling",

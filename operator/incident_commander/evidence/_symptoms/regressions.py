@@ -15,6 +15,7 @@ from datetime import datetime, timedelta
 from statistics import median_low
 
 from incident_commander.api import kinds
+from incident_commander.api._forwarding import get_origin_namespace
 from incident_commander.api.detection import REQUEST_SIGNAL_LABEL, REQUEST_SOURCE_LABEL, is_regression
 from incident_commander.api.incident import Alert
 from incident_commander.errors import NotFound, QueryRefused
@@ -62,7 +63,8 @@ async def measure_regressions(
     ``peers``, the most relevant first, adds what attribution needs: the splits, and those workloads' series.
     ``with_counts`` costs a query, which only a reader that states the level or compares it with logs needs.
     """
-    latest = sorted(filter(is_regression, alerts), key=lambda alert: alert.starts_at, reverse=True)[:_MAX_ALERTS]
+    local = (alert for alert in alerts if get_origin_namespace(alert) in ("", namespace))
+    latest = sorted(filter(is_regression, local), key=lambda alert: alert.starts_at, reverse=True)[:_MAX_ALERTS]
     objects = await read_objects(cluster, namespace) if latest else []
     symptoms: list[Symptom] = []
     for alert in latest:
@@ -88,6 +90,17 @@ async def measure_regressions(
             for peer, sources in zip(others, discovered, strict=True):
                 compared += [(peer, s, signal) for s in sources if signal in s.signals][:1]
             symptoms += filter(None, await asyncio.gather(*(_read_peer(reader, *entry) for entry in compared)))
+    return symptoms
+
+
+async def measure_forwarded_regressions(
+    cluster: Cluster, metrics: Metrics, alerts: Sequence[Alert], group: frozenset[str], now: datetime
+) -> list[Symptom]:
+    """Measure the regression alerts of callers in the group. Raises ``ClusterError`` or ``MetricsUnavailable``."""
+    symptoms: list[Symptom] = []
+    for namespace in sorted(group.intersection(map(get_origin_namespace, alerts))):
+        copies = [alert for alert in alerts if get_origin_namespace(alert) == namespace]
+        symptoms += await measure_regressions(cluster, metrics, copies, namespace, now)
     return symptoms
 
 

@@ -47,7 +47,13 @@ class Tenant:
     """The namespaces whose names extend this one's. A proxy's ``shop-api-web-80`` may belong to ``shop-api``."""
 
     @classmethod
-    def of(cls, namespace: str, objects: Iterable[Object], namespaces: Iterable[Object] = ()) -> Tenant:
+    def of(
+        cls,
+        namespace: str,
+        objects: Iterable[Object],
+        namespaces: Iterable[Object] = (),
+        group: frozenset[str] = frozenset(),
+    ) -> Tenant:
         """Read the names and hosts of the namespace's Services, Ingresses and HTTPRoutes, and its callers' consent."""
         own = [obj for obj in objects if fields.namespace(obj) == namespace]
         hosts = {fields.text(rule, "host") for obj in own for rule in fields.items(obj, "spec", "rules")}
@@ -55,7 +61,7 @@ class Tenant:
         namespaces = list(namespaces)
         hosts = {host for host in hosts if is_public_host(host, set(map(fields.name, namespaces)))}
         namesakes = frozenset(name for name in map(fields.name, namespaces) if name.startswith(f"{namespace}-"))
-        consent = Consent(namespaces)
+        consent = Consent(namespaces, {namespace: group})
         callers = frozenset(caller for caller in consent.callers if consent.allows(caller, namespace))
         return cls(namespace, frozenset(map(fields.name, own)), frozenset(hosts), callers, namesakes)
 

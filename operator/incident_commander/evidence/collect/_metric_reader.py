@@ -8,13 +8,19 @@ from datetime import timedelta
 from functools import partial
 
 from incident_commander.api import kinds
+from incident_commander.api._forwarding import find_group_copy
 from incident_commander.api.detection import is_regression
 from incident_commander.api.incident import Alert
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.stored_text import NO_PROMETHEUS
 from incident_commander.evidence._requests.namespace import read_other_sources
 from incident_commander.evidence._symptoms.gather import measure_symptoms
-from incident_commander.evidence._symptoms.regressions import list_peers, measure_regressions, measure_unalerted
+from incident_commander.evidence._symptoms.regressions import (
+    list_peers,
+    measure_forwarded_regressions,
+    measure_regressions,
+    measure_unalerted,
+)
 from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence._symptoms.tenancy import ADDRESSED_KINDS, Tenant
 from incident_commander.evidence._symptoms.unalerted import estimate_failures
@@ -109,7 +115,8 @@ class MetricReader:
             return
         addressed = (obj for kind in ADDRESSED_KINDS for obj in self._reader.objects.get(kind.resource, ()))
         namespaces = self._reader.objects.get(kinds.NAMESPACE.resource, ())
-        tenant, source = Tenant.of(self._namespace, addressed, namespaces), "the alert's series"
+        group, source = self._reader.group_namespaces, "the alert's series"
+        tenant = Tenant.of(self._namespace, addressed, namespaces, group)
         measure = partial(measure_symptoms, self._metrics, alerts, tenant, self._calls.started)
         self.symptoms, gaps = await self._calls.run(source, measure) or ((), ())
         if any(map(is_regression, alerts)):
@@ -119,6 +126,10 @@ class MetricReader:
                 source, partial(read, self._calls.started, peers, with_counts=with_counts)
             )
             self.symptoms = [*self.symptoms, *(regressions or ())]
+            if find_group_copy(alerts):
+                read_copies = partial(measure_forwarded_regressions, self._cluster, self._metrics, alerts, group)
+                forwarded = await self._calls.run(source, partial(read_copies, self._calls.started))
+                self.symptoms = [*self.symptoms, *(forwarded or ())]
         if not self.symptoms and self._calls.late:
             self.unmeasured = ["metrics"]
         for gap in gaps:

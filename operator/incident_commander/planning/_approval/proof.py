@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from incident_commander.actions.action import Situation
+from incident_commander.api._forwarding import find_group_copy, get_origin_namespace
 from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Incident
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Hypothesis
 from incident_commander.planning._approval.permissions import find_required_permission
@@ -34,6 +36,13 @@ def explain_missing_proof(plan: Plan, hypothesis: Hypothesis) -> str | None:
     evidence = ", but ".join(filter(None, (facts.get("failureLink"), facts.get("doubt"))))
     evidence = evidence or "the measurements cannot tell whether this change is at fault"
     return f"the revert is unproven and may not help: {evidence}"
+
+
+def explain_forwarded_alert(incident: Incident, plan: Plan) -> str | None:
+    """State that another namespace's alert never starts a write on its own."""
+    if plan.only_asks or (copy := find_group_copy(incident.spec.alerts)) is None:
+        return None
+    return f"a fix for an alert from namespace {get_origin_namespace(copy)} is never automatic"
 
 
 def explain_weak_diagnosis(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:

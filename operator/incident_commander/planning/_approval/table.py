@@ -92,6 +92,11 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         lambda d: proof.explain_missing_proof(d.plan, d.hypothesis),
     ),
     PlanRule(
+        "ForwardedAlert",
+        "The Incident has an alert that a caller in another namespace of its group forwarded.",
+        lambda d: proof.explain_forwarded_alert(d.incident, d.plan),
+    ),
+    PlanRule(
         "CustomFix",
         "The plan runs a custom fix or acts without a diagnosis, and its Runbook is not listed in `autoRunbooks`.",
         lambda d: explain_custom_fix(d.plan, d.runbook, d.policy),
