@@ -17,11 +17,12 @@ from incident_agents.diagnosis._attribution.reversals import plan_revert
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.engine import build_case
 from incident_agents.diagnosis.topology import endpoints
+from incident_agents.diagnosis.topology._dependencies import get_dependency_graph
 from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees
 from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
-from incident_commander.evidence._workloads.calls import list_configured_services
+from incident_commander.evidence._graph.edges import CONFIGURED_CALLS
 from incident_commander.evidence._workloads.changes import ChangeKind
 from incident_commander.evidence._workloads.shared_changes import ServiceKey, SharedChange, withhold_values
 from incident_commander.evidence.collect.gatherer import gather
@@ -43,6 +44,8 @@ _KINDS = (
     kinds.CONFIG_MAP,
     kinds.HORIZONTAL_POD_AUTOSCALER,
     kinds.NETWORK_POLICY,
+    kinds.SERVICE_PROFILE,
+    kinds.NAMESPACE,
 )
 _SCOPE = Scope(tuple(dict.fromkeys(_KINDS)), logs=False, metrics=False)
 _LIMITS = Limits(seconds=3.0)
@@ -92,11 +95,15 @@ def list_path_workloads(case: Case) -> list[Workload]:
 
 
 def list_called_services(case: Case, workload: Workload) -> list[ServiceKey]:
-    """Return the Services in a workload's settings, with each ExternalName alias replaced by its Service."""
-    return sorted(
-        (resolve_remote_service(case.evidence, name) if namespace == workload.namespace else None) or (namespace, name)
-        for namespace, name in list_configured_services(workload.object, case.topology)
-    )
+    """Return the Services that a workload is configured to call, with each ExternalName alias resolved."""
+    services: set[ServiceKey] = set()
+    for edge in get_dependency_graph(case).select(CONFIGURED_CALLS).list_edges_from(workload.ref):
+        kind, _, key = edge.address.partition("/")
+        namespace, _, name = key.partition("/")
+        if kind == kinds.SERVICE.kind:
+            alias = resolve_remote_service(case.evidence, name) if namespace == workload.namespace else None
+            services.add(alias or (namespace, name))
+    return sorted(services)
 
 
 async def _read_case(cluster: Cluster, clock: Clock, history: ChangeHistory | None, namespace: str) -> Case:

@@ -65,6 +65,10 @@ rules:
   - apiGroups: [incidentcommander.io]
     resources: [incidents]
     verbs: [create, get, list, patch]
+  # Find the namespace groups, within which alerts are forwarded.
+  - apiGroups: [incidentcommander.io]
+    resources: [remediationpolicies]
+    verbs: [list]
   # Resolve an Ingress or public host to its backends.
   - apiGroups: [networking.k8s.io]
     resources: [ingresses]
