@@ -95,7 +95,7 @@ async def observe_service(
     delivered_at = times.delivered_at and max(times.delivered_at, began_at)
     try:
         history = await read_service(
-            cluster, metrics, workloads[0], start, now, dependants=workloads[1:], changed_at=began_at
+            cluster, metrics, workloads[0], start, now, dependants=workloads[1:], changed_at=began_at, with_group=True
         )
         if handover and history:
             history = await follow_handover(cluster, metrics, handover, history, began_at)
@@ -115,7 +115,7 @@ async def observe_service(
     served = (build_unknown_check(f"requests cannot be counted: {problem}"),) if plan.is_proposed_fix else ()
     if history is not None:
         written = {step.target.short_ref for step in plan.steps}  # The fix's own rollouts are no later releases.
-        callers = [replace(c, released_at=None) if c.pods.workload.short_ref in written else c for c in history.callers]
+        callers = [replace(c, released_at=None) if c.name in written else c for c in history.callers]
         effects.doubts += _list_costs(plan, surroundings, history, change)
         # Only a rollout shows when the fix took effect. Other changes keep their whole window.
         is_down = any(step.changes_pod_template for step in plan.steps) and is_outage_lasting(

@@ -22,7 +22,7 @@ from incident_commander.doctor.finding import Finding, fail, ok, unknown, warn
 from incident_commander.doctor.inputs import find_env_value
 from incident_commander.doctor.models import language_models
 from incident_commander.doctor.runbooks import check_runbooks
-from incident_commander.doctor.scope import check_scope, system_namespaces
+from incident_commander.doctor.scope import check_namespace_groups, check_scope, system_namespaces
 from incident_commander.guards.breaker import list_tripped_namespaces, parse_breaker
 from incident_commander.ports import Object
 from incident_commander.runtime.lease import is_lease_active
@@ -233,6 +233,7 @@ CHECKS = (
     check_runbooks,
     check_scope,
     system_namespaces,
+    check_namespace_groups,
     check_breaker,
     check_notifications,
     check_routing,

@@ -8,6 +8,7 @@ from incident_commander.api import kinds
 from incident_commander.api.names import LABEL_MANAGED
 from incident_commander.doctor.facts import Facts, Unread, find_policy
 from incident_commander.doctor.finding import Finding, ok, unknown, warn
+from incident_commander.evidence._namespace_groups import parse_group_policies
 from incident_commander.evidence.kube import fields
 from incident_commander.guards.deny_list import SYSTEM_NAMESPACES
 from incident_commander.ports import Object
@@ -41,6 +42,25 @@ def check_scope(facts: Facts) -> Iterator[Finding]:
     else:
         shown = ", ".join(managed[:5]) + (" …" if len(managed) > 5 else "")
         yield ok("Scope", f"{', '.join(acting)}; opted in: {shown}")
+
+
+def check_namespace_groups(facts: Facts) -> Iterator[Finding]:
+    """Report each namespace group, and warn about members that do not exist."""
+    policies, namespaces = facts.list_objects(kinds.REMEDIATION_POLICY), facts.list_objects(kinds.NAMESPACE)
+    if isinstance(policies, Unread) or isinstance(namespaces, Unread):
+        return  # Reported by the Scope check.
+    existing = set(map(fields.name, namespaces))
+    for policy in parse_group_policies(policies):
+        for group in policy.spec.namespace_groups or ():
+            members = f"group {group.name} of policy {policy.metadata.name}: {', '.join(group.namespaces)}"
+            if missing := [name for name in group.namespaces if name not in existing]:
+                yield warn(
+                    "Groups",
+                    f"{members}; there is no namespace {' or '.join(missing)}",
+                    "correct spec.namespaceGroups: a namespace that is created with that name joins the group",
+                )
+            else:
+                yield ok("Groups", members)
 
 
 def system_namespaces(facts: Facts) -> Iterator[Finding]:

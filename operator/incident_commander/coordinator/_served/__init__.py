@@ -108,7 +108,7 @@ async def _describe_repaired_caller(
     cluster: Cluster, incident: Incident, plan: Plan, history: ServiceHistory, written_at: datetime
 ) -> str:
     """Name a caller that got an Incident and a release since the write. That release may hide the fix's harm."""
-    released = {c.pods.workload.short_ref for c in history.callers if (c.released_at or written_at) > written_at}
+    released = {c.name for c in history.callers if (c.released_at or written_at) > written_at}
     released -= {step.target.short_ref for step in plan.steps}
     for other in await cluster.list(kinds.INCIDENT, incident.metadata.namespace) if released else ():
         target = fields.text(other, "status", "target")

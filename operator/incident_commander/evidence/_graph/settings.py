@@ -101,8 +101,9 @@ def _list_config_maps(pod: Object) -> tuple[str, ...]:
 
 def _resolve_entry(key: str, text: str, namespace: str, services: Services) -> Iterator[tuple[str, Object | None, str]]:
     """Yield each host in a raw or trimmed ConfigMap entry, with its Service and the line that names it."""
-    for host in parse_setting(key, text) if "\n" not in text else ():
-        yield host, resolve_host(host, namespace, services), text
+    value = text.partition("\nsha256:")[0]  # A trimmed URL keeps its address, followed by a digest.
+    for host in parse_setting(key, value) if "\n" not in value else ():
+        yield host, resolve_host(host, namespace, services), value
     for match in filter(None, map(TRIMMED_ADDRESS.match, text.splitlines())):
         service = services.get(((match["domain"] or namespace).lstrip(".").split(".")[0], match["name"]))
         yield match["name"] + match["domain"], service, match.string

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from datetime import datetime
 
 from incident_commander.api._effect import MAX_MEASURED_CALLERS, WorkloadState
@@ -13,15 +14,18 @@ from incident_commander.evidence._requests import counts
 from incident_commander.evidence._requests.catalogue import Shape
 from incident_commander.evidence._requests.discovery import discover_sources, read_objects
 from incident_commander.evidence._requests.sources import PROFILE, Source
+from incident_commander.evidence._service.group_callers import read_group_callers
 from incident_commander.evidence._service.history import RequestSeries, ServiceHistory, WorkloadHistory
 from incident_commander.evidence._service.pods import MEASURED_KINDS, measure_state
 from incident_commander.evidence._workloads.situation import Situation
 from incident_commander.evidence.evidence import build_target_ref
+from incident_commander.evidence.kube import fields
 from incident_commander.evidence.situation import read_situation
 from incident_commander.ports import Cluster, Metrics, Object
 
 _STEP_SECONDS = 15
 _MAX_COUNTERS = 3
+_MAX_GROUP_CALLERS = 4
 
 
 async def read_service(
@@ -34,11 +38,13 @@ async def read_service(
     dependants: Iterable[TargetRef] = (),
     with_callers: bool = True,
     changed_at: datetime | None = None,
+    with_group: bool = False,
 ) -> ServiceHistory | None:
     """Read the present pods and the requests since ``start``, or return None if the workload does not exist.
 
     ``dependants`` in the workload's namespace are measured like callers. With ``changed_at``, restarts count from then,
-    and the sources are those that existed then. Raises ``ClusterError`` or ``MetricsUnavailable``.
+    and the sources are those that existed then. ``with_group`` adds the callers in the namespace group whose requests
+    are counted. Raises ``ClusterError`` or ``MetricsUnavailable``.
     """
     try:
         own = await read_situation(cluster, workload, with_callers=with_callers)
@@ -46,7 +52,7 @@ async def read_service(
         return None
     objects = await read_objects(cluster, workload.namespace or "") if metrics else []
 
-    async def read(situation: Situation) -> WorkloadHistory:
+    async def read(situation: Situation, objects: Sequence[Object] = objects) -> WorkloadHistory:
         series = await read_requests(metrics, situation.target, objects, start, now, changed_at) if metrics else []
         released_at = max((r.since for r in situation.revision_history.releases if r.since), default=None)
         return WorkloadHistory(measure_state(situation.target, situation.related, now, changed_at), series, released_at)
@@ -58,6 +64,12 @@ async def read_service(
     for ref in list(others.values())[:MAX_MEASURED_CALLERS]:
         with suppress(NotFound):
             callers.append(await read(await read_situation(cluster, ref, with_callers=False)))
+    limit = min(_MAX_GROUP_CALLERS, MAX_MEASURED_CALLERS - len(callers))
+    for remote in await read_group_callers(cluster, own.target, limit) if with_group and metrics else ():
+        with suppress(NotFound):
+            situation = await read_situation(cluster, build_target_ref(remote), with_callers=False)
+            history = await read(situation, await read_objects(cluster, fields.namespace(remote)))
+            callers += [replace(history, is_remote=True)] if history.series else []
     return ServiceHistory(now, await read(own), callers)
 
 

@@ -63,6 +63,14 @@ class WorkloadHistory:
     pods: WorkloadState
     series: Sequence[RequestSeries] = ()
     released_at: datetime | None = None
+    is_remote: bool = False
+    """Whether it is a caller in another namespace of the group. Only its requests are shown."""
+
+    @property
+    def name(self) -> str:
+        """The name in measures and messages, which differs from that of a local namesake."""
+        ref = self.pods.workload
+        return f"{ref.short_ref} in namespace {ref.namespace}" if self.is_remote else ref.short_ref
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,8 +89,8 @@ class ServiceHistory:
         count = RequestSeries.count_at_level if since_onset else RequestSeries.count
         target, *callers = (
             WorkloadService(
-                name=workload.pods.workload.short_ref[:256],
-                pods=workload.pods if end >= self.now else None,
+                name=workload.name[:256],
+                pods=workload.pods if end >= self.now and not workload.is_remote else None,
                 requests=[counts for series in workload.series if (counts := count(series, start, end))],
             )
             for workload in (self.target, *self.callers)

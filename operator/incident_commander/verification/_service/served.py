@@ -194,7 +194,7 @@ def is_outage_lasting(history: ServiceHistory, change: Change, subjects: Collect
     now, start = history.now, history.now - _MINUTE - _SCRAPE_DELAY
     if change.delivered_at is None or start < change.delivered_at or not history.target.pods.is_healthy:
         return False
-    named = (w for w in history.callers if w.pods.workload.short_ref in subjects and w.pods.is_healthy)
+    named = (w for w in history.callers if w.name in subjects and w.pods.is_healthy)
     periods = (
         (s.count(start, now - _SCRAPE_DELAY), s.count(now - _MINUTE, now))
         for w in (history.target, *named)
