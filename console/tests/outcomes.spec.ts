@@ -1,7 +1,7 @@
 import type { Page } from "@playwright/test";
 import type { Schemas } from "../src/api/client";
 import { decide, findIncident, getDecisionButton, post } from "./demo";
-import { expect, test } from "./fixtures";
+import { expect, expectAccessible, test } from "./fixtures";
 
 const getRegion = (page: Page, name: string) => page.getByRole("region", { name, exact: true });
 const getRows = (page: Page) => page.getByRole("table", { name: "Incidents" }).locator("tbody tr");
@@ -85,6 +85,12 @@ test.describe("after a cascade", () => {
     await getRows(page).getByRole("link").click();
     await expect(getRegion(page, "Timeline")).toContainText("contained but not fixed");
     await expect(page.getByText("find where a connection is not closed")).toHaveCount(1);
+    await expect(page.getByRole("figure", { name: "Path from the alert" }).getByRole("listitem")).toHaveText([
+      /^Alert:.*orders.*(Degraded|Unhealthy).*calls/,
+      /postgres.*is called by/,
+      /^Suspect:.*reports/,
+    ]);
+    await expectAccessible(page);
     await expect(getPlot(page, "Request error ratio")).toBeVisible();
     await expect(page.getByRole("figure", { name: "sum by" })).toHaveCount(0);
     const cost =

@@ -17,8 +17,8 @@ const SOURCES: Record<Schemas["PathEdgeSource"], string> = {
   Traces: "traces",
   Logs: "logs",
   KEDA: "KEDA",
-  HPA: "HPA",
-  ServiceProfile: "profile",
+  HPA: "an HPA",
+  ServiceProfile: "a profile",
 };
 
 /** The objects from the alert to the suspect: a row if they fit, otherwise a column. It reads as an ordered list. */
@@ -36,8 +36,8 @@ export function SuspectPath({ path, alerts }: { path: PathNode[]; alerts: Schema
             <div className="path-node" data-suspect={index === path.length - 1 || undefined}>
               <div className="path-object">
                 <p className="small muted">
-                  {index === 0 && <span className="path-role">{alertedAt ? "Alert" : "Target"}</span>}{" "}
-                  {index === path.length - 1 && <span className="path-role">Suspect</span>} {node.kind}
+                  {index === 0 && <Role name={alertedAt ? "Alert" : "Target"} />}{" "}
+                  {index === path.length - 1 && <Role name="Suspect" />} {node.kind}
                   {node.namespace && ` in ${node.namespace}`}
                 </p>
                 <p>{node.name ? <strong>{node.name}</strong> : <em>In another namespace</em>}</p>
@@ -52,6 +52,15 @@ export function SuspectPath({ path, alerts }: { path: PathNode[]; alerts: Schema
         ))}
       </ol>
     </figure>
+  );
+}
+
+function Role({ name }: { name: string }) {
+  return (
+    <span className="path-role">
+      {name}
+      <span className="visually-hidden">:</span>
+    </span>
   );
 }
 
@@ -93,7 +102,7 @@ function Edge({ node: { edge, relation } }: { node: PathNode }) {
   return (
     <p className="path-edge small" data-uncertain={isUncertain || undefined}>
       <span>{relation}</span> <i aria-hidden />{" "}
-      {edge?.source && <span className="muted">({SOURCES[edge.source]})</span>}
+      {edge?.source && <span className="muted">(from {SOURCES[edge.source]})</span>}
     </p>
   );
 }

@@ -33,9 +33,11 @@ def find_start(case: Case, end: PathEnd) -> str | None:
 
 
 def find_end(case: Case, finding: Finding) -> PathEnd | None:
-    """Return the object of a suspected change, or else of the finding. None if the finding has no object."""
+    """Return the object of a suspected change, the client that floods a workload, or else the finding's object."""
     if (edit := _find_suspected_edit(case, finding)) is not None:
         return PathEnd(_resolve_workload(case, edit.object), edit.workloads | edit.callers, edit)
+    if (client := finding.facts.get("client", "")) in case.by_ref:
+        return PathEnd(client, finding.affected)
     return PathEnd(_resolve_workload(case, finding.object), finding.affected) if finding.object else None
 
 
