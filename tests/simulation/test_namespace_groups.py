@@ -11,7 +11,7 @@ from incident_commander.api import kinds
 from incident_commander.api._forwarding import FORWARDED_TO
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, Outcome, Phase
-from incident_commander.api.policy import Mode, RemediationPolicy
+from incident_commander.api.policy import Mode, ReleaseAnalysis, RemediationPolicy
 from incident_commander.gateway.alerts.receiver import Receiver
 from incident_commander.gateway.metrics import GatewayMetrics
 from incident_commander.gateway.settings import GatewaySettings
@@ -33,6 +33,7 @@ BANK_MARKER, SHOP_MARKER = "31337", "27182"
 def run_ledger(context: Context) -> Behaviour:
     return Behaviour(
         breaks_callers=context.tag == "renamed" or context.env.get("SCHEMA") == BANK_MARKER,
+        error_ratio=0.5 * (context.tag == "broken"),
         delay_seconds=2.0 if context.tag == "slow" else 0.0,
         periodic_log=f"ERROR account {BANK_MARKER} is overdrawn",
     )
@@ -67,9 +68,11 @@ class Estate:
                 await system.receive(payload | {"alerts": alerts})
 
         system.engine.receiver = receive
-        Traffic(world, RequestMonitoring())
+        Traffic(world, RequestMonitoring(counter="http_requests_total", histogram="http_request_duration_seconds"))
         world.set_config("bank", "ledger", {"SCHEMA": "1"})
-        self.ledger = Service(world, "bank", "ledger", run_ledger, ("1", "renamed", "slow", "2"), 1, config="ledger")
+        self.ledger = Service(
+            world, "bank", "ledger", run_ledger, ("1", "renamed", "slow", "broken", "2"), 1, config="ledger"
+        )
         self.ledger.deploy()
         host = "ledger.bank.svc"
         if has_two_hops:
@@ -193,6 +196,35 @@ async def test_other_changes_are_offered(change: Callable[[Estate], None], optio
     assert "never automatic" in offer.status.plan.approval_reason
     assert {step.target.name for step in offer.status.plan.steps} == {"ledger"}
     estate.assert_private()
+
+
+async def test_release_analysis_sees_a_caller_in_the_group() -> None:
+    estate = await Estate(alerting=(), release_analysis=ReleaseAnalysis.ENABLED).warm_up()
+    released_at = estate.world.clock.now()
+    estate.ledger.roll_out(tag="renamed")
+
+    offer = await estate.wait_for_offer()
+    assert (offer.metadata.creation_timestamp - released_at).total_seconds() <= 120
+    estate.approve()
+    await estate.run(900, lambda: estate.is_in("shop", Phase.CLOSED))
+
+    status = estate.get("bank").status
+    assert status.outcome is Outcome.REMEDIATED, status.message
+    assert [caller.name for caller in status.verification.after.callers] == ["Deployment/web in namespace shop"]
+    assert estate.is_in("shop", Phase.CLOSED)
+    estate.assert_private()
+
+
+async def test_a_dependency_with_its_own_alert_keeps_its_automatic_rollback() -> None:
+    estate = await Estate(alerting=("shop", "bank")).warm_up()
+    estate.ledger.roll_out(tag="broken")
+
+    await estate.run(480, lambda: estate.is_in("bank", Phase.VERIFYING))
+    await estate.run(60)
+
+    assert estate.get("bank").status.approval is None
+    assert estate.get("bank").status.execution.attempts
+    assert not estate.get("shop").status.execution.attempts
 
 
 async def test_the_callers_own_release_is_a_rival() -> None:

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
-from functools import partial
+from typing import NamedTuple
 
 from incident_commander._releases.calls import CallGraph
 from incident_commander._releases.judge import find_deadline, judge_release
@@ -18,6 +18,7 @@ from incident_commander.api import kinds
 from incident_commander.errors import Forbidden, QueryRefused
 from incident_commander.evidence._requests.discovery import read_objects, survey_sources
 from incident_commander.evidence._service.gather import read_sources
+from incident_commander.evidence._service.group_callers import read_group_callers
 from incident_commander.evidence._workloads.changes import Interval
 from incident_commander.evidence.evidence import Evidence, build_target_ref, reference
 from incident_commander.evidence.kube import fields, pods
@@ -32,6 +33,14 @@ _DISCOVERY_DELAY = timedelta(minutes=5)
 _MAX_CALLERS = 3
 _RIVAL_WINDOW = timedelta(minutes=2)
 """Another change that took effect this shortly before the release may be what a caller shows."""
+
+
+class ReadCaller(NamedTuple):
+    """A caller of a released workload, with ``read_evidence``'s result for the caller's namespace."""
+
+    name: str
+    workload: Object
+    evidence: Evidence
 
 
 async def read_evidence(
@@ -49,6 +58,18 @@ async def read_evidence(
     return Evidence(None, now, objects, namespace=namespace, versions=versions)
 
 
+async def read_remote_callers(cluster: Cluster, workload: Object, now: datetime) -> list[ReadCaller]:
+    """Read the workload's callers in the other namespaces of its group. Raises ``ClusterError``."""
+    callers = await read_group_callers(cluster, workload, _MAX_CALLERS)
+    namespaces = sorted(set(map(fields.namespace, callers)))
+    evidence = {namespace: await read_evidence(cluster, namespace, now) for namespace in namespaces}
+    refs = map(build_target_ref, callers)
+    return [
+        ReadCaller(f"{ref.short_ref} in namespace {ref.namespace}", caller, evidence[ref.namespace or ""])
+        for ref, caller in zip(refs, callers, strict=True)
+    ]
+
+
 def keep_request_sources(evidence: Evidence, workload: Object | None = None) -> Evidence:
     """Reduce ``read_evidence``'s result to what is needed to judge a known release, regardless of its dependencies.
 
@@ -58,29 +79,34 @@ def keep_request_sources(evidence: Evidence, workload: Object | None = None) -> 
     return replace(evidence, objects={_SOURCE_OBJECTS: evidence.objects[_SOURCE_OBJECTS], _CALLERS: callers})
 
 
-async def analyse_release(metrics: Metrics, evidence: Evidence, release: Release) -> Analysis:
+async def analyse_release(
+    metrics: Metrics, evidence: Evidence, release: Release, remote: Sequence[ReadCaller] = ()
+) -> Analysis:
     """Judge a release as of the capture of ``read_evidence``'s result. Raises ``MetricsUnavailable``.
 
     Sends up to five queries for the workload and for each of its nearest callers, and as many for each of their
-    dependencies before it reports a regression.
+    dependencies before it reports a regression. ``remote`` comes from ``read_remote_callers``.
     """
     now, graph, workload = evidence.captured_at, CallGraph(evidence), release.workload
     sources, flaw = await _read_traffic(metrics, evidence, workload, release)
     upstream = evidence.objects.get(_CALLERS) or graph.list_callers(workload)
-    callers = [await _read_caller(metrics, evidence, caller, release) for caller in upstream[:_MAX_CALLERS]]
+    nearest = [ReadCaller(build_target_ref(caller).short_ref, caller, evidence) for caller in upstream[:_MAX_CALLERS]]
+    nearest += (caller._replace(evidence=replace(caller.evidence, captured_at=now)) for caller in remote)
+    callers = [await _read_caller(metrics, caller, release) for caller in nearest]
     analysis = judge_release(release, sources, now, (), callers, flaw)
     if (analysis.verdict is not Verdict.REGRESSED and not analysis.caller) or _CALLERS in evidence.objects:
         return analysis
 
-    read_dependencies = partial(_read_dependencies, metrics, evidence, graph, release)
-    dependencies = await read_dependencies(graph.list_callees(workload, is_direct=True))
+    callees = graph.list_callees(workload, is_direct=True)
+    dependencies = await _read_dependencies(metrics, evidence, graph, release, callees)
     analysis = judge_release(release, sources, now, dependencies, callers, flaw) if dependencies else analysis
     if not analysis.caller:
         return analysis
-    for index, caller in enumerate(upstream[:_MAX_CALLERS]):
-        path = [other for other in graph.list_callees(caller) if reference(other) != reference(workload)]
-        others = await read_dependencies(other for other in path if other not in upstream)
-        changed_at = _find_rival_change(evidence, [caller, *path], release)
+    for index, (_, caller, local) in enumerate(nearest):
+        calls = graph if local is evidence else CallGraph(local)
+        path = [other for other in calls.list_callees(caller) if reference(other) != reference(workload)]
+        others = await _read_dependencies(metrics, local, calls, release, (w for w in path if w not in upstream))
+        changed_at = _find_rival_change(local, [caller, *path], release)
         callers[index] = replace(callers[index], dependencies=others, changed_at=changed_at)
     return judge_release(release, sources, now, dependencies, callers, flaw)
 
@@ -132,11 +158,11 @@ def _find_outage(workload: Object, members: Sequence[Object], release: Release, 
     return Interval(release.at, now) if release.at - BASELINE < failed <= find_deadline(release) else None
 
 
-async def _read_caller(metrics: Metrics, evidence: Evidence, caller: Object, release: Release) -> Caller:
+async def _read_caller(metrics: Metrics, caller: ReadCaller, release: Release) -> Caller:
     traffic: list[Traffic] = []
     with suppress(QueryRefused):  # A caller with too many series must not prevent the verdict.
-        traffic, _ = await _read_traffic(metrics, evidence, caller, release)
-    return Caller(build_target_ref(caller).short_ref, traffic)
+        traffic, _ = await _read_traffic(metrics, caller.evidence, caller.workload, release)
+    return Caller(caller.name, traffic)
 
 
 async def _read_traffic(

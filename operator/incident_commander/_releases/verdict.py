@@ -83,7 +83,7 @@ class Analysis:
     after: Summary | None = None
     decided_at: datetime | None = None
     caller: str = ""
-    """The calling workload, as Kind/name, if the source and the measurements are its own."""
+    """The calling workload, as Kind/name with any other namespace, if the source and the measurements are its own."""
 
 
 def format_level(signal: Signal, level: float | None) -> str:

@@ -10,10 +10,12 @@ from datetime import datetime, timedelta
 import structlog
 
 from incident_commander._releases.gather import (
+    ReadCaller,
     analyse_path_change,
     analyse_release,
     keep_request_sources,
     read_evidence,
+    read_remote_callers,
 )
 from incident_commander._releases.release import MAX_ANALYSIS, Release, list_releases
 from incident_commander._releases.traffic import MIN_STEP_SECONDS
@@ -27,7 +29,7 @@ from incident_commander.evidence._requests.counts import read_counts
 from incident_commander.evidence._requests.discovery import read_objects
 from incident_commander.evidence._requests.sources import find_source
 from incident_commander.evidence._workloads.rollouts import desired_pods
-from incident_commander.evidence.evidence import Evidence, build_target_ref
+from incident_commander.evidence.evidence import Evidence, build_target_ref, reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.authors import CREATION_WINDOW
 from incident_commander.evidence.kube.owners import Objects
@@ -57,6 +59,8 @@ class _Pending:
     sources: Evidence
     stored: object
     """The workload's state in the store before that read."""
+    remote: Sequence[ReadCaller] = ()
+    """Its callers in the namespace group, reduced to their request sources."""
 
 
 @dataclass(slots=True)
@@ -121,9 +125,12 @@ class ReleaseWatch:
                 continue
             evidence = evidence or await read_evidence(self.detector.cluster, namespace, now)
             try:
-                pending = await self._judge(workload, workloads, evidence, progress)
+                pending, remote = await self._judge(workload, workloads, evidence, progress)
+                remote = [caller._replace(evidence=keep_request_sources(caller.evidence)) for caller in remote]
                 progress.pending = (
-                    _Pending(pending, keep_request_sources(evidence, workload.object), stored) if pending else None
+                    _Pending(pending, keep_request_sources(evidence, workload.object), stored, remote)
+                    if pending
+                    else None
                 )
                 progress.settled_for = None if pending else changes
             except (ClusterError, MetricsUnavailable, NotDelivered) as error:
@@ -162,33 +169,43 @@ class ReleaseWatch:
         if pending is None or pending.stored != stored:
             return False
         sources = replace(pending.sources, captured_at=now)
-        return {(await self.analyse(sources, release)).verdict for release in pending.releases} == {Verdict.PENDING}
+        analyses = [await self.analyse(sources, release, pending.remote) for release in pending.releases]
+        return {analysis.verdict for analysis in analyses} == {Verdict.PENDING}
 
     async def _judge(
         self, workload: Workload, workloads: Sequence[Workload], evidence: Evidence, progress: _Progress
-    ) -> list[Release]:
-        """Record the workload's new verdicts, and return the releases that have none yet."""
+    ) -> tuple[list[Release], list[ReadCaller]]:
+        """Record the workload's new verdicts. Return the releases that have none yet, and its callers in the group."""
         live = evidence.find(_get_kind(workload), evidence.namespace, fields.name(workload.object))
         live, pending = live or await self._read_live(workload), []
+        remote = await read_remote_callers(self.detector.cluster, live, evidence.captured_at) if live else []
         for release in list_releases(evidence, live, WINDOW) if live else ():
             if release.key in progress.recorded or _is_own_or_undated(release):
                 continue
-            analysis = await self.analyse(evidence, release)
+            analysis = await self.analyse(evidence, release, remote)
             if analysis.verdict is Verdict.PENDING:
                 pending.append(release)
                 continue
             is_current = release.superseded_at is None and (release.change is None or release.change.is_current)
             if analysis.verdict is Verdict.REGRESSED and is_current:
-                await self._raise_alert(workload, workloads, release, analysis)
+                await self._raise_alert(workload, workloads, remote, release, analysis)
             await self.record(release, analysis)
             progress.recorded.add(release.key)
-        return pending
+        return pending, remote
 
     async def _raise_alert(
-        self, released: Workload, workloads: Sequence[Workload], release: Release, analysis: Analysis
+        self,
+        released: Workload,
+        workloads: Sequence[Workload],
+        remote: Sequence[ReadCaller],
+        release: Release,
+        analysis: Analysis,
     ) -> None:
         """Alert on the workload whose series regressed, as a rule would. For a caller, both must have opted in."""
         callers = [w for w in workloads if build_target_ref(w.object).short_ref == analysis.caller]
+        for caller in (caller.workload for caller in remote if caller.name == analysis.caller):
+            others = list_workloads(self.detector.store.read(fields.namespace(caller)), released.now)
+            callers += (other for other in others if reference(other.object) == reference(caller))
         if self.get_setting(released) is ReleaseAnalysis.ENABLED:
             for affected in callers if analysis.caller else [released]:
                 await self.alert(affected, release, analysis)
@@ -203,10 +220,12 @@ class ReleaseWatch:
         alerts = [regression.alert for regression in self._regressions.values() if regression.alert.starts_at >= since]
         return any(_is_about(alert, workload) for workload in workloads for alert in alerts)
 
-    async def analyse(self, evidence: Evidence, release: Release) -> Analysis:
+    async def analyse(self, evidence: Evidence, release: Release, remote: Sequence[ReadCaller] = ()) -> Analysis:
         """Judge a release or a change on a path. Raises ``MetricsUnavailable`` while a verdict is still possible."""
         try:
-            return await (analyse_path_change if release.path else analyse_release)(self.metrics, evidence, release)
+            if release.path:
+                return await analyse_path_change(self.metrics, evidence, release)
+            return await analyse_release(self.metrics, evidence, release, remote)
         except MetricsUnavailable:
             if evidence.captured_at < release.at + MAX_ANALYSIS:
                 raise
