@@ -15,6 +15,7 @@ from incident_commander.api.policy import Mode, ReleaseAnalysis, RemediationPoli
 from incident_commander.gateway.alerts.receiver import Receiver
 from incident_commander.gateway.metrics import GatewayMetrics
 from incident_commander.gateway.settings import GatewaySettings
+from incident_commander.views.detail import build_detail
 from incident_rehearsal.behaviour import Behaviour, Context
 from incident_rehearsal.dataplane._monitoring import RequestMonitoring
 from incident_rehearsal.dataplane.traffic import Traffic
@@ -162,6 +163,10 @@ async def test_a_renamed_field_is_rolled_back_after_its_owners_approve() -> None
     assert caller.status.phase is Phase.ESCALATED
     assert caller.metadata.annotations[FORWARDED_TO] == offer.key
     assert "Deployment/ledger in namespace bank was released (revision 2)" in estate.read_pages("shop")
+    assert [(node.namespace, node.name, node.relation) for node in build_detail(caller).path or ()] == [
+        ("", "web", "calls"),
+        ("bank", "ledger", ""),
+    ]
     assert "never automatic" in offer.status.plan.approval_reason
     assert "a caller in namespace shop" in estate.read_pages("bank")
     assert not estate.get("bank").status.execution.attempts

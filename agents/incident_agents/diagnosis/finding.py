@@ -32,6 +32,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Certainty, Citation
 from incident_commander.evidence._causes.facts import CauseFacts
 from incident_commander.evidence._causes.table import Rule, judge_cause
+from incident_commander.evidence._workloads.shared_changes import SharedChange
 from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.storage import has_claims
@@ -126,6 +127,8 @@ class Finding:
     """The cause alone, if the summary opens with the measured symptom."""
     check_command: str = field(default="", kw_only=True)
     """The command that tells the possible causes of an ambiguous error apart."""
+    shared_change: SharedChange | None = field(default=None, kw_only=True, compare=False)
+    """The suspected change, if it is in another namespace of the group. The finding's object is then its caller."""
 
     comparison: CauseFacts | None = field(default=None, compare=False)
     """The facts for the cause table, once the finding has been compared with the failure."""

@@ -15,8 +15,12 @@ from incident_agents.diagnosis.finding import Finding
 from incident_commander.api._suspect_path import MAX_PATH_NODES, PathChangeKind, PathEdgeKind, PathHealth, split_ref
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
+from incident_commander.api.statement import Citation, CitationKind
+from incident_commander.evidence._attribution.facts import Content
 from incident_commander.evidence._graph.edges import Edge, EdgeKind, EdgeSource
 from incident_commander.evidence._graph.graph import DependencyGraph, Finder
+from incident_commander.evidence._workloads.changes import Change, ChangeKind, ObjectEdit
+from incident_commander.evidence._workloads.shared_changes import SharedChange
 from incident_commander.evidence.evidence import build_target_ref
 from tests.unit.diagnosis.builders import NOW, NS, ended, incident
 from tests.unit.diagnosis.shop import shop, tier
@@ -24,11 +28,14 @@ from tests.unit.diagnosis.shop import shop, tier
 WEB, ORDERS, DB = (f"Deployment/{NS}/{name}" for name in ("web", "orders", "db"))
 
 
-def trace(app, suspect, target="web", **evidence):
+def trace(app, suspect, target="web", shared=None, **evidence):
     kind, namespace, name = split_ref(suspect)
     obj = TargetRef(api_version="v1", kind=kind, namespace=namespace or None, name=name)
     read = replace(app.evidence(), target=build_target_ref(app.deployments[target]), **evidence)
-    return build_path(engine.build_case(read, incident(), read.captured_at), Finding(Cause.CRASH_LOOP, obj, 80, "", ()))
+    return build_path(
+        engine.build_case(read, incident(), read.captured_at),
+        Finding(Cause.CRASH_LOOP, obj, 80, "", (), shared_change=shared),
+    )
 
 
 def outline(path):
@@ -120,6 +127,35 @@ def test_a_long_route_keeps_both_ends(use_edges):
 def test_another_namespace_is_on_the_path_only_within_a_group(use_edges, group, expected):
     use_edges((WEB, EdgeKind.CALLS, "Service/bank/ledger"), (DB, EdgeKind.CALLS, "Service/bank/ledger"))
     assert outline(trace(shop(), DB, group_namespaces=frozenset(group))) == expected
+
+
+@pytest.mark.parametrize(
+    ("kind", "change", "expected", "health"),
+    [
+        ("Deployment", ChangeKind.RELEASE, "gate Calls changed -", ["Unknown", "Unhealthy"]),
+        ("ConfigMap", ChangeKind.CONFIG, "gate Calls ledger AffectedBy changed -", ["Unknown", "Unhealthy", None]),
+    ],
+)
+def test_a_change_in_the_group_is_reached_through_the_called_services(kind, change, expected, health):
+    app, services = shop(), (("pay", "gate"), ("bank", "ledger"))
+    variable = {"name": "GATE_URL", "value": "http://gate.pay.svc"}
+    app.pods["orders"]["spec"]["containers"][0]["env"].append(variable)
+    edit = ObjectEdit(
+        kind=change,
+        object=TargetRef(api_version="v1", kind=kind, namespace="bank", name="changed"),
+        at=NOW,
+        author="helm",
+        verb="edited",
+        detail="",
+        citation=Citation(kind=CitationKind.OBJECT, ref=f"{kind}/bank/changed"),
+        workloads=frozenset(),
+        effective=(),
+        is_current=True,
+    )
+    shared = SharedChange(Change((edit,)), Content.EDIT, ORDERS, services, is_down=True)
+    path = trace(app, WEB, shared=shared, group_namespaces=frozenset({NS, "pay", "bank"}))
+    assert outline(path) == f"web Calls orders Calls {expected}"
+    assert ([node.health for node in path[2:]], path[-1].change.at) == (health, NOW)
 
 
 def test_a_suspect_outside_the_group_has_no_health():

@@ -74,7 +74,7 @@ def explain_shared(case: Case, suspect: Suspect, shared: SharedChange) -> Findin
         basis=causes.Basis.OBSERVED if shared.is_down else causes.Basis.CIRCUMSTANTIAL,
     )
     finding = replace(finding, facts=facts, explanation=cause, coincides=True, comparison=comparison)
-    return mark_for_forwarding(finding, shared)
+    return mark_for_forwarding(replace(finding, shared_change=shared), shared)
 
 
 def mark_for_forwarding(finding: Finding, shared: SharedChange) -> Finding:

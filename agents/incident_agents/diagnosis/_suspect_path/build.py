@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from incident_agents.diagnosis._suspect_path.ends import PathEnd, find_end, find_start
+from incident_agents.diagnosis._suspect_path.group import assess_shared_health, find_shared_route
 from incident_agents.diagnosis._suspect_path.route import Step, find_route
 from incident_agents.diagnosis._suspect_path.states import assess_node_health, find_node_change
 from incident_agents.diagnosis.case import Case
@@ -18,6 +19,7 @@ from incident_commander.api._suspect_path import (
     split_ref,
 )
 from incident_commander.evidence import citing
+from incident_commander.evidence._workloads.shared_changes import SharedChange
 from incident_commander.evidence.redaction.tenancy import SHARED_NAMESPACES
 
 _MAX_REF_LENGTH = 1024
@@ -28,9 +30,10 @@ def build_path(case: Case, finding: Finding) -> list[PathNode] | None:
     end = find_end(case, finding) if case.incident is not None else None
     if end is None or (start := find_start(case, end)) is None:
         return None
-    steps = _abridge(case, find_route(case, start, end))
+    shared = finding.shared_change
+    steps = _abridge(case, find_shared_route(case, start, shared) if shared else find_route(case, start, end))
     refs, edges = [start, *(step.ref for step in steps)], [*(step.edge for step in steps), None]
-    return [_build_node(case, ref, edge, end) for ref, edge in zip(refs, edges, strict=True)]
+    return [_build_node(case, ref, edge, end, shared) for ref, edge in zip(refs, edges, strict=True)]
 
 
 def _abridge(case: Case, route: Sequence[Step]) -> list[Step]:
@@ -41,14 +44,13 @@ def _abridge(case: Case, route: Sequence[Step]) -> list[Step]:
     return [route[n] if n == 0 or n - 1 in shown else Step(indirect, route[n].ref) for n in shown]
 
 
-def _build_node(case: Case, ref: str, edge: PathEdge | None, end: PathEnd) -> PathNode:
+def _build_node(case: Case, ref: str, edge: PathEdge | None, end: PathEnd, shared: SharedChange | None) -> PathNode:
     """Describe one object. Of a hidden one, which is an end, the Incident has only the name."""
     redacted = citing.redact_and_truncate(ref, _MAX_REF_LENGTH)
     if not _is_visible(case, ref):
         return PathNode(ref=redacted, health=PathHealth.UNKNOWN, edge=edge)
-    return PathNode(
-        ref=redacted, health=assess_node_health(case, ref), change=find_node_change(case, ref, end), edge=edge
-    )
+    health = (assess_shared_health(shared, ref) if shared else None) or assess_node_health(case, ref)
+    return PathNode(ref=redacted, health=health, change=find_node_change(case, ref, end), edge=edge)
 
 
 def _is_visible(case: Case, ref: str) -> bool:

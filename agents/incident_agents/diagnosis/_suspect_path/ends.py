@@ -43,6 +43,8 @@ def find_end(case: Case, finding: Finding) -> PathEnd | None:
 
 def _find_suspected_edit(case: Case, finding: Finding) -> ObjectEdit | None:
     """Return the main edit that a finding cites. The finding's object may only be a reader of the edited one."""
+    if finding.shared_change is not None:
+        return finding.shared_change.change.main_edit
     changes = list_candidates(case) if finding.cause is Cause.HARMFUL_CHANGE else ()
     cited = [edit for change in changes for edit in change.edits if edit.citation in finding.evidence]
     return min(reversed(cited), key=lambda e: (e.kind.value, str(e.object) != str(finding.object)), default=None)
