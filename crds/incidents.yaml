@@ -687,11 +687,11 @@ spec:
                             ServiceWrongPort, ServiceProtocolMismatch, DependencyAddressWrong, GatewayMisrouted, DNSResolutionFailure,
                             TLSCertificateInvalid, NetworkPolicyBlocks, DependencyDown, FaultInjected, DatabaseConnectionsExhausted,
                             DatabaseCredentialsInvalid, DatabaseReadOnly, DatabaseLockContention, ReplicationLag, CacheMemoryExhausted,
-                            MessageQueueBacklog, CPUThrottled, CPUSaturated, DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge,
-                            DependencySlow, HPAAtMaximum, HPACannotScale, JobFailed, CronJobFailing, DisruptionBlocked, NodeNotReady,
-                            NodePressure, NodeFaulty, KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown,
-                            NodeClockSkewed, SchedulerDown, ControlPlaneDown, CustomResourceFailed, ReconciliationPaused,
-                            ExhaustionPredicted, Unknown]
+                            MessageQueueBacklog, ConsumerStalled, CPUThrottled, CPUSaturated, DiskSaturated, NetworkLatency,
+                            PacketLoss, TrafficSurge, DependencySlow, HPAAtMaximum, HPACannotScale, JobFailed, CronJobFailing,
+                            DisruptionBlocked, NodeNotReady, NodePressure, NodeFaulty, KubeletDown, ContainerRuntimeDown,
+                            KubeProxyDown, NetworkPluginDown, NodeClockSkewed, SchedulerDown, ControlPlaneDown, CustomResourceFailed,
+                            ReconciliationPaused, ExhaustionPredicted, Unknown]
                         symptom:
                           description: The firing alert and the PromQL preconditions that the Runbook matched.
                           type: object
@@ -1487,11 +1487,11 @@ spec:
                           ServiceWrongPort, ServiceProtocolMismatch, DependencyAddressWrong, GatewayMisrouted, DNSResolutionFailure,
                           TLSCertificateInvalid, NetworkPolicyBlocks, DependencyDown, FaultInjected, DatabaseConnectionsExhausted,
                           DatabaseCredentialsInvalid, DatabaseReadOnly, DatabaseLockContention, ReplicationLag, CacheMemoryExhausted,
-                          MessageQueueBacklog, CPUThrottled, CPUSaturated, DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge,
-                          DependencySlow, HPAAtMaximum, HPACannotScale, JobFailed, CronJobFailing, DisruptionBlocked, NodeNotReady,
-                          NodePressure, NodeFaulty, KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown, NodeClockSkewed,
-                          SchedulerDown, ControlPlaneDown, CustomResourceFailed, ReconciliationPaused, ExhaustionPredicted,
-                          Unknown]
+                          MessageQueueBacklog, ConsumerStalled, CPUThrottled, CPUSaturated, DiskSaturated, NetworkLatency,
+                          PacketLoss, TrafficSurge, DependencySlow, HPAAtMaximum, HPACannotScale, JobFailed, CronJobFailing,
+                          DisruptionBlocked, NodeNotReady, NodePressure, NodeFaulty, KubeletDown, ContainerRuntimeDown, KubeProxyDown,
+                          NetworkPluginDown, NodeClockSkewed, SchedulerDown, ControlPlaneDown, CustomResourceFailed, ReconciliationPaused,
+                          ExhaustionPredicted, Unknown]
                       object:
                         description: The object that is the cause, when that is not the target itself.
                         type: object
@@ -1980,9 +1980,9 @@ spec:
                         ServiceProtocolMismatch, DependencyAddressWrong, GatewayMisrouted, DNSResolutionFailure, TLSCertificateInvalid,
                         NetworkPolicyBlocks, DependencyDown, FaultInjected, DatabaseConnectionsExhausted, DatabaseCredentialsInvalid,
                         DatabaseReadOnly, DatabaseLockContention, ReplicationLag, CacheMemoryExhausted, MessageQueueBacklog,
-                        CPUThrottled, CPUSaturated, DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge, DependencySlow,
-                        HPAAtMaximum, HPACannotScale, JobFailed, CronJobFailing, DisruptionBlocked, NodeNotReady, NodePressure,
-                        NodeFaulty, KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown, NodeClockSkewed,
+                        ConsumerStalled, CPUThrottled, CPUSaturated, DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge,
+                        DependencySlow, HPAAtMaximum, HPACannotScale, JobFailed, CronJobFailing, DisruptionBlocked, NodeNotReady,
+                        NodePressure, NodeFaulty, KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown, NodeClockSkewed,
                         SchedulerDown, ControlPlaneDown, CustomResourceFailed, ReconciliationPaused, ExhaustionPredicted,
                         Unknown]
                     symptom:
@@ -2817,11 +2817,11 @@ spec:
                             ServiceWrongPort, ServiceProtocolMismatch, DependencyAddressWrong, GatewayMisrouted, DNSResolutionFailure,
                             TLSCertificateInvalid, NetworkPolicyBlocks, DependencyDown, FaultInjected, DatabaseConnectionsExhausted,
                             DatabaseCredentialsInvalid, DatabaseReadOnly, DatabaseLockContention, ReplicationLag, CacheMemoryExhausted,
-                            MessageQueueBacklog, CPUThrottled, CPUSaturated, DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge,
-                            DependencySlow, HPAAtMaximum, HPACannotScale, JobFailed, CronJobFailing, DisruptionBlocked, NodeNotReady,
-                            NodePressure, NodeFaulty, KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown,
-                            NodeClockSkewed, SchedulerDown, ControlPlaneDown, CustomResourceFailed, ReconciliationPaused,
-                            ExhaustionPredicted, Unknown]
+                            MessageQueueBacklog, ConsumerStalled, CPUThrottled, CPUSaturated, DiskSaturated, NetworkLatency,
+                            PacketLoss, TrafficSurge, DependencySlow, HPAAtMaximum, HPACannotScale, JobFailed, CronJobFailing,
+                            DisruptionBlocked, NodeNotReady, NodePressure, NodeFaulty, KubeletDown, ContainerRuntimeDown,
+                            KubeProxyDown, NetworkPluginDown, NodeClockSkewed, SchedulerDown, ControlPlaneDown, CustomResourceFailed,
+                            ReconciliationPaused, ExhaustionPredicted, Unknown]
                         symptom:
                           description: The firing alert and the PromQL preconditions that the Runbook matched.
                           type: object
@@ -5266,11 +5266,11 @@ spec:
                               ServiceSelectsNothing, ServiceWrongPort, ServiceProtocolMismatch, DependencyAddressWrong, GatewayMisrouted,
                               DNSResolutionFailure, TLSCertificateInvalid, NetworkPolicyBlocks, DependencyDown, FaultInjected,
                               DatabaseConnectionsExhausted, DatabaseCredentialsInvalid, DatabaseReadOnly, DatabaseLockContention,
-                              ReplicationLag, CacheMemoryExhausted, MessageQueueBacklog, CPUThrottled, CPUSaturated, DiskSaturated,
-                              NetworkLatency, PacketLoss, TrafficSurge, DependencySlow, HPAAtMaximum, HPACannotScale, JobFailed,
-                              CronJobFailing, DisruptionBlocked, NodeNotReady, NodePressure, NodeFaulty, KubeletDown, ContainerRuntimeDown,
-                              KubeProxyDown, NetworkPluginDown, NodeClockSkewed, SchedulerDown, ControlPlaneDown, CustomResourceFailed,
-                              ReconciliationPaused, ExhaustionPredicted, Unknown]
+                              ReplicationLag, CacheMemoryExhausted, MessageQueueBacklog, ConsumerStalled, CPUThrottled, CPUSaturated,
+                              DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge, DependencySlow, HPAAtMaximum, HPACannotScale,
+                              JobFailed, CronJobFailing, DisruptionBlocked, NodeNotReady, NodePressure, NodeFaulty, KubeletDown,
+                              ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown, NodeClockSkewed, SchedulerDown, ControlPlaneDown,
+                              CustomResourceFailed, ReconciliationPaused, ExhaustionPredicted, Unknown]
                           confidence:
                             description: Confidence in percent, capped at 40, which is too low to trigger any action.
                             type: integer

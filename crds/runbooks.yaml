@@ -98,11 +98,11 @@ spec:
                           ServiceWrongPort, ServiceProtocolMismatch, DependencyAddressWrong, GatewayMisrouted, DNSResolutionFailure,
                           TLSCertificateInvalid, NetworkPolicyBlocks, DependencyDown, FaultInjected, DatabaseConnectionsExhausted,
                           DatabaseCredentialsInvalid, DatabaseReadOnly, DatabaseLockContention, ReplicationLag, CacheMemoryExhausted,
-                          MessageQueueBacklog, CPUThrottled, CPUSaturated, DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge,
-                          DependencySlow, HPAAtMaximum, HPACannotScale, JobFailed, CronJobFailing, DisruptionBlocked, NodeNotReady,
-                          NodePressure, NodeFaulty, KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown, NodeClockSkewed,
-                          SchedulerDown, ControlPlaneDown, CustomResourceFailed, ReconciliationPaused, ExhaustionPredicted,
-                          Unknown]
+                          MessageQueueBacklog, ConsumerStalled, CPUThrottled, CPUSaturated, DiskSaturated, NetworkLatency,
+                          PacketLoss, TrafficSurge, DependencySlow, HPAAtMaximum, HPACannotScale, JobFailed, CronJobFailing,
+                          DisruptionBlocked, NodeNotReady, NodePressure, NodeFaulty, KubeletDown, ContainerRuntimeDown, KubeProxyDown,
+                          NetworkPluginDown, NodeClockSkewed, SchedulerDown, ControlPlaneDown, CustomResourceFailed, ReconciliationPaused,
+                          ExhaustionPredicted, Unknown]
                     kinds:
                       description: Kinds of the target.
                       type: array

@@ -21,6 +21,7 @@ from incident_agents.pacing import Pacer
 from incident_agents.remote_calls import add_shared_health
 from incident_commander.api._forwarding import get_origin_namespace
 from incident_commander.api.causes import Cause
+from incident_commander.api.detection import is_backlog
 from incident_commander.api.incident import Alert, Incident, IncidentSpec
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
@@ -28,6 +29,7 @@ from incident_commander.api.statement import MIN_CONFIDENCE, Diagnosis, Hypothes
 from incident_commander.errors import Unavailable
 from incident_commander.evidence._namespace_groups import read_group_namespaces
 from incident_commander.evidence._symptoms.regressions import measure_regressions
+from incident_commander.evidence._workers.gather import measure_queues
 from incident_commander.evidence.collect.gatherer import gather
 from incident_commander.evidence.collect.narrowing import (
     Precondition,
@@ -137,6 +139,9 @@ class EvidenceSource:
             return False
         if (origin := get_origin_namespace(alert)) and origin in await read_group_namespaces(self._cluster, namespace):
             namespace = origin
+        if is_backlog(alert) and (target := incident.spec.target_ref):
+            queues = await measure_queues(self._cluster, self._metrics, target, [alert], now)
+            return any(symptom.fingerprint and symptom.is_ongoing(now) for symptom in queues)
         symptoms = await measure_regressions(self._cluster, self._metrics, [alert], namespace, now, with_counts=False)
         return any(symptom.is_ongoing(now) for symptom in symptoms)
 

@@ -85,6 +85,10 @@ class Behaviour:
     """The path of the requests that the container generates."""
     failing_paths: tuple[str, ...] = ()
     """Paths on which every request fails."""
+    messages_per_second: Mapping[str, float] = field(default_factory=dict)
+    """The most messages that the container can consume, by queue."""
+    discards_messages: bool = False
+    """Whether it rejects the messages that it takes, so that the broker drops them."""
     breaks_callers: bool = False
     """Whether callers fail on its successful responses without logging an error, as after a renamed field."""
 

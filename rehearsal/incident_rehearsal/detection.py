@@ -10,6 +10,7 @@ from incident_commander.errors import ClusterError, MetricsUnavailable, NotDeliv
 from incident_commander.history.changes.memory import Memory
 from incident_commander.scanner.detection._changes.feed import JournalFeed
 from incident_commander.scanner.detection._changes.watch import ChangeWatch
+from incident_commander.scanner.detection._queue_watch import QueueWatch
 from incident_commander.scanner.detection._release_watch import ReleaseWatch, get_seconds_to_next_look
 from incident_commander.scanner.detection.detector import Detector
 from incident_commander.scanner.detection.store import WATCHED_KINDS, ObjectStore
@@ -20,13 +21,20 @@ from incident_rehearsal.store import WatchEvent, WatchType
 DETECTOR = "detector"
 _RELEASES = ("", "releases")
 """The work item that judges the releases of every namespace."""
+_QUEUES = ("", "queues")
 
 
 class _DetectorProcess:
     def __init__(
-        self, detector: Detector, ready: set[tuple[str, str]], watch: ReleaseWatch | None, changes: ChangeWatch | None
+        self,
+        detector: Detector,
+        ready: set[tuple[str, str]],
+        watch: ReleaseWatch | None,
+        changes: ChangeWatch | None,
+        queues: QueueWatch | None,
     ) -> None:
-        self._watch, self._changes = watch, changes
+        self._watch, self._changes, self._queues = watch, changes, queues
+        ready.update([_QUEUES] if queues else [])
         ready.update([_RELEASES] if watch else [])
         self._detector, self._ready, self._is_restored = detector, ready, False
         ready.update((namespace, "") for namespace in detector.store.namespaces)
@@ -36,7 +44,14 @@ class _DetectorProcess:
             self._ready.update((restored, "") for restored in await self._detector.restore())
             if self._watch:
                 await self._watch.restore()
+            if self._queues:
+                await self._queues.restore()
             self._is_restored = True
+        if self._queues and (namespace, name) == _QUEUES:
+            for watched in self._queues.namespaces:
+                with suppress(ClusterError, MetricsUnavailable, NotDelivered):
+                    await self._queues.reconcile(watched)
+            return get_seconds_to_next_look(self._detector.clock.now())
         if self._watch and (namespace, name) == _RELEASES:
             for watched in self._watch.namespaces:
                 with suppress(ClusterError, MetricsUnavailable, NotDelivered):
@@ -49,7 +64,12 @@ class _DetectorProcess:
 
 
 def add_detector(
-    engine: Engine, submit: Receiver, *, judges_releases: bool = False, judges_changes: bool = False
+    engine: Engine,
+    submit: Receiver,
+    *,
+    judges_releases: bool = False,
+    judges_changes: bool = False,
+    watches_queues: bool = False,
 ) -> None:
     """Start a detector whose store follows the simulated API server."""
     world, store = engine.world, ObjectStore()
@@ -65,7 +85,8 @@ def add_detector(
         watch = ReleaseWatch(detector, world.metrics(service_account(DETECTOR))) if judges_releases else None
         feed = JournalFeed(Memory(cluster, world.clock.now, OPERATOR_NAMESPACE), OPERATOR_NAMESPACE)
         changes = ChangeWatch(watch, feed) if watch and judges_changes else None
-        return _DetectorProcess(detector, engine.components[DETECTOR].ready, watch, changes)
+        queues = QueueWatch(detector, world.metrics(service_account(DETECTOR))) if watches_queues else None
+        return _DetectorProcess(detector, engine.components[DETECTOR].ready, watch, changes, queues)
 
     def follow(event: WatchEvent) -> None:
         if event.kind not in watched:

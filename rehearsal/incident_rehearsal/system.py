@@ -173,8 +173,15 @@ class RehearsedSystem:
         self._gateway = self._build_receiver()
         self.engine.receiver = self.receive
         judges_releases = any(entry.spec.release_analysis is not ReleaseAnalysis.DISABLED for entry in policies)
-        if judges_releases or any(entry.spec.detection is Detection.WATCH for entry in policies):
-            add_detector(self.engine, self.receive, judges_releases=judges_releases, judges_changes=change_analysis)
+        watches_queues = any(entry.spec.workers.detection for entry in policies)
+        if judges_releases or watches_queues or any(entry.spec.detection is Detection.WATCH for entry in policies):
+            add_detector(
+                self.engine,
+                self.receive,
+                judges_releases=judges_releases,
+                judges_changes=change_analysis,
+                watches_queues=watches_queues,
+            )
 
     def incidents(self, namespace: str | None = None) -> list[Incident]:
         """Return the stored Incidents of one namespace or of all."""

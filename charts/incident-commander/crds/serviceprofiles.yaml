@@ -207,3 +207,51 @@ spec:
                         type: string
                         maxLength: 253
                         pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                queues:
+                  description: >-
+                    The queues of the selected workloads. They replace the consumed queues that would be discovered.
+                  type: array
+                  maxItems: 16
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    required: [name]
+                    properties:
+                      name:
+                        description: The name in the broker's metrics, for example orders.
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                      role:
+                        description: Whether the workloads receive or send its messages.
+                        type: string
+                        enum: [Consumes, Produces]
+                        default: Consumes
+                      consumerGroup:
+                        description: The consumer group of Kafka or a Redis stream, or the durable consumer of NATS.
+                        type: string
+                        maxLength: 256
+                      namespace:
+                        description: >-
+                          The exporter's namespace. Another namespace is read only if it is in a namespace group with this
+                          one.
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
+                      matchLabels:
+                        description: Labels that separate queues of the same name, for example vhost or service.
+                        type: object
+                        maxProperties: 8
+                        additionalProperties: {type: string, maxLength: 256}
+                      backlog:
+                        description: >-
+                          Gauge of the waiting messages, for example jobs_pending{queue="mail"}. It replaces the known metrics.
+                        type: string
+                        maxLength: 1024
+                        pattern: ^\s*([a-zA-Z_:][a-zA-Z0-9_:]*\s*(\{[\s\S]*\})?|\{\s*"[\s\S]*\})\s*$
+                      consumed:
+                        description: >-
+                          Counter of the successfully processed messages, for example jobs_done_total. It is read only with
+                          backlog.
+                        type: string
+                        maxLength: 1024
+                        pattern: ^\s*([a-zA-Z_:][a-zA-Z0-9_:]*\s*(\{[\s\S]*\})?|\{\s*"[\s\S]*\})\s*$

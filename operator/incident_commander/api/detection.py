@@ -9,6 +9,7 @@ from incident_commander.api.incident import Alert, AlertStatus
 
 SOURCE_LABELS = {"source": "incident-commander-detector"}
 REQUEST_SOURCE_LABEL, REQUEST_SIGNAL_LABEL = "request_source", "request_signal"
+QUEUE_LABEL = "queue"
 AWAITED_TOOL_LABEL = "awaited_tool"
 """On an alert that may page but starts no fix: the tool that may still roll the release back."""
 
@@ -22,6 +23,7 @@ class DetectedFailure(enum.StrEnum):
     OOM_KILLS = "DetectedOOMKills"
     NO_ENDPOINTS = "DetectedNoEndpoints"
     REGRESSION = "DetectedRegression"
+    BACKLOG = "DetectedBacklog"
 
 
 def is_detected(alert: Alert) -> bool:
@@ -30,8 +32,13 @@ def is_detected(alert: Alert) -> bool:
 
 
 def is_regression(alert: Alert) -> bool:
-    """Return True for the detector's alert about request metrics. Its other alerts concern object status."""
-    return is_detected(alert) and alert.name == DetectedFailure.REGRESSION
+    """Return True for the detector's alert about request or queue metrics. Its others concern object status."""
+    return is_detected(alert) and alert.name in (DetectedFailure.REGRESSION, DetectedFailure.BACKLOG)
+
+
+def is_backlog(alert: Alert) -> bool:
+    """Return True for the detector's alert about a worker whose consumption has fallen."""
+    return is_detected(alert) and alert.name == DetectedFailure.BACKLOG
 
 
 def are_all_detected(alerts: Sequence[Alert]) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
@@ -29,6 +30,7 @@ from incident_commander.evidence._symptoms.recovery import Course
 from incident_commander.evidence._symptoms.regressions import measure_forwarded_regressions, measure_regressions
 from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence._symptoms.tenancy import ADDRESSED_KINDS, Tenant
+from incident_commander.evidence._workers.gather import replace_gauges
 from incident_commander.evidence.situation import read_situation
 from incident_commander.planning._change_steps import LAST_WORKING_STATE, MEASURED_HARM
 from incident_commander.ports import Cluster, Metrics, Object
@@ -48,6 +50,7 @@ from incident_commander.verification._service.harm import (
     measure_latest,
 )
 from incident_commander.verification._service.jobs import check_runs
+from incident_commander.verification._service.queues import excuse_slowdowns
 from incident_commander.verification._service.served import build_unknown_check, check_served, is_outage_lasting
 from incident_commander.verification._symptom import (
     FixTimes,
@@ -76,6 +79,8 @@ async def observe_service(
     surroundings: Surroundings | None,
     handover: Handover | None,
     now: datetime,
+    *,
+    is_catching_up: bool = False,
 ) -> tuple[Observation, Effects]:
     """Compare the requests of the fix's workload and its callers with those before the fix. Raises ``ClusterError``.
 
@@ -109,6 +114,7 @@ async def observe_service(
             history, effects = await select_affected(
                 cluster, metrics, tenant, surroundings, history, change, str(plan.object), undone
             )
+            history = excuse_slowdowns(history, change) if is_catching_up else history
             change = replace(change, has_lost_demand=effects.has_lost_demand)
     except MetricsUnavailable as error:
         history, problem, is_blind = None, str(error), not isinstance(error, QueryRefused)
@@ -217,6 +223,7 @@ async def observe_symptoms(
     now: datetime,
     *,
     is_overtaken: bool,
+    queues: Sequence[Symptom] = (),
 ) -> tuple[SymptomVerdict | None, NewFailure | None, list[Symptom]]:
     """Judge the attempt on the alerts' series, look in them for a failure that began after it, and return them.
 
@@ -243,6 +250,7 @@ async def observe_symptoms(
         symptoms += await measure_regressions(cluster, metrics, alerts, tenant.namespace, now)
         if find_group_copy(alerts):
             symptoms += await measure_forwarded_regressions(cluster, metrics, alerts, tenant.callers, now)
+        symptoms = replace_gauges(symptoms, queues)
     except MetricsUnavailable as error:
         symptoms, problem = [], str(error)
     if symptoms:

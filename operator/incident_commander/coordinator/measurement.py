@@ -20,6 +20,7 @@ from incident_commander.coordinator._fix_proposals.siblings import confirm_serve
 from incident_commander.coordinator._symptom_check import list_workloads, observe_service, observe_symptoms
 from incident_commander.coordinator._verification.credit import Effects, find_owners
 from incident_commander.coordinator._verification.handover import Handover, find_handover
+from incident_commander.coordinator._verification.queues import list_diagnosed_queues, read_queues
 from incident_commander.coordinator._verification.timeline import read_surroundings
 from incident_commander.coordinator.alerts import check_alerts_resolved
 from incident_commander.errors import ClusterError, MetricsUnavailable, Refusal
@@ -50,6 +51,7 @@ from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics, Obj
 from incident_commander.verification._new_outage import find_relapse, has_lasting_outage
 from incident_commander.verification._outage.signals import Signal, read_checks
 from incident_commander.verification._service.jobs import has_completed_run, is_earlier_job_failure
+from incident_commander.verification._service.queues import is_catching_up, require_consumption
 from incident_commander.verification._service.served import USERS_SERVED, add_new_outage, check_residual_errors
 from incident_commander.verification._symptom import is_measurement_due
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_bystanders
@@ -159,18 +161,29 @@ async def _add_measurements(
     health = next((check for check in observation.checks if check.name == WORKLOAD_HEALTHY), None)
     if has_completed_run(health):
         alerts = [alert for alert in alerts if not is_earlier_job_failure(alert, attempt.started_at)]
+    started_at = (record and record.started_at) or attempt.started_at
+    is_final = plan is not None and (now - started_at).total_seconds() >= plan.verification.window_seconds
+    queues = [] if observation.scaled_to_zero else await read_queues(cluster, metrics, incident, now, is_final=is_final)
     if not (is_overtaken or observation.scaled_to_zero or CHANGE_IN_PLACE in observation.failing):
         if plan and record and (workloads := list_workloads(incident, plan, attempt)):
             surroundings = await read_surroundings(cluster, history, clock, workloads[0], plan, attempt, record)
         service, effects = await observe_service(
-            cluster, metrics, incident, attempt, health, surroundings, handover, now
+            cluster,
+            metrics,
+            incident,
+            attempt,
+            health,
+            surroundings,
+            handover,
+            now,
+            is_catching_up=is_catching_up(queues),
         )
     checks = service.checks
     has_failed = observation.failed_permanently or service.failed_permanently or Signal.HARM in read_checks(checks)
     symptom = None
     if plan is not None and plan.verification.alert_resolved:
         symptom, failure, symptoms = await observe_symptoms(
-            cluster, metrics, incident, attempt, now, is_overtaken=is_overtaken
+            cluster, metrics, incident, attempt, now, is_overtaken=is_overtaken, queues=queues
         )
         observation = replace(observation, new_failure=failure)
         if failure and failure.is_outage and WORKLOAD_HEALTHY in observation.failing:
@@ -179,6 +192,8 @@ async def _add_measurements(
     if effects.has_lost_demand or (handover and Signal.REQUESTS_BETTER in read_checks(checks)):
         alerts = [alert for alert in alerts if alert.status is AlertStatus.FIRING]
         symptom = None if symptom and symptom.check.reason == Course.UNKNOWN else symptom
+    if not observation.scaled_to_zero:
+        symptom = require_consumption(symptom, queues, list_diagnosed_queues(incident), attempt.started_at)
     if symptom:
         checks, has_failed = (symptom.check, *checks), has_failed or symptom.is_decisive
         outdated = {alert.name for alert in alerts if alert.fingerprint in symptom.outdated_alerts}

@@ -29,6 +29,7 @@ _RULES = (
 """The rules of kubernetes-mixin and the chart that report the same failures."""
 _CUSTOM_RULE = re.compile(r"crash|restart|oom|imagepull|replicas|rollout|endpoints|pod.*(ready|health)", re.IGNORECASE)
 _REQUEST_RULE = re.compile(r"error|fail|5xx|success|availab|latenc|slo|duration|response|burn", re.IGNORECASE)
+_QUEUE_RULE = re.compile(r"queue|backlog|lag|consum|message|worker", re.IGNORECASE)
 _OPTIONS = re2.Options()
 _OPTIONS.log_errors = False
 
@@ -64,6 +65,7 @@ def _applies(matchers: Sequence[Object], values: Mapping[str, Collection[str]]) 
     is_selected, has_unknown = False, False
     names = [name for label in ("namespace", *_OBJECT_LABELS) for name in values.get(label, ())]
     similar = _REQUEST_RULE if DetectedFailure.REGRESSION in values["alertname"] else _CUSTOM_RULE
+    similar = _QUEUE_RULE if DetectedFailure.BACKLOG in values["alertname"] else similar
     for matcher in matchers:
         label, pattern = fields.text(matcher, "name"), fields.text(matcher, "value")
         is_match = any(_matches(matcher, value) for value in values.get(label, names))

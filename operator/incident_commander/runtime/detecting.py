@@ -24,6 +24,7 @@ from incident_commander.runtime.process import Process
 from incident_commander.runtime.scanning import post_to_gateway
 from incident_commander.scanner.detection._changes.feed import JournalFeed
 from incident_commander.scanner.detection._changes.watch import ChangeWatch
+from incident_commander.scanner.detection._queue_watch import QueueWatch
 from incident_commander.scanner.detection._release_watch import ReleaseWatch, get_seconds_to_next_look
 from incident_commander.scanner.detection.detector import Detector
 from incident_commander.scanner.detection.rollbacks import HELM_RECORDS
@@ -80,6 +81,8 @@ class _DetectorService:
                 tasks = [group.create_task(loop) for loop in loops]
                 if process.settings.detector_release_analysis and process.metrics:
                     tasks.append(group.create_task(self._watch_releases(process.metrics)))
+                if process.metrics:
+                    tasks.append(group.create_task(self._watch_queues(process.metrics)))
                 await process.stop.wait()
                 for task in tasks:
                     task.cancel()
@@ -163,6 +166,18 @@ class _DetectorService:
                 await asyncio.sleep(0)
             if settings.detector_change_analysis and not self._unlisted:
                 await self._attempt("changes", changes.reconcile())
+            await self._clock.sleep(get_seconds_to_next_look(self._clock.now()))
+
+    async def _watch_queues(self, metrics: Metrics) -> None:
+        """Look at the workers whose policy opts in. Without such a policy, this sends no query."""
+        watch = QueueWatch(self._detector, metrics)
+        while not await self._attempt("backlogs", watch.restore()):
+            await self._clock.sleep(_RETRY_SECONDS)
+        while True:
+            for namespace in watch.namespaces:
+                if not self._unlisted:
+                    await self._attempt(f"queues in {namespace}", watch.reconcile(namespace))
+                await asyncio.sleep(0)
             await self._clock.sleep(get_seconds_to_next_look(self._clock.now()))
 
     async def _restore(self) -> None:

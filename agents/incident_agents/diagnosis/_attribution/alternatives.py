@@ -18,6 +18,7 @@ from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.evidence._attribution.facts import Alternative
 from incident_commander.evidence._attribution.timing import PROPAGATION_SECONDS, is_loaded_by_pods
 from incident_commander.evidence._symptoms.symptom import Quantity
+from incident_commander.evidence._workers.health import QueueState
 from incident_commander.evidence._workloads.changes import Change, ChangeKind
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.evidence import reference
@@ -33,6 +34,9 @@ def iter_alternatives(
     reached = change.workloads | used
     if not used and (traffic := find_traffic_change(outage)):
         yield Alternative.CERTAIN, traffic
+    if outage.symptom.queue and outage.symptom.queue.state is QueueState.BROKER_DOWN:
+        is_own = outage.workload.ref in change.workloads
+        yield (Alternative.POSSIBLE if is_own else Alternative.NONE), "publishing stopped too, as when the broker fails"
     if is_loaded_by_pods(change):
         yield from ((Alternative.LIKELY, note) for note in _iter_failing_dependencies(case, outage, reached))
     rivals = [finding for finding in findings if _is_rival(case, outage, change, reached, finding)]

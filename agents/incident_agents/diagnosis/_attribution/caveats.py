@@ -41,7 +41,9 @@ def iter_caveats(symptom: Symptom, step: Step) -> Iterator[str]:
         share = step.after - step.before if symptom.quantity.is_ratio else 1
         seconds = max(symptom.scrape_seconds, symptom.points[-1][0] - step.last_normal_at)
         if rate * share * seconds < _MIN_AFFECTED_REQUESTS:
-            yield f"fewer than {_MIN_AFFECTED_REQUESTS} requests were affected"
+            yield f"fewer than {_MIN_AFFECTED_REQUESTS} {symptom.unit} were affected"
+    if symptom.queue and not symptom.queue.is_lasting:
+        yield "consumption has not been low for longer than a restart or its usual pauses"
     if is_recovering(symptom, step):
         yield "the service is already recovering, as after a warm-up"
 

@@ -30,6 +30,7 @@ from incident_agents.diagnosis._attribution.suspects import (
     list_suspects,
 )
 from incident_agents.diagnosis._attribution.traffic import describe_affected_group, find_traffic_change
+from incident_agents.diagnosis._attribution.workers import find_queue, iter_queue_findings
 from incident_agents.diagnosis._failure.failure import find_failure
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding, Key
@@ -43,6 +44,7 @@ from incident_commander.evidence._attribution.table import Decision, Rule
 from incident_commander.evidence._attribution.timing import ADMISSION_KINDS
 from incident_commander.evidence._causes.facts import CauseFacts, Fit, Path
 from incident_commander.evidence._symptoms.symptom import Quantity
+from incident_commander.evidence._workers.health import QUEUE_FACT
 from incident_commander.evidence._workloads.changes import ChangeKind
 from incident_commander.evidence.kube.storage import has_claims
 from incident_commander.planning._change_steps import NEXT_REMEDY
@@ -71,6 +73,8 @@ class Attributed:
 def drop_superseded(case: Case, findings: Sequence[Finding]) -> list[Finding]:
     """Remove the findings that blame a change to healthy pods, where a measured onset decides that instead."""
     measured = {ref for outage in find_outages(case) for ref in _list_measured(case, outage)}
+    if any(symptom.queue for symptom in case.evidence.symptoms):  # Consumption says more than a backlog's growth.
+        findings = [f for f in findings if f.analyser != "lagging" or f.cause is not Cause.MESSAGE_QUEUE_BACKLOG]
     return [f for f in findings if f.cause not in _TIMING_CAUSES or str(f.object) not in measured]
 
 
@@ -110,6 +114,10 @@ def attribute(case: Case, ranked: Sequence[Finding]) -> list[Attributed]:
             finding = mark_for_forwarding(finding, remote.shared)
         finding = _finish(case, _add_runner_up(case, finding, suspect, suspects), suspect.failure)
         attributed.append(Attributed(finding, frozenset(f.key for f in effects), suspect if is_offer else None))
+    is_explained = best is not None or any(entry.finding.confidence >= CONFIDENCE_THRESHOLD for entry in attributed)
+    for queue_outage, state in () if is_explained else iter_queue_findings(case, confident):
+        effects = [finding for finding in ranked if finding.affected & state.affected]
+        attributed.append(Attributed(_finish(case, state, queue_outage), frozenset(f.key for f in effects)))
     return attributed
 
 
@@ -187,8 +195,9 @@ def _finish(case: Case, finding: Finding, failure: Failure | None) -> Finding:
     """Name the analyser, and record the facts and the checks that a measured step passes."""
     if isinstance(failure, Outage):
         message = citing.redact_and_truncate(failure.symptom.describe(), 256)
+        path = f"it is on the path of the alert's {failure.symptom.unit}"
         checks = (
-            HypothesisCheck(name="ExplainsSymptom", passed=True, message="it is on the path of the alert's requests"),
+            HypothesisCheck(name="ExplainsSymptom", passed=True, message=path),
             HypothesisCheck(name="DiffersFromBaseline", passed=True, message=message),
         )
         finding = replace(finding, checks=checks if finding.affected & failure.path else ())
@@ -213,6 +222,8 @@ def _is_redundant(case: Case, offer: Suspect, offered: Finding, top: Finding) ->
 
 def add_symptom(case: Case, finding: Finding) -> Finding:
     """Open an Unknown finding with the symptom and what the measurement rules out, and cite it in any other."""
+    if queue := find_queue(case, finding):
+        finding = replace(finding, facts={QUEUE_FACT: queue.queue, **finding.facts})
     outage = next((o for o in find_outages(case) if not finding.affected or o.path & finding.affected), None)
     if outage is None or outage.cite() in finding.evidence:
         return finding

@@ -10,6 +10,7 @@ from incident_agents.diagnosis._attribution.replicas import AFFECTED, NORMAL
 from incident_commander.evidence._symptoms.reader import REPLICA_LABELS
 from incident_commander.evidence._symptoms.steps import Points, Step, average
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom, get_baseline
+from incident_commander.evidence._workers.health import QueueState
 
 _MIN_SURGE_FACTOR, _MIN_EXTRA_FACTOR = 1.4, 1.05
 _MAX_LABEL_LENGTH = 63
@@ -38,6 +39,8 @@ def has_usual_load(symptom: Symptom) -> bool:
 
 def find_traffic_change(outage: Outage) -> str | None:
     """Describe a change in the volume or mix of requests that can explain the step."""
+    if queue := outage.symptom.queue:
+        return "more messages arrive than usual" if queue.state is QueueState.OUTPACED else None
     for symptom in list_traffic(outage)[:1]:
         before, after = _compare(symptom, symptom.traffic or (), outage.step)
         if before and after and _is_surge(outage, before, after):

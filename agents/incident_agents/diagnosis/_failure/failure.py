@@ -48,6 +48,9 @@ def _is_question(symptom: Symptom) -> bool:
 
 def _iter_failed_requests(case: Case) -> Iterator[Symptom]:
     for outage in (outage for outage in find_outages(case) if outage.symptom.quantity.is_service_level):
+        if outage.symptom.queue:
+            yield Symptom(f"{outage.workload.ref} does not keep up with its queue", frozenset({outage.workload.ref}))
+            continue
         is_slow = outage.symptom.quantity in (Quantity.LATENCY, Quantity.SLOW_RATIO)
         description = f"requests to {outage.workload.ref} {'are slow' if is_slow else 'fail'}"
         yield Symptom(

@@ -53,6 +53,7 @@ COMMON: Mapping[str, str] = {
     "readyReplicas": "number of ready pods",
     "desiredReplicas": "desired number of pods",
     "unusualEdit": "`true` if no policy lets the operator revert the edit without approval",
+    "queue": "the worker's queue, if the failure shows only in its backlog and consumption",
     "unproven": "why any fix for this hypothesis needs approval",
     "lasting": "the permanent fix for the latest revision, if a rollback is the immediate fix",
     "avoid": "actions that are harmful or useless in this case, beyond the usual ones for the cause",

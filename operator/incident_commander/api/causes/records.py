@@ -1214,13 +1214,33 @@ class Cause(enum.StrEnum):
     MESSAGE_QUEUE_BACKLOG = Record(
         "MessageQueueBacklog",
         "Messages are published faster than they are consumed.",
-        object="the broker's workload if known, otherwise the consumer's",
-        facts="dependency dependent remedy",
+        object="the consumer or its HPA if consumption is measured; otherwise the broker's workload if known",
+        facts="dependency dependent missingReplicas suggestedReplicas suggestedMaxReplicas remedy",
+        values={
+            "missingReplicas": "how many more replicas a healthy worker needs to keep up with demand",
+            "suggestedReplicas": "the replica count that would keep up with demand, at most four times the current one",
+        },
         explains="NetworkLatency PacketLoss DependencySlow",
         used_up=True,
         next_steps=("Add consumers, and investigate why the existing ones are slow.",),
         advice=_DATABASE,
         avoid="purging the queue: its messages are lost",
+    )
+    CONSUMER_STALLED = Record(
+        "ConsumerStalled",
+        "A worker's pods are ready, but have stopped consuming their queue without a change.",
+        facts="remedy",
+        advice=Advice(
+            "stalled-consumer",
+            "A restart was not possible or did not help.",
+            Instruction.for_problem(
+                "${object.kind} ${object.name} has stopped consuming its queue.",
+                "Find what blocks it, such as a dependency or one message that always fails",
+                "kubectl logs -n ${object.namespace} ${facts.pod}",
+            ),
+        ),
+        avoid="purging the queue: its messages are lost",
+        without_alert="the pods are ready: only the broker's metrics show it",
     )
 
     # Performance: everything runs, but is slow.

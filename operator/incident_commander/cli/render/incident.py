@@ -17,7 +17,7 @@ from incident_commander.api._certainty import (
     read_summary,
 )
 from incident_commander.api.causes import Cause
-from incident_commander.api.detection import is_regression
+from incident_commander.api.detection import is_backlog, is_regression
 from incident_commander.api.explanation import Explanation, Part
 from incident_commander.api.incident import (
     AlertStatus,
@@ -237,7 +237,7 @@ def _build_status_rows(incident: Incident, now: datetime, effects: Sequence[Inci
     if len(path := build_path(incident)) > 1:
         yield "Path", describe_path(path)
     for regression in list(filter(is_regression, spec.alerts))[-1:]:
-        yield "Release", regression.annotations.get("summary", "")
+        yield "Queue" if is_backlog(regression) else "Release", regression.annotations.get("summary", "")
     yield from build_forecast_rows(incident)
     if status.mode:
         default_reason = ", no policy matches" if spec.target_ref else ", because there is no target"

@@ -6,9 +6,12 @@ import math
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 
+from pydantic import TypeAdapter
+
 from incident_commander.evidence._requests.counts import Interval
 from incident_commander.evidence._symptoms.steps import Points
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_commander.evidence._workers.health import QueueHealth
 from incident_commander.ports import Series
 
 _INDEX, _PART = "symptom", "symptom_part"
@@ -30,6 +33,7 @@ def encode_symptoms(symptoms: Iterable[Symptom]) -> Iterator[Series]:
     """Yield the series that ``decode_symptoms`` reads."""
     for index, symptom in enumerate(symptoms):
         settings = {name: str(value) for name in _FIELDS if (value := getattr(symptom, name)) is not None}
+        settings |= {"queue": TypeAdapter(QueueHealth).dump_json(symptom.queue).decode()} if symptom.queue else {}
         parts = [("value", Series(settings, symptom.points)), ("labels", Series(symptom.labels, symptom.points[-1:]))]
         parts += [("traffic", Series({}, symptom.traffic))] if symptom.traffic else []
         for label, groups in symptom.splits.items():
@@ -82,5 +86,6 @@ def _decode(parts: dict[str, list[Series]]) -> Symptom:
         labels=parts["labels"][0].labels,
         began_as_new_series=settings["began_as_new_series"] == "True",
         is_refusal=settings.get("is_refusal") == "True",
+        queue=TypeAdapter(QueueHealth).validate_json(settings["queue"]) if "queue" in settings else None,
         counts=tuple(sorted(counts, key=lambda interval: interval.end)),
     )

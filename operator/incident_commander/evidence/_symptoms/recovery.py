@@ -69,7 +69,7 @@ def assess_recovery(symptom: Symptom, fixed_at: datetime, settled_at: datetime, 
     if symptom.traffic is not None:
         usual, flowing = get_baseline(symptom.traffic, step), average(symptom.traffic, start)
         if not flowing or flowing < MIN_TRAFFIC_RATIO * (usual or 0):
-            return Recovery(Course.UNKNOWN, f"{message}, but only {flowing or 0:.3g} requests/s arrive")
+            return Recovery(Course.UNKNOWN, f"{message}, but only {flowing or 0:.3g} {symptom.unit}/s arrive")
     limit = step.scale(symptom.threshold) if symptom.threshold is not None else 0
     is_recovered = position <= (min(limit, _RECOVERED) if limit > 0 else _RECOVERED)
     return Recovery(Course.RECOVERED if is_recovered else Course.BETTER, message)

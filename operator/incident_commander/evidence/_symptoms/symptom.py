@@ -16,6 +16,7 @@ from incident_commander.evidence._requests.counts import Interval
 from incident_commander.evidence._requests.level import count_since_onset
 from incident_commander.evidence._symptoms import tree
 from incident_commander.evidence._symptoms.steps import Level, Points, Step, average, find_step
+from incident_commander.evidence._workers.health import QueueHealth
 from incident_commander.evidence.promql import METRIC_NAME
 
 _MAX_NOUN_LENGTH = 140
@@ -36,6 +37,8 @@ class Quantity(enum.StrEnum):
     LATENCY = "Latency"
     PER_REQUEST = "PerRequest"
     """A mean or quantile of durations in an unknown unit."""
+    SHORTFALL = "Shortfall"
+    """The fraction of a queue's due messages that are not consumed."""
     AVAILABILITY = "Availability"
     """The result of a check, from 1 to 0."""
     RATE = "Rate"
@@ -48,14 +51,15 @@ class Quantity(enum.StrEnum):
 
     @property
     def is_ratio(self) -> bool:
-        """Whether the value is a fraction of requests or checks."""
-        return self in (Quantity.ERROR_RATIO, Quantity.SLOW_RATIO, Quantity.AVAILABILITY)
+        """Whether the value is a fraction of requests, messages or checks."""
+        return self in (Quantity.ERROR_RATIO, Quantity.SLOW_RATIO, Quantity.SHORTFALL, Quantity.AVAILABILITY)
 
 
 _NOUNS = {
     Quantity.ERROR_RATIO: "the error ratio",
     Quantity.SLOW_RATIO: "the ratio of slow requests",
     Quantity.LATENCY: "latency",
+    Quantity.SHORTFALL: "the ratio of unconsumed messages",
     Quantity.AVAILABILITY: "availability",
 }
 
@@ -89,6 +93,13 @@ class Symptom:
     """The requests of each scrape around a recent step in errors, if their source is known."""
     estimate: Level | None = None
     """The level, if the samples' range is too long to measure it."""
+    queue: QueueHealth | None = None
+    """The present state, if the series describes a worker's queue. Its traffic is then in messages."""
+
+    @property
+    def unit(self) -> str:
+        """What the traffic counts."""
+        return "messages" if self.queue else "requests"
 
     @cached_property
     def step(self) -> Step | None:
@@ -100,7 +111,8 @@ class Symptom:
         """The earliest and latest Unix time at which the service can have got worse."""
         if self.step is None:
             return None
-        lag = self.scrape_seconds * (2 if self.began_as_new_series else 1) + _REQUEST_SECONDS
+        # A backlog needs time to leave its normal range.
+        lag = self.scrape_seconds * (2 if self.began_as_new_series or self.queue else 1) + _REQUEST_SECONDS
         return self.step.last_normal_at - lag, self.step.first_bad_at
 
     @cached_property
@@ -141,7 +153,7 @@ class Symptom:
 
     def is_ongoing(self, now: datetime) -> bool:
         """Return True if the series made a material step and has not come back."""
-        if (step := self.step) is None:
+        if (step := self.step) is None or (self.queue and self.queue.state.is_served):
             return False
         current = average(self.points, max(step.first_bad_at, now.timestamp() - self.window_seconds))
         if current is None or step.scale(current) < _MIN_ONGOING_LEVEL:
@@ -172,6 +184,9 @@ class Symptom:
 
     def describe(self) -> str:
         """State the step, or else the current value."""
+        if self.queue:
+            since = self.step and not self.queue.state.is_served and datetime.fromtimestamp(self.step.first_bad_at, UTC)
+            return f"since {since:%H:%M}Z, {self.queue.describe()}" if since else self.queue.describe()
         if self.step is None or self.level is None:
             return f"{self.noun} is {self.format_value(self.points[-1][1])}"
         before, level = self.format_value(self.step.before), self.level.value

@@ -1,0 +1,174 @@
+"""Explain a worker's failing queue when no change does."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from math import ceil
+
+from incident_agents.diagnosis._attribution.outages import Outage, build_request_graph, find_outages, list_outages
+from incident_agents.diagnosis._failure.errors import choose_error
+from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.confidence import Basis, estimate
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
+from incident_agents.diagnosis.remedy import Remedy
+from incident_agents.diagnosis.topology.calls import transitive_callees
+from incident_agents.diagnosis.topology.stores import detect_datastore
+from incident_agents.diagnosis.workload import Workload
+from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
+from incident_commander.api.statement import Citation
+from incident_commander.evidence import citing
+from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
+from incident_commander.evidence._symptoms.symptom import Symptom
+from incident_commander.evidence._workers.health import QueueHealth, QueueState
+from incident_commander.evidence._workloads.rollouts import desired_pods
+from incident_commander.evidence.evidence import build_target_ref, reference
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.owners import custom_owner
+from incident_commander.ports import Object, Query
+
+_BROKERS = ("amqp", "kafka", "redis", "nats")
+_HEADROOM, _MAX_SCALE_FACTOR = 1.25, 4
+"""Spare capacity drains the backlog. The limit bounds the load that one step adds to the worker's dependencies."""
+_EFFECTS = (Cause.MESSAGE_QUEUE_BACKLOG, Cause.APPLICATION_ERROR, Cause.HPA_AT_MAXIMUM, Cause.HPA_CANNOT_SCALE)
+"""The findings about a worker that its backlog, or its last error before a hang, would also produce."""
+
+
+def iter_queue_findings(case: Case, confident: Sequence[Finding]) -> Iterator[tuple[Outage | None, Finding]]:
+    """Yield the state of the target's worst alerted queue, unless its pods or another finding explain it."""
+    worker = case.by_ref.get(str(case.evidence.target))
+    symptom = next((s for s in case.evidence.symptoms if s.queue and s.fingerprint), None)
+    if not (worker and symptom and (health := symptom.queue) and worker.ready) or case.list_unhealthy_pods(worker):
+        return
+    outage = next((outage for outage in find_outages(case) if outage.symptom is symptom), None)
+    cited = outage.cite() if outage else citing.cite_metric(Query(SYMPTOM_QUERY, symptom.promql), health.describe())
+    callees = transitive_callees(build_request_graph(case), worker.ref) - {worker.ref}
+    dependencies = [case.by_ref[ref] for ref in sorted(callees & case.by_ref.keys())]
+    if any(_is_rival(case, finding, worker, dependencies, health) for finding in confident):
+        return
+    suspect = _find_failing_dependency(case, worker, dependencies, health)
+    if suspect or health.state is QueueState.BROKER_DOWN:
+        yield outage, _blame_dependency(worker, suspect, health, cited)
+    elif health.state is QueueState.STALLED or (health.state is QueueState.SLOWED and health.has_lost_consumers):
+        yield outage, _build_stall(worker, health, cited)
+    elif health.state is QueueState.OUTPACED:
+        yield outage, _build_overload(case, worker, health, cited)
+    elif health.state is QueueState.SLOWED:
+        advice = f"Find what slows {worker.short_ref}, starting with its dependencies"
+        yield outage, _build_backlog(worker, health, cited, "no change or rise in demand explains that", advice)
+    elif health.state is QueueState.CATCHING_UP:
+        yield outage, _build_backlog(worker, health, cited, "it is catching up", "Wait for the backlog to drain")
+
+
+def find_queue(case: Case, finding: Finding) -> QueueHealth | None:
+    """Return the alerted queue, if the finding is about a failure that no pod shows."""
+    symptom: Symptom | None = next((s for s in case.evidence.symptoms if s.queue and s.fingerprint), None)
+    has_failing_pods = any(map(case.list_unhealthy_pods, finding.list_workloads(case)))
+    return symptom.queue if symptom and not has_failing_pods else None
+
+
+def _is_rival(
+    case: Case, finding: Finding, worker: Workload, dependencies: Sequence[Workload], health: QueueHealth
+) -> bool:
+    """Return True if the finding locates the fault. A broker that still takes messages only lost one client."""
+    if finding.affected.isdisjoint(w.ref for w in (worker, *dependencies)):
+        return False
+    subject = case.by_ref.get(str(finding.object))
+    if subject and subject is not worker and detect_datastore(subject) in _BROKERS:
+        return health.state is QueueState.BROKER_DOWN or not subject.ready or bool(case.list_unhealthy_pods(subject))
+    if finding.cause is Cause.HPA_AT_MAXIMUM:
+        return health.state is QueueState.OUTPACED
+    return finding.cause not in _EFFECTS or (subject is not None and subject is not worker)
+
+
+def _find_failing_dependency(
+    case: Case, worker: Workload, dependencies: Sequence[Workload], health: QueueHealth
+) -> Workload | None:
+    """Return a dependency whose pods or requests fail, or that the worker's new errors name."""
+    if health.state.is_served:
+        return None
+    degraded = {outage.workload.ref for outage in list_outages(case)}
+    error = choose_error(case, frozenset({worker.ref}), min_score=0) if health.state.is_worker_failure else None
+    for dependency in dependencies:
+        if dependency.ref in degraded or case.list_unhealthy_pods(dependency) or not dependency.ready:
+            return dependency
+    for dependency in dependencies:
+        if detect_datastore(dependency) in _BROKERS:
+            if health.state is QueueState.BROKER_DOWN:
+                return dependency
+        elif error and re.search(rf"(?<![\w-]){re.escape(dependency.name)}(?![\w-])", error.message):
+            return dependency
+    return None
+
+
+def _blame_dependency(worker: Workload, dependency: Workload | None, health: QueueHealth, cited: Citation) -> Finding:
+    name = dependency.name if dependency else f"the broker of queue {health.queue}"
+    cause = f"its dependency {dependency.ref} fails or is slow" if dependency else "its broker or exporter may be down"
+    return Finding(
+        Cause.DEPENDENCY_SLOW if health.consumed_rate else Cause.DEPENDENCY_DOWN,
+        dependency.target if dependency else None,
+        estimate(Basis.OBSERVED, alternatives=1),
+        f"at {worker.ref}, {health.describe()}; {cause}",
+        (cited,),
+        facts={"dependency": name, "dependent": worker.name},
+        affected=frozenset(w.ref for w in (worker, dependency) if w),
+        explanation=cause,
+    )
+
+
+def _build_stall(worker: Workload, health: QueueHealth, cited: Citation) -> Finding:
+    lost = " but have lost consumers at the broker" if health.has_lost_consumers else ""
+    cause = f"its pods are ready{lost}, and no change explains that"
+    finding = build_workload_finding(
+        Cause.CONSUMER_STALLED,
+        worker,
+        worker.ready[:1],
+        confidence=estimate(Basis.OBSERVED, "baseline", health.has_lost_consumers, alternatives=1),
+        summary=f"at {worker.ref}, {health.describe()}; {cause}",
+        evidence=[cited],
+        facts={"unproven": "a restart interrupts the messages in progress, and does not help if a dependency hangs"},
+    )
+    return replace(finding, explanation=cause)
+
+
+def _build_backlog(worker: Workload, health: QueueHealth, cited: Citation, cause: str, advice: str) -> Finding:
+    finding = build_workload_finding(
+        Cause.MESSAGE_QUEUE_BACKLOG,
+        worker,
+        confidence=estimate(Basis.OBSERVED, "baseline", alternatives=1),
+        summary=f"at {worker.ref}, {health.describe()}; {cause}",
+        evidence=[cited],
+        facts={"dependency": worker.name, "remedy": Remedy(advice)},
+    )
+    return replace(finding, explanation=cause)
+
+
+def _build_overload(case: Case, worker: Workload, health: QueueHealth, cited: Citation) -> Finding:
+    """Suggest the replicas that would keep up, through the autoscaler. An HPA with an owner is left to that owner."""
+    current = desired_pods(worker.object)
+    factor = min(_MAX_SCALE_FACTOR, _HEADROOM * health.arrival_rate / (health.consumed_rate or health.usual_rate))
+    replicas, hpa = max(current + 1, ceil(current * factor)), _find_autoscaler(case, worker)
+    cause = f"demand exceeds the capacity of its {current} replica{'s' * (current != 1)}"
+    if hpa and (ownership := custom_owner(hpa)):
+        owner = ownership[0]
+        advice = f"Let {owner.kind} {owner.name} scale {worker.short_ref} to {replicas} replicas"
+        return _build_backlog(worker, health, cited, cause, advice)
+    finding = _build_backlog(worker, health, cited, cause, f"Run {replicas} replicas of {worker.short_ref}")
+    facts = {
+        "suggestedReplicas": str(replicas),
+        "missingReplicas": str(replicas - current),
+        "unproven": "the demand may be a passing burst, and more consumers add load to their dependencies",
+    }
+    if hpa:
+        facts["suggestedMaxReplicas"] = str(max(replicas, fields.integer(hpa, "spec", "maxReplicas") or 0))
+        finding = replace(finding, object=build_target_ref(hpa), affected=finding.affected | {reference(hpa)})
+    return replace(finding, facts={**finding.facts, **facts})
+
+
+def _find_autoscaler(case: Case, worker: Workload) -> Object | None:
+    for hpa in case.evidence.list_objects(kinds.HORIZONTAL_POD_AUTOSCALER):
+        if (scaled := case.topology.scale_target(hpa)) and reference(scaled) == worker.ref:
+            return hpa
+    return None

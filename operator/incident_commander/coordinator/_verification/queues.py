@@ -1,0 +1,33 @@
+"""Read the queues that judge a fix."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from datetime import datetime
+
+from incident_commander.api.incident import Incident
+from incident_commander.errors import MetricsUnavailable
+from incident_commander.evidence._service.pods import MEASURED_KINDS
+from incident_commander.evidence._symptoms.symptom import Symptom
+from incident_commander.evidence._workers.gather import may_be_about_queue, measure_queues
+from incident_commander.evidence._workers.health import QUEUE_FACT
+from incident_commander.ports import Cluster, Metrics
+
+
+def list_diagnosed_queues(incident: Incident) -> set[str]:
+    """Return the queues whose failure the diagnosis measured."""
+    return {hypothesis.facts[QUEUE_FACT] for hypothesis in incident.status.hypotheses if QUEUE_FACT in hypothesis.facts}
+
+
+async def read_queues(
+    cluster: Cluster, metrics: Metrics | None, incident: Incident, now: datetime, *, is_final: bool
+) -> list[Symptom]:
+    """Measure the target's queues: at every poll if an alert is about one, and else only before the verdict.
+
+    Raises ``ClusterError``.
+    """
+    target, alerts = incident.spec.target_ref, incident.spec.alerts
+    if metrics and target and target.kind in MEASURED_KINDS and (is_final or any(map(may_be_about_queue, alerts))):
+        with suppress(MetricsUnavailable):
+            return await measure_queues(cluster, metrics, target, alerts, now, list_diagnosed_queues(incident))
+    return []
