@@ -98,6 +98,8 @@ gateway:
   resources:
     requests: {cpu: 50m, memory: 160Mi}
     limits: {memory: 512Mi}
+  # -- Let the gateway list all ConfigMaps, so that a backlog alert reaches a worker whose queue is named only in one.
+  readConfigMaps: false
   # -- ServiceAccount annotations.
   serviceAccountAnnotations: {}
   service:

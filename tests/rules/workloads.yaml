@@ -176,7 +176,7 @@
     - 'redis_memory_used_bytes{namespace="shop",pod="cache-0",service="cache"} 99x60'
     - 'redis_memory_max_bytes{namespace="shop",pod="cache-0",service="cache"} 0x60'
 - alert: MessageQueueBacklog
-  labels: {namespace: shop, pod: mq-0, service: mq}
+  labels: {namespace: shop, pod: mq-0, service: mq, queue: orders}
   fires: ['rabbitmq_queue_messages_ready{namespace="shop",pod="mq-0",service="mq",queue="orders"} 20000x60']
   quiet: ['rabbitmq_queue_messages_ready{namespace="shop",pod="mq-0",service="mq",queue="orders"} 20x60']
 - alert: ContainerCPUThrottled

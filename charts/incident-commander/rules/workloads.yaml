@@ -329,8 +329,8 @@ groups:
           causes: CacheMemoryExhausted
       - alert: MessageQueueBacklog
         expr: |
-          sum by (namespace, pod, service) (rabbitmq_queue_messages_ready) > 10000
-          or sum by (namespace, pod, service) (kafka_consumergroup_lag) > 10000
+          sum by (namespace, pod, service, vhost, queue) (rabbitmq_queue_messages_ready) > 10000
+          or sum by (namespace, pod, service, consumergroup, topic) (kafka_consumergroup_lag) > 10000
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -10,8 +10,12 @@ import re
 from collections.abc import Iterable, Sequence
 
 from incident_commander.evidence import trace_queries
+from incident_commander.evidence._promql_syntax import Matcher, Selector
+from incident_commander.evidence._queues.catalogue import FAMILIES
 from incident_commander.evidence._requests.namespace import ERRORS, LATENCY, RATE, list_common_expressions
+from incident_commander.evidence._symptoms.tree import format_node
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.promql import METRIC_NAME
 from incident_commander.evidence.queries import RATE_WINDOW_SECONDS, equals, matches, sum_once
 from incident_commander.ports import Object, Query
 
@@ -19,15 +23,6 @@ MAX_QUERIED_NODES = 20
 """Maximum nodes included in node queries."""
 
 _BY_POD = "namespace, pod"
-
-_QUEUES: tuple[tuple[str, str], ...] = (
-    ("rabbitmq_queue_messages", "namespace, pod, queue"),
-    ("rabbitmq_detailed_queue_messages", "namespace, pod, queue"),
-    ("kafka_consumergroup_lag", "namespace, pod, consumergroup, topic"),
-    ("kafka_consumergroup_group_lag", "namespace, pod, group, topic"),
-)
-"""Backlog metrics and the labels that identify a queue. Exporters without those labels report a total."""
-
 
 _REPLICATION_LAG = (
     *("pg_replication_lag_seconds", "pg_replication_lag", "cnpg_pg_replication_lag"),
@@ -100,8 +95,16 @@ def request_errors(namespace: str) -> Query:
 
 
 def queue_messages(namespace: str) -> Query:
-    """Build the query for message backlog, per queue or per consumer group and topic."""
-    parts = [sum_once(by, f"{name}{{{equals('namespace', namespace)}}}") for name, by in _QUEUES]
+    """Build the query for message backlog, per queue or consumer group. Without those labels it is a total."""
+    parts = []
+    for family in FAMILIES:
+        if family.liveness:  # Redis reports the size of any key, which is a backlog only if a workload consumes it.
+            continue
+        waiting = family.backlog[0]
+        selector = Selector(
+            (Matcher(METRIC_NAME, "=", waiting.name), Matcher("namespace", "=", namespace), *waiting.matchers)
+        )
+        parts.append(sum_once(", ".join((_BY_POD, *family.labels)), f"{format_node(selector)} >= 0"))
     return Query("queue_messages", " or ".join(parts), {"namespace": namespace}, "messages")
 
 

@@ -12,6 +12,7 @@ import re
 from collections.abc import Mapping
 
 from incident_commander.api.meta import TargetRef
+from incident_commander.evidence._queues.catalogue import FAMILIES
 from incident_commander.evidence.exporter_labels import OBJECT_LABELS, find_exporter_labels
 from incident_commander.ports import Query
 
@@ -28,6 +29,7 @@ KINDS_WITH_PODS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "ReplicaS
 """Workloads whose pods have generated names."""
 
 _SCRAPE_LABELS = ("namespace", "pod", "container", "service")
+_QUEUE_LABELS = tuple(dict.fromkeys(label for family in FAMILIES for label in family.distinctive_labels))
 _GENERATED_POD_NAME = re.compile(r"(.+?)(-[bcdfghjklmnpqrstvwxz2456789]{6,10})?-[bcdfghjklmnpqrstvwxz2456789]{5}")
 
 IDENTIFYING_LABELS: tuple[str, ...] = (
@@ -197,8 +199,10 @@ def select_object_labels(labels: Mapping[str, str], target: TargetRef | None) ->
         if (is_named or is_own_pod) and target.kind != "DaemonSet":
             ignored.add("node")
     subject = {name: text for name, text in selected.items() if name not in ignored}
+    # Another queue of the same broker has another consumer.
+    queue = {name: labels[name] for name in _QUEUE_LABELS if labels.get(name) and "[REDACTED:" not in labels[name]}
     # If no label names an object, only the exporter distinguishes this alert from others of the same name.
-    return subject if subject.keys() - {"namespace"} else selected
+    return (subject if subject.keys() - {"namespace"} else selected) | queue
 
 
 def build_replacement_pattern(label: str, text: str, target: TargetRef | None) -> str:

@@ -13,6 +13,7 @@ from pydantic_core import to_json
 from incident_commander.api.kinds import ALL, CONFIG_MAP, EVENT, POD, SECRET, SERVICE, SERVICE_PROFILE, Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.consensus.canonical import compute_digest
+from incident_commander.evidence._queues.settings import summarise_queue_settings
 from incident_commander.evidence.addressing import (
     extract_address,
     extract_address_settings,
@@ -53,7 +54,8 @@ def trim(kind: Kind, obj: Object, services: Collection[str]) -> Object:
     retains its name, type and keys.
 
     A ConfigMap value that is an address or port is retained, since it shows a dependency. Any other value becomes a
-    digest, followed by its routes, ``set KEY=ADDRESS`` for each address and ``uses HOST`` for each Service.
+    digest, followed by its routes, ``set KEY=ADDRESS`` for each address, ``uses HOST`` for each Service and
+    ``queue KEY=NAME`` for each queue, consumer group or vhost.
     """
     if not isinstance(obj, CachedObject):
         return _trim(kind, obj, services)
@@ -189,8 +191,9 @@ def _summarise_value(key: str, value: Any, services: Collection[str]) -> str:
     if endpoint and endpoint == text:
         return text
     checksum = compute_digest(text.encode("utf-8", "replace").decode("utf-8"))
+    queues = summarise_queue_settings(str(key), text)
     if endpoint:
-        return f"{endpoint}\n{checksum}"
+        return "\n".join([endpoint, checksum, *queues])
     routed, assignments = extract_routes(text), extract_address_settings(text, services)
     if assignments and not any(line.startswith("path ") for line in routed):
         routed = []  # without paths, the setting names are more informative
@@ -198,7 +201,8 @@ def _summarise_value(key: str, value: Any, services: Collection[str]) -> str:
     others = (
         host for host in extract_servers(text, services) if not any(_mentions_host(line, host) for line in entries)
     )
-    return "\n".join([checksum, *extract_resolvers(key, text), *entries, *(f"uses {host}" for host in others)])
+    uses = (f"uses {host}" for host in others)
+    return "\n".join([checksum, *extract_resolvers(key, text), *entries, *uses, *queues])
 
 
 def _duplicates_route(route: str, setting: str) -> bool:

@@ -54,6 +54,10 @@ rules:
   - apiGroups: [incidentcommander.io]
     resources: [serviceprofiles]
     verbs: [list]
+  # KEDA's triggers name a worker's queues.
+  - apiGroups: [keda.sh]
+    resources: [scaledobjects]
+    verbs: [list]
   # Evidence: the network path from a client to a pod.
   - apiGroups: [networking.k8s.io]
     resources: [ingresses, networkpolicies]

@@ -67,6 +67,10 @@ rules:
   - apiGroups: [incidentcommander.io]
     resources: [serviceprofiles]
     verbs: [list]
+  # KEDA's triggers name a worker's queues.
+  - apiGroups: [keda.sh]
+    resources: [scaledobjects]
+    verbs: [list]
   # Facts that a diagnosis can cite.
   - apiGroups: [networking.k8s.io]
     resources: [ingresses, networkpolicies]

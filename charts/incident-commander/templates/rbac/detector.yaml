@@ -67,6 +67,10 @@ rules:
   - apiGroups: [incidentcommander.io]
     resources: [serviceprofiles]
     verbs: [list]
+  # KEDA's triggers name a worker's queues.
+  - apiGroups: [keda.sh]
+    resources: [scaledobjects]
+    verbs: [list]
   # The URLs that blackbox probes request.
   - apiGroups: [networking.k8s.io]
     resources: [ingresses]

@@ -9,6 +9,12 @@ metadata:
   labels:
     {{- include "incident-commander.labels" . | nindent 4 }}
 rules:
+  {{- if .Values.gateway.readConfigMaps }}
+  # Find the consumer of a queue that is named only in a ConfigMap.
+  - apiGroups: [""]
+    resources: [configmaps]
+    verbs: [list]
+  {{- end }}
   # Look up the pod, PVC, node or Service named in an alert, and its controller.
   - apiGroups: [""]
     resources: [namespaces, nodes, persistentvolumeclaims, pods, services]
@@ -41,10 +47,10 @@ rules:
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
-  # Targets of alerts about autoscaling.
+  # Targets of alerts about autoscaling, and the queues that their external metrics name.
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
-    verbs: [get]
+    verbs: [get, list]
   # Owners of pods, and targets of alerts about jobs.
   - apiGroups: [batch]
     resources: [cronjobs, jobs]
@@ -60,6 +66,14 @@ rules:
   # Find the namespace groups, within which alerts are forwarded.
   - apiGroups: [incidentcommander.io]
     resources: [remediationpolicies]
+    verbs: [list]
+  # A ServiceProfile can declare a queue's consumer.
+  - apiGroups: [incidentcommander.io]
+    resources: [serviceprofiles]
+    verbs: [list]
+  # KEDA's triggers name a worker's queues.
+  - apiGroups: [keda.sh]
+    resources: [scaledobjects]
     verbs: [list]
   # Resolve an Ingress or public host to its backends.
   - apiGroups: [networking.k8s.io]

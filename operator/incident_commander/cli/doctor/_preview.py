@@ -55,12 +55,13 @@ class PreviewPrinter:
         self._name_counts = Counter(name for _, name in {(w.kind, w.name) for w in preview.workloads})
 
     def print(self) -> None:
-        """Print the table, the blockers, the alerts, the request metrics and the warnings."""
+        """Print the table, the blockers, the alerts, the request metrics, the queues and the warnings."""
         self._print_heading(f"Response to an outage in namespace {self._preview.namespace}, if correctly diagnosed")
         self._print_table()
         self._print_blockers()
         self._print_alerts()
         self._print_request_metrics()
+        self._print_queues()
         self._console.print()
         for warning in self._preview.warnings:
             self._console.print(styled(f"warning: {warning}", "yellow"))
@@ -134,6 +135,20 @@ class PreviewPrinter:
         for (summary, problem), names in groups.items():
             self._print_line(f"{self._join_workloads(names)}: {summary}", 2)
             if problem:
+                self._print_line(f"→ {problem}", 4)
+
+    def _print_queues(self) -> None:
+        workers = {self._get_name(w): w.queues for w in self._preview.workloads if w.queues}
+        if workers:
+            self._print_heading("Queues")
+        for name, coverage in workers.items():
+            queues = (
+                f"{q.name} (known from {q.origin}; "
+                f"{q.family} backlog{' and consumption' * q.has_consumption} in {q.namespace})"
+                for q in coverage.queues
+            )
+            self._print_line(f"{name}: {', '.join(queues) or 'none'}", 2)
+            for problem in coverage.problems:
                 self._print_line(f"→ {problem}", 4)
 
     def _get_name(self, workload: WorkloadPreview) -> str:

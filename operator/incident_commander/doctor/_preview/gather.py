@@ -23,12 +23,15 @@ from incident_commander.api.statement import Severity
 from incident_commander.doctor._preview.coverage import Coverage, Subjects, read_coverage
 from incident_commander.doctor._preview.outages import OUTAGES
 from incident_commander.doctor._preview.prediction import Prediction, Response, predict
+from incident_commander.doctor._preview.queues import QueueCoverage, read_queue_coverage
 from incident_commander.doctor._preview.request_metrics import RequestCoverage, read_request_coverage
 from incident_commander.doctor._prometheus import PrometheusReader
 from incident_commander.doctor.detection import may_judge_releases
 from incident_commander.doctor.facts import Facts, Unread
 from incident_commander.doctor.inputs import find_env_value, read
 from incident_commander.errors import Forbidden, NotFound
+from incident_commander.evidence._namespace_groups import read_group_namespaces
+from incident_commander.evidence._queues.discovery import read_queue_objects
 from incident_commander.evidence._requests.discovery import read_objects
 from incident_commander.evidence._symptoms.tenancy import ADDRESSED_KINDS
 from incident_commander.evidence._workloads.rollouts import desired_pods
@@ -61,6 +64,7 @@ class WorkloadPreview:
     outages: Mapping[str, Prediction]
     alerts: Sequence[str] | None = None
     requests: RequestCoverage | None = None
+    queues: QueueCoverage | None = None
 
 
 @dataclass(slots=True)
@@ -103,6 +107,7 @@ async def preview_namespace(
     situations = await _read_situations(cluster, rulebook, preview)
     coverage = await _read_coverage(cluster, prometheus, situations, preview)
     requests = await _read_requests(cluster, prometheus, situations, preview)
+    queues = await _read_queues(cluster, prometheus, situations, preview)
     deployments = facts.list_objects(kinds.DEPLOYMENT)
     may_detect = isinstance(deployments, Unread) or "detector" in map(fields.name, deployments)
     workloads = [situation.target for situation in situations.values()]
@@ -120,7 +125,9 @@ async def preview_namespace(
             alerts.append(DetectedFailure.REGRESSION.value)  # It does not cover the previewed outages, which crash.
         for entry in _preview_workload(situation, rulebook, runbooks):
             outages = {name: _mark_missed(p) if is_missed else p for name, p in entry.outages.items()}
-            preview.workloads.append(replace(entry, alerts=alerts, outages=outages, requests=requests.get(key)))
+            preview.workloads.append(
+                replace(entry, alerts=alerts, outages=outages, requests=requests.get(key), queues=queues.get(key))
+            )
     return preview
 
 
@@ -210,6 +217,20 @@ async def _read_requests(
         result = await read(partial(read_request_coverage, prometheus, workloads, objects))
     if isinstance(result, Unread):
         preview.warnings.append(f"request metrics are unknown: {result.message}")
+        return {}
+    return dict(zip(situations, result, strict=True))
+
+
+async def _read_queues(
+    cluster: Cluster, prometheus: PrometheusReader | Unread, situations: Mapping[Key, Situation], preview: Preview
+) -> dict[Key, QueueCoverage | None]:
+    if isinstance(prometheus, Unread):
+        return {}  # The warning about request metrics has the reason.
+    workloads, objects = [s.target for s in situations.values()], await read_queue_objects(cluster, preview.namespace)
+    group = await read_group_namespaces(cluster, preview.namespace)
+    result = await read(partial(read_queue_coverage, prometheus, workloads, objects, group))
+    if isinstance(result, Unread):
+        preview.warnings.append(f"queue metrics are unknown: {result.message}")
         return {}
     return dict(zip(situations, result, strict=True))
 

@@ -16,7 +16,7 @@ from incident_commander._lazy import compile_lazily
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.service_profile import Queue, ServiceProfile, select_profile
-from incident_commander.evidence._queues.catalogue import CLIENT_METRICS, FAMILIES, System
+from incident_commander.evidence._queues.catalogue import CLIENT_METRICS, FAMILIES, System, find_families
 from incident_commander.evidence._queues.settings import (
     Address,
     Setting,
@@ -240,7 +240,7 @@ class Bindings:
         for autoscaler in self._list_autoscalers(kinds.HORIZONTAL_POD_AUTOSCALER, workload):
             for metric in fields.items(autoscaler, "spec", "metrics"):
                 labels = fields.strings(metric, "external", "metric", "selector", "matchLabels")
-                queue, group = read_queue_labels(fields.text(metric, "external", "metric", "name"), labels)
+                queue, group = _read_queue_labels(fields.text(metric, "external", "metric", "name"), labels)
                 if queue or group:
                     yield Binding(queue, Role.CONSUMES, Origin.HPA, group=group, brokers=brokers)
 
@@ -280,7 +280,7 @@ class Bindings:
             yield replace(base, strength=strength)  # Only its client metrics can name the queue.
 
     def _infer_role(self, workload: Object, signs: Sequence[str]) -> tuple[Role, Strength]:
-        """Infer the role of a workload from its name, command or image, or else from whether it receives requests."""
+        """Infer the role from the workload's name, command or image, or else from whether it receives requests."""
         for words in signs:
             if bool(_WORKER.search(words)) != bool(_PRODUCER.search(words)):
                 return Role.CONSUMES if _WORKER.search(words) else Role.PRODUCES, Strength.LIKELY
@@ -288,7 +288,7 @@ class Bindings:
         has_requests = any(
             not _MONITORING_PORT.search(f"{fields.name(service)} {fields.text(port, 'name')}")
             for service in services
-            if selects_template(service, workload)
+            if selects_template(service, workload) and fields.text(service, "spec", "clusterIP") != "None"
             for port in fields.items(service, "spec", "ports")
         )
         return Role.PRODUCES if has_requests else Role.CONSUMES, Strength.POSSIBLE
@@ -306,16 +306,10 @@ def select_consumers(claims: Iterable[tuple[_Key, Binding]]) -> list[_Key]:
     return list(dict.fromkeys(key for key, strength in consuming if strength is best))
 
 
-def read_queue_labels(metric: str, labels: Mapping[str, str]) -> tuple[str, str]:
+def _read_queue_labels(metric: str, labels: Mapping[str, str]) -> tuple[str, str]:
     """Return the queue and the consumer group in a series' labels. Generic labels need a metric of their family."""
-    for family in FAMILIES:
-        is_own = metric.partition("_")[0] == family.backlog[0].name.partition("_")[0]
-        queue, group = (
-            labels.get(label, "") if is_own or label not in ("name", "key", "group", "stream") else ""
-            for label in (family.queue_label, family.group_label)
-        )
-        if queue or group:
-            return queue, group
+    for family in find_families(metric) or (f for f in FAMILIES if not labels.keys().isdisjoint(f.distinctive_labels)):
+        return labels.get(family.queue_label, ""), labels.get(family.group_label, "")
     return "", ""
 
 

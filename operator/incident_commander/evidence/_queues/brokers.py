@@ -23,7 +23,7 @@ _DEFAULT_SPACES = ("/", "db0")
 def select_by_broker(found: Sequence[_Found], workload: Object, bindings: Bindings) -> list[QueueSource]:
     """Drop the sources of other brokers, then narrow the rest by each sign that favours some of them."""
     own = fields.namespace(workload)
-    remaining = [entry for entry in found if _is_possible(entry[0], own, bindings)]
+    remaining = [entry for entry in found if is_possible_source(entry[0], own, bindings)]
     signs: tuple[Callable[[_Found], bool], ...] = (
         lambda entry: bool(_compare_exporter(entry[0], bindings)),
         lambda entry: entry[0].namespace in _list_namespaces(entry[0]),
@@ -36,13 +36,16 @@ def select_by_broker(found: Sequence[_Found], workload: Object, bindings: Bindin
     return [source for source, _ in remaining]
 
 
-def _is_possible(source: QueueSource, own_namespace: str, bindings: Bindings) -> bool:
+def is_possible_source(source: QueueSource, own_namespace: str, bindings: Bindings) -> bool:
+    """Return False if the series are another broker's than the binding's. An empty namespace could be any."""
     declared, family = source.binding.declared, source.family
     if declared and (declared.namespace or declared.match_labels):
         return True
     spaces = {broker.space for broker in _list_brokers(source)}
     if spaces and all(spaces) and _get_space(source) not in ("", *spaces):
         return False
+    if not source.namespace:
+        return True
     if (is_same := _compare_exporter(source, bindings)) is not None:
         return is_same
     homes = _list_namespaces(source)

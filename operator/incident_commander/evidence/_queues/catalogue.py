@@ -74,6 +74,8 @@ class Family:
     dead_lettered: tuple[Terms, ...] = ()
     consumers: Metric | None = None
     oldest: Metric | None = None
+    related: tuple[str, ...] = ()
+    """Other metrics of the backlog or its consumption, which alerts use."""
     group_label: str = ""
     """Names the consumer group. Each group has its own backlog."""
     space_label: str = ""
@@ -93,6 +95,13 @@ class Family:
     def labels(self) -> tuple[str, ...]:
         """The labels that identify a backlog within a broker."""
         return tuple(filter(None, (self.space_label, self.queue_label, self.group_label)))
+
+    @property
+    def distinctive_labels(self) -> tuple[str, ...]:
+        """The labels that name a queue or a consumer group whichever metric has them."""
+        return tuple(
+            name for name in (self.queue_label, self.group_label) if "queue" in name.lower() or "consumer" in name
+        )
 
 
 def _count(*names: str) -> Terms:
@@ -116,6 +125,14 @@ def _iter_rabbitmq() -> Iterator[Family]:
             ),
             consumers=Metric(f"{prefix}queue_consumers"),
             oldest=Metric(f"{prefix}queue_head_message_timestamp", Shape.TIMESTAMP),
+            related=tuple(
+                prefix + end
+                for end in (
+                    *("queue_messages_ready", "queue_messages_unacked", "queue_messages_unacknowledged"),
+                    *("queue_messages_redelivered_total", "channel_messages_redelivered_total"),
+                    *("queue_consumer_utilisation", "queue_consumer_capacity"),
+                )
+            ),
             space_label="vhost",
             exporter=Exporter.BROKER,
         )
@@ -154,6 +171,7 @@ def _iter_nats() -> Iterator[Family]:
             tuple(Metric(f"{prefix}_consumer_num_{state}", matchers=leader) for state in ("pending", "ack_pending")),
             consumed=((Metric(f"{prefix}_consumer_ack_floor_stream_seq", Shape.OFFSET, matchers=leader),),),
             produced=((Metric(f"{prefix}_stream_last_seq", Shape.OFFSET, {"consumer_name": ""}),),),
+            related=(f"{prefix}_consumer_num_redelivered",),
             group_label="consumer_name",
             space_label="account",
         )
@@ -171,6 +189,7 @@ FAMILIES = (
         produced=(_count("celery_task_sent_total"),),
         dead_lettered=(_count("celery_task_failed_total", "celery_task_rejected_total"),),
         consumers=Metric("celery_active_worker_count"),
+        related=("celery_active_consumer_count", "celery_active_process_count", "celery_task_retried_total"),
         default_queue="celery",
     ),
     Family(
@@ -206,6 +225,7 @@ FAMILIES = (
         consumed=((Metric("kafka_consumergroup_current_offset", Shape.OFFSET),),),
         produced=((Metric("kafka_topic_partition_current_offset", Shape.OFFSET, {"consumergroup": ""}),),),
         consumers=Metric("kafka_consumergroup_members", renamed={"topic": ""}),
+        related=("kafka_consumergroup_lag_sum", "kafka_consumergroup_current_offset_sum"),
         group_label="consumergroup",
         partition_label="partition",
     ),
@@ -217,6 +237,7 @@ FAMILIES = (
         (Metric("kafka_consumergroup_group_lag"),),
         consumed=((Metric("kafka_consumergroup_group_offset", Shape.OFFSET),),),
         produced=((Metric("kafka_partition_latest_offset", Shape.OFFSET, {"group": ""}),),),
+        related=("kafka_consumergroup_group_max_lag", "kafka_consumergroup_group_lag_seconds"),
         group_label="group",
         partition_label="partition",
     ),
@@ -243,6 +264,17 @@ FAMILIES = (
         liveness="redis_up",
     ),
 )
+
+
+def find_families(metric: str) -> list[Family]:
+    """Return the families in which a metric measures a backlog or its consumption, rather than the broker."""
+    families = []
+    for family in FAMILIES:
+        counts = (member for terms in (*family.consumed, *family.dead_lettered) for member in terms)
+        names = {member.name for member in (*family.backlog, *counts, family.consumers, family.oldest) if member}
+        if metric in names or metric in family.related:
+            families.append(family)
+    return families
 
 
 @dataclass(frozen=True, slots=True)

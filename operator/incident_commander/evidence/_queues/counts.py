@@ -7,6 +7,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
+from itertools import pairwise
 
 from incident_commander.errors import QueryRefused
 from incident_commander.evidence._promql_syntax import Matcher, Selector
@@ -133,11 +134,10 @@ def _format(matchers: Matchers) -> str:
 def build_intervals(source: QueueSource, results: Sequence[Series], step_seconds: int) -> list[QueueInterval]:
     """Convert the result of ``build_queue_query``. There is one interval for each step with a backlog."""
     family, parts = source.family, _merge_parts(source.family, results)
-    last_counted = max(parts["continued"], default=0) if family.consumed else 0
     intervals: list[QueueInterval] = []
     for at in sorted(parts["backlog"]):
-        if at in parts["previous"] and at not in parts["continued"] and at < last_counted:
-            continue  # Only a duplicate scrape, whose counters are not followed, falls in this step.
+        if at in parts["previous"] and at not in parts["continued"] and family.consumed:
+            continue  # The counters of this step's scrape are duplicates, or have just been relabelled.
         scraped = math.ceil(parts["previous"].get(at, 0) / step_seconds) * step_seconds
         since = intervals[-1].end if intervals else scraped
         backlog = parts["backlog"][at] + sum(parts[f"in_progress/{m.name}"].get(at, 0) for m in family.backlog[1:])
@@ -176,10 +176,22 @@ def _merge_parts(family: Family, results: Sequence[Series]) -> Mapping[str, _Poi
     for scrapes in processes.values():
         # After a monitoring outage or a relabelling, series look new but hold the totals of a lifetime.
         continued = {key: {at: row for at, row in rows.items() if "continued" in row} for key, rows in scrapes.items()}
-        for at, row in deduplicate_scrapes(continued).items():
+        for at, row in _follow_one_scrape(continued).items():
             for name, value in row.items():
                 parts[name][at] = parts[name].get(at, 0.0) + value
     return parts
+
+
+def _follow_one_scrape(scrapes: Mapping[tuple[str, ...], Scrape]) -> Scrape:
+    """Deduplicate the scrapes. Another scrape's step right next to the followed one's repeats its messages."""
+    followed = scrapes[min(scrapes, key=lambda key: (-len(scrapes[key]), key))]
+    times = sorted(followed)
+    period = min((later - earlier for earlier, later in pairwise(times)), default=0)
+    return {
+        at: row
+        for at, row in deduplicate_scrapes(scrapes).items()
+        if not times or at in followed or not times[0] - period < at < times[-1] + period
+    }
 
 
 def _count(

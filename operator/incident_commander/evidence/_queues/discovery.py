@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
 
+from incident_commander.api import kinds
 from incident_commander.errors import Forbidden, NotFound, NotRecorded
 from incident_commander.evidence._promql_syntax import Matcher, PromQLError, Selector
 from incident_commander.evidence._queues.bindings import (
@@ -27,6 +28,7 @@ from incident_commander.evidence._requests.names import match_any
 from incident_commander.evidence._symptoms import tree
 from incident_commander.evidence._symptoms.tenancy import CLUSTER_LABELS, find_mixed_clusters
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.mounts import get_sources
 from incident_commander.evidence.promql import METRIC_NAME
 from incident_commander.evidence.queries import pod_pattern
 from incident_commander.ports import Cluster, Metrics, Object, Query
@@ -37,6 +39,8 @@ _LOOKBACK_SECONDS = 3600
 _MAX_BINDINGS = 16
 
 _Labels = Mapping[str, str]
+_ListSeries = Callable[[str], Awaitable[Sequence[_Labels]]]
+"""Returns the labels of an instant query's results."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,7 +58,8 @@ async def read_queue_objects(cluster: Cluster, namespace: str) -> list[Object]:
         with suppress(Forbidden, NotFound, NotRecorded):
             listed = await cluster.list(kind, namespace) if await cluster.offers(kind) else []
             objects += (obj if "kind" in obj else kind.body(**obj) for obj in listed)
-    return objects
+    used = {name for obj in objects if "template" in fields.mapping(obj, "spec") for _, name in get_sources(obj)}
+    return [obj for obj in objects if obj["kind"] != kinds.CONFIG_MAP.kind or fields.name(obj) in used]
 
 
 async def discover_queues(
@@ -65,17 +70,21 @@ async def discover_queues(
     ``objects`` are those of ``read_queue_objects``. Only exporters in the workload's namespace and in ``namespaces``
     are read. Sends no query without a sign of a queue, and usually one. Raises ``MetricsUnavailable``.
     """
-    return list((await survey_queues(metrics, workload, Bindings(objects), at, namespaces)).sources)
+
+    async def list_series(promql: str) -> list[_Labels]:
+        return [series.labels for series in await metrics.query(Query(QUEUE_SOURCES, promql), at)]
+
+    return list((await survey_queues(list_series, workload, Bindings(objects), namespaces)).sources)
 
 
 async def survey_queues(
-    metrics: Metrics, workload: Object, bindings: Bindings, at: datetime, namespaces: Collection[str]
+    list_series: _ListSeries, workload: Object, bindings: Bindings, namespaces: Collection[str]
 ) -> QueueSurvey:
     """Return the result of ``discover_queues``, and why a queue is missing from it."""
     consumed = [binding for binding in bindings.list_for(workload) if binding.role is Role.CONSUMES][:_MAX_BINDINGS]
     if not consumed:
         return QueueSurvey()
-    search = _Search(metrics, workload, bindings, at, frozenset({fields.namespace(workload), *namespaces}))
+    search = _Search(list_series, workload, bindings, frozenset({fields.namespace(workload), *namespaces}))
     survey = await search.run([binding for binding in consumed if binding.queue or binding.group])
     if survey.sources or consumed[0].origin is not Origin.SETTINGS:
         return survey
@@ -88,10 +97,9 @@ async def survey_queues(
 
 @dataclass(frozen=True, slots=True)
 class _Search:
-    metrics: Metrics
+    query: _ListSeries
     workload: Object
     bindings: Bindings
-    at: datetime
     namespaces: frozenset[str]
 
     async def run(self, consumed: Sequence[Binding]) -> QueueSurvey:
@@ -129,16 +137,14 @@ class _Search:
     def _match_namespaces(self) -> Matcher:
         return Matcher("namespace", "=~", match_any(self.namespaces))
 
-    async def _list_series(self, selectors: Iterable[tuple[tuple[Matcher, ...], Iterable[str]]]) -> list[_Labels]:
+    async def _list_series(self, selectors: Iterable[tuple[tuple[Matcher, ...], Iterable[str]]]) -> Sequence[_Labels]:
         """Return the recent series of the selectors, reduced to their exporter and the given labels."""
         parts = []
         for matchers, labels in selectors:
             by = {METRIC_NAME, "namespace", "pod", "instance", "job", "service", *CLUSTER_LABELS, *labels} - {""}
             recent = f"last_over_time({tree.format_node(Selector(matchers))}[{_LOOKBACK_SECONDS}s])"
             parts.append(f"count by ({tree.format_names(*sorted(by))}) ({recent})")
-        if not parts:
-            return []
-        return [series.labels for series in await self.metrics.query(Query(QUEUE_SOURCES, " or ".join(parts)), self.at)]
+        return await self.query(" or ".join(parts)) if parts else []
 
     def _iter_selectors(self, consumed: Sequence[Binding]) -> Iterator[tuple[tuple[Matcher, ...], set[str]]]:
         """Yield one selector for each label that could hold a binding's name."""

@@ -68,6 +68,8 @@ def list_queue_names(setting: Setting) -> list[str]:
     if url := _SQS_URL.fullmatch(setting.value):
         return [url[1]]
     words = setting.words
+    if words.endswith("key") and not re.fullmatch(r"[a-z:_.{},-]+", setting.value):
+        return []  # It may be an access key rather than a key in Redis.
     return parse_names(setting.value) if _QUEUE_KEY.search(words) or _DIRECTED_KEY.search(words) else []
 
 
@@ -160,7 +162,8 @@ def _parse_entry(key: str, text: str) -> list[Setting]:
         settings = [Setting(key, text.strip())]
     elif any(line.startswith("sha256:") for line in lines[:2]):
         pairs = (line.split()[1].partition("=") for line in lines if re.match(rf"({_SUMMARY_PREFIX}|set )\S", line))
-        settings = [Setting(key, lines[0]), *(Setting(name, value) for name, _, value in pairs)]
+        latest = {key: lines[0]} | {name: value for name, _, value in pairs}
+        settings = [Setting(*pair) for pair in latest.items()]
     elif len(text) <= _MAX_FILE_LENGTH and _FILE_HINT.search(text):
         settings = [Setting(name, value[:_MAX_VALUE_LENGTH]) for name, value in iter_values(parse_document(text))]
     else:

@@ -11,9 +11,11 @@ from datetime import timedelta
 from incident_commander.api import kinds
 from incident_commander.api.incident import Alert
 from incident_commander.api.names import DNS_LABEL
+from incident_commander.gateway.alerts._consumers import ConsumerFinder
 from incident_commander.gateway.alerts._directory import Directory
 from incident_commander.gateway.alerts.targets import TargetFinder
 from incident_commander.gateway.settings import GatewaySettings
+from incident_commander.intake._subjects.backlogs import build_subject, read_backlog
 from incident_commander.intake._subjects.hosts import is_ip_address, parse_location
 from incident_commander.intake._subjects.origin import is_certainly_foreign, list_differences
 from incident_commander.intake._subjects.readings import Form, Rank, Readings, is_from_platform, list_readings
@@ -46,8 +48,16 @@ class Route:
 class Router:
     """Reads the object that the labels name, and searches the index if they have a better reading or it is missing."""
 
-    def __init__(self, targets: TargetFinder, directory: Directory, clock: Clock, settings: GatewaySettings) -> None:
+    def __init__(
+        self,
+        targets: TargetFinder,
+        directory: Directory,
+        consumers: ConsumerFinder,
+        clock: Clock,
+        settings: GatewaySettings,
+    ) -> None:
         self._targets, self._directory, self._clock, self._settings = targets, directory, clock, settings
+        self._consumers = consumers
         self._other_clusters: TTLCache[tuple[tuple[str, str], ...], bool] = TTLCache(clock.now, _MAX_OTHER_CLUSTERS)
 
     async def route(self, alerts: Sequence[Alert], permits: Permission) -> list[Route | IgnoreReason]:
@@ -65,6 +75,8 @@ class Router:
         candidates = find_alert_targets(alert)
         if reason is IgnoreReason.OTHER_CLUSTER:
             return await self._route_foreign(alert, candidates, permits) or reason
+        if (traced := await self._trace_backlog(alert, permits)) is not None:
+            return traced
         lane = None
         if is_unevaluated(alert) or _is_named_directly(alert, candidates):
             lane = await self._find_labelled_lane(alert, candidates, permits)
@@ -97,9 +109,24 @@ class Router:
             return None
         return Route(record_target(alert, lane.target, explanation) if explanation else alert, lane)
 
+    async def _trace_backlog(self, alert: Alert, permits: Permission) -> Route | None:
+        """Route an alert about a backlog to its consumer. Return None for other alerts, or if none is known."""
+        if is_unevaluated(alert) or (backlog := read_backlog(alert)) is None:
+            return None
+        if (recorded := await self._find_recorded(alert, permits)) is not None:
+            return recorded
+        if backlog.namespace and not (await self._is_usable(backlog.namespace) and await permits(backlog.namespace)):
+            return None
+        consumers = await self._consumers.find(backlog)
+        if not consumers or not all([await permits(name) for name in sorted({key.namespace for key in consumers})]):
+            return None
+        return await self._route_to(build_subject(backlog, consumers), alert, permits)
+
     async def _infer(self, alert: Alert, permits: Permission) -> Route | None:
-        """Route by the index. A subject in a namespace that is closed to the sender is neither used nor revealed."""
-        subject = await self._find_subject(alert)
+        return await self._route_to(await self._find_subject(alert), alert, permits)
+
+    async def _route_to(self, subject: Subject | None, alert: Alert, permits: Permission) -> Route | None:
+        """Route to a subject. One in a namespace that is closed to the sender is neither used nor revealed."""
         if subject is None or (subject.namespace and not await self._is_usable(subject.namespace)):
             return None
         namespace = subject.namespace or self._settings.operator_namespace

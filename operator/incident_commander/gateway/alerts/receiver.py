@@ -12,6 +12,7 @@ from incident_commander.api.detection import is_detected
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.kinds import SERVICE
 from incident_commander.gateway.alerts import request_log
+from incident_commander.gateway.alerts._consumers import ConsumerFinder
 from incident_commander.gateway.alerts._directory import Directory
 from incident_commander.gateway.alerts._forwarder import Forwarder
 from incident_commander.gateway.alerts._routing import Route, Router
@@ -59,7 +60,9 @@ class Receiver:
         self._reviewer = reviewer
         self._metrics = metrics
         self._targets = TargetFinder(cluster, clock, storms, slots, settings)
-        self._router = Router(self._targets, Directory(cluster, clock, slots), clock, settings)
+        directory = Directory(cluster, clock, slots)
+        consumers = ConsumerFinder(cluster, clock, slots, directory)
+        self._router = Router(self._targets, directory, consumers, clock, settings)
         self._backends = BackendFinder(cluster, clock, slots)
         self._committer = Committer(cluster, clock, storms, slots, metrics, self._targets.present)
         self._lanes = Lanes(self._committer.commit, clock, metrics)

@@ -12,6 +12,7 @@ from collections.abc import Iterable, Mapping
 from functools import cached_property
 
 from incident_commander.api import kinds
+from incident_commander.evidence._queues.bindings import list_bindings
 from incident_commander.evidence.kube import fields
 from incident_commander.intake._subjects import summaries
 from incident_commander.intake._subjects.hosts import Location
@@ -40,6 +41,7 @@ class ClusterIndex:
         self._aliases: dict[str, list[Key]] = defaultdict(list)
         self._upstreams: dict[str, list[Key]] = defaultdict(list)
         self._groups: dict[str, list[Key]] = defaultdict(list)
+        self._queue_namespaces: dict[str, set[str]] = defaultdict(set)
         self._addresses: dict[str, list[Key]] = defaultdict(list)
         self._pod_labels: dict[tuple[str, str, str], list[Key]] = defaultdict(list)
         self._selectors: dict[Key, Mapping[str, str]] = {}
@@ -91,6 +93,8 @@ class ClusterIndex:
         else:
             for group in summaries.list_consumer_groups(workload):
                 self._groups[group].append(key)
+            for binding in list_bindings(workload, ()):
+                self._queue_namespaces[binding.queue or binding.group].add(key.namespace)
 
     def list_backends(self, key: Key) -> set[Key]:
         """Return the workloads that a Service selects, without those scaled to zero if another one runs."""
@@ -134,6 +138,10 @@ class ClusterIndex:
     def find_consumers(self, group: str, namespace: str) -> set[Key]:
         """Return the workloads that are configured with a consumer group."""
         return _within(self._groups.get(group, ()), namespace)
+
+    def list_queue_namespaces(self, names: Iterable[str]) -> set[str]:
+        """Return the namespaces in which a workload's own settings name one of these queues or consumer groups."""
+        return {namespace for name in names if name for namespace in self._queue_namespaces.get(name, ())}
 
     def find_host(self, location: Location, namespace: str) -> set[Key]:
         """Look up a public host, or a Service's address or DNS name as a pod in ``namespace`` would resolve it."""

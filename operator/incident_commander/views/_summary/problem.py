@@ -12,6 +12,8 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Hypothesis
 from incident_commander.api.stored_text import read_brief
 from incident_commander.history.reports.verdicts import get_applied_attempt, get_outage_end, has_changes, is_mitigated
+from incident_commander.intake._subjects.backlogs import read_backlog
+from incident_commander.intake._subjects.record import RESOLVED_BY
 from incident_commander.views._summary.subject import Subject
 
 _ROUTING_KINDS = frozenset({"Service", "Ingress"})
@@ -77,8 +79,9 @@ def _describe_alert(incident: Incident) -> str:
 def _describe_impact(incident: Incident, *, is_measured: bool) -> str:
     """Describe the impact at the time of diagnosis. If the symptom ``is_measured``, omit that the pods are ready."""
     status, target = incident.status, incident.spec.target_ref
-    if target is None:
-        return ""
+    if target is None:  # The resolution of a backlog alert names the workloads that may consume the queue.
+        backlogs = (alert for alert in incident.spec.alerts if read_backlog(alert))
+        return next((alert.annotations.get(RESOLVED_BY, "") for alert in backlogs), "")
     suspect, is_workload = find_suspect(status.hypotheses), target.kind in _WORKLOAD_KINDS
     if suspect and target.kind in ("Job", "CronJob") and get_applied_attempt(incident) is None:
         return "the job does not complete, so its results may be missing or out of date"
