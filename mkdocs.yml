@@ -71,6 +71,7 @@ nav:
           - reference/evidence.md
           - reference/recordings.md
           - reference/errors-and-latency.md
+          - reference/dependency-graph.md
           - reference/cascades.md
           - reference/holds.md
           - reference/changes.md

@@ -22,7 +22,7 @@ from incident_agents.diagnosis.topology.calls import build_call_graph, transitiv
 from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
-from incident_commander.evidence._graph.edges import CONFIGURED_CALLS
+from incident_commander.evidence._graph.edges import CONFIGURED_CALLS, REQUEST_PATHS, EdgeSource
 from incident_commander.evidence._workloads.changes import ChangeKind
 from incident_commander.evidence._workloads.shared_changes import ServiceKey, SharedChange, withhold_values
 from incident_commander.evidence.collect.gatherer import gather
@@ -33,6 +33,7 @@ from incident_commander.evidence.remote_services import resolve_remote_service
 from incident_commander.ports import ChangeHistory, Clock, Cluster
 
 _MAX_NAMESPACES, _MAX_HOPS = 6, 3
+_MEASURED_CALLS = replace(REQUEST_PATHS, sources=frozenset({EdgeSource.METRICS, EdgeSource.TRACES}))
 _KINDS = (
     *LONG_RUNNING_KINDS,
     kinds.ROLLOUT,
@@ -95,9 +96,15 @@ def list_path_workloads(case: Case) -> list[Workload]:
 
 
 def list_called_services(case: Case, workload: Workload) -> list[ServiceKey]:
-    """Return the Services that a workload is configured to call, with each ExternalName alias resolved."""
+    """Return the Services that a workload is configured to call, and those of its group that it is measured to call.
+
+    Each ExternalName alias is resolved.
+    """
     services: set[ServiceKey] = set()
-    for edge in get_dependency_graph(case).select(CONFIGURED_CALLS).list_edges_from(workload.ref):
+    graph, group = get_dependency_graph(case), case.evidence.group_namespaces - {workload.namespace}
+    measured = graph.select(_MEASURED_CALLS).list_edges_from(workload.ref) if group else ()
+    remote = (edge for edge in measured if edge.address.split("/")[1] in group)
+    for edge in (*graph.select(CONFIGURED_CALLS).list_edges_from(workload.ref), *remote):
         kind, _, key = edge.address.partition("/")
         namespace, _, name = key.partition("/")
         if kind == kinds.SERVICE.kind:

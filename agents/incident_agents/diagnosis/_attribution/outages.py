@@ -9,20 +9,18 @@ from dataclasses import dataclass
 from incident_agents.diagnosis.case import Case, cached_per_case, group_by
 from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
 from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts, is_firing
-from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees, transitive_callers
-from incident_agents.diagnosis.topology.stores import find_service_backend
+from incident_agents.diagnosis.topology._dependencies import map_dependencies
+from incident_agents.diagnosis.topology.calls import transitive_callees, transitive_callers
 from incident_agents.diagnosis.workload import Workload
-from incident_commander.api import kinds
 from incident_commander.api._forwarding import find_group_copy, get_origin_namespace
 from incident_commander.api.incident import Alert
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
-from incident_commander.evidence._symptoms.calls import iter_implied_calls
+from incident_commander.evidence._graph.edges import REQUEST_PATHS
 from incident_commander.evidence._symptoms.reader import POD_LABELS, SYMPTOM_QUERY
 from incident_commander.evidence._symptoms.steps import Step
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.evidence._symptoms.unalerted import estimate_failures, is_failure
-from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.series import inline
 from incident_commander.ports import Query
@@ -173,15 +171,9 @@ def _group_outages(case: Case, readings: Sequence[Reading], candidates: Iterable
             yield Outage(main.symptom, main.symptom.step, workload, path, [main, *stepped], steady, others, copy)
 
 
-@cached_per_case
 def build_request_graph(case: Case) -> dict[str, frozenset[str]]:
-    """Extend the call graph by the calls that client settings and proxies' series imply."""
-    graph = dict(build_call_graph(case))
-    services = {reference(service): service for service in case.evidence.list_objects(kinds.SERVICE)}
-    for edge in iter_implied_calls(case.evidence):
-        if edge.source in graph and (backend := find_service_backend(case, services[edge.target])):
-            graph[edge.source] |= {backend.ref} - {edge.source}
-    return graph
+    """Map each workload to those that it calls, including the calls that client settings and proxies' series imply."""
+    return map_dependencies(case, REQUEST_PATHS)
 
 
 @cached_per_case

@@ -23,12 +23,13 @@ _STORE = "Store"
 
 def find_declared_edges(inventory: Inventory) -> Iterator[Edge]:
     """Yield an edge from each selected workload to each of its profiles' dependencies."""
-    for obj in inventory.topology.list_objects(kinds.SERVICE_PROFILE):
-        if (profile := _parse_profile(obj)) is None:
-            continue
-        for workload in inventory.workloads:
-            top = inventory.topology.top(workload)
-            if _selects(profile, workload) or (top is not workload and _selects(profile, top)):
+    stored = inventory.topology.list_objects(kinds.SERVICE_PROFILE)
+    profiles = [(obj, profile) for obj in stored if (profile := _parse_profile(obj)) is not None]
+    for workload in inventory.workloads if profiles else ():
+        lineage = inventory.topology.chain(workload)  # A CronJob's profile applies to its Jobs.
+        subjects = [(build_target_ref(obj), fields.strings(obj, "metadata", "labels")) for obj in lineage]
+        for obj, profile in profiles:
+            if any(select_profile(ref, labels, [profile]) for ref, labels in subjects):
                 for n, dependency in enumerate(profile.spec.dependencies or ()):
                     yield from _build_edges(inventory, workload, dependency, obj, f"spec.dependencies[{n}].name")
 
@@ -58,11 +59,6 @@ def _build_edges(
         yield from (edge for edge in calls if edge.target != origin)
     elif name:
         yield Edge(origin, f"Service/{other}/{name}", EdgeKind.CALLS, EdgeSource.PROFILE, cite)
-
-
-def _selects(profile: ServiceProfile, workload: Object) -> bool:
-    labels = fields.strings(workload, "metadata", "labels")
-    return select_profile(build_target_ref(workload), labels, [profile]) is not None
 
 
 @cached_per_version

@@ -84,9 +84,10 @@ def build_call_query(namespace: str, group: Collection[str] = ()) -> Query:
 
 def find_measured_calls(inventory: Inventory, evidence: Evidence) -> Iterator[Edge]:
     """Yield the calls in the result of ``build_call_query``, and in other series whose labels name both ends."""
-    yield from _find_recorded_calls(inventory, evidence.series)
-    result = evidence.metrics.get(OBSERVED_CALLS)
-    for series in result.series if result is not None else ():
+    others, result = dict(evidence.series), evidence.metrics.get(OBSERVED_CALLS)
+    replayed = others.pop(OBSERVED_CALLS, ())
+    yield from _find_recorded_calls(inventory, others)
+    for series in result.series if result is not None else replayed:
         labels = series.labels
         row = next((r for r in CALL_METRICS if all(map(labels.get, filter(None, (*r.caller, *r.callee))))), None)
         if row is not None:

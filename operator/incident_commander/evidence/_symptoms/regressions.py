@@ -19,6 +19,7 @@ from incident_commander.api._forwarding import get_origin_namespace
 from incident_commander.api.detection import REQUEST_SIGNAL_LABEL, REQUEST_SOURCE_LABEL, is_regression
 from incident_commander.api.incident import Alert
 from incident_commander.errors import NotFound, QueryRefused
+from incident_commander.evidence._graph.build import select_configured_calls
 from incident_commander.evidence._promql_syntax import Matcher, parse
 from incident_commander.evidence._requests.catalogue import Shape
 from incident_commander.evidence._requests.counts import Interval, read_counts
@@ -31,7 +32,6 @@ from incident_commander.evidence._symptoms.reader import SymptomReader
 from incident_commander.evidence._symptoms.signals import Condition, shorten_ranges
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.evidence._symptoms.unalerted import SIGNALS
-from incident_commander.evidence.dependencies import iter_calls
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.owners import Objects
@@ -139,7 +139,7 @@ def build_condition(source: Source, signal: RequestSignal) -> Condition:
 
 def list_peers(objects: Objects, namespace: str, target: str) -> list[Object]:
     """Return the namespace's workloads, starting with those that the target calls and then the latest released."""
-    callees = {link.cause for link in iter_calls(objects, Topology(objects)) if link.effect == target}
+    callees = set(select_configured_calls(Topology(objects)).list_callees(target, is_direct=True))
     local = [w for k in LONG_RUNNING_KINDS for w in objects.get(k.resource, ()) if fields.namespace(w) == namespace]
     local.sort(key=lambda w: fields.text(fields.condition(w, "Progressing"), "lastUpdateTime"), reverse=True)
     return sorted(local, key=lambda workload: reference(workload) not in callees)

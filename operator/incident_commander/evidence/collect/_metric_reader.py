@@ -13,6 +13,7 @@ from incident_commander.api.detection import is_regression
 from incident_commander.api.incident import Alert
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.stored_text import NO_PROMETHEUS
+from incident_commander.evidence._graph.telemetry import OBSERVED_CALLS, build_call_query
 from incident_commander.evidence._requests.namespace import read_other_sources
 from incident_commander.evidence._symptoms.gather import measure_symptoms
 from incident_commander.evidence._symptoms.regressions import (
@@ -91,6 +92,7 @@ class MetricReader:
                 for query in build_namespace_queries(live_namespace, self._nodes_in_use(live_namespace))
             }
             ranges |= build_gauge_queries(alerts, live_namespace, ranges.values())
+            instants[OBSERVED_CALLS] = build_call_query(live_namespace, self._reader.group_namespaces)
         others: dict[str, list[Series]] = {}
         await asyncio.gather(
             self._read_other_requests(live_namespace if cluster_context else None, others),
