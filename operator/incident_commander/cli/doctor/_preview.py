@@ -13,6 +13,7 @@ from rich.padding import Padding
 from rich.table import Table
 
 from incident_commander.cli.render.text import styled
+from incident_commander.doctor._preview.dependencies import DependencySummary
 from incident_commander.doctor._preview.gather import Preview, WorkloadPreview
 from incident_commander.doctor._preview.outages import OUTAGES
 from incident_commander.doctor._preview.prediction import Response
@@ -55,13 +56,14 @@ class PreviewPrinter:
         self._name_counts = Counter(name for _, name in {(w.kind, w.name) for w in preview.workloads})
 
     def print(self) -> None:
-        """Print the table, the blockers, the alerts, the request metrics, the queues and the warnings."""
+        """Print the table, the blockers, the alerts, the metrics, the dependencies and the warnings."""
         self._print_heading(f"Response to an outage in namespace {self._preview.namespace}, if correctly diagnosed")
         self._print_table()
         self._print_blockers()
         self._print_alerts()
         self._print_request_metrics()
         self._print_queues()
+        self._print_dependencies()
         self._console.print()
         for warning in self._preview.warnings:
             self._console.print(styled(f"warning: {warning}", "yellow"))
@@ -150,6 +152,23 @@ class PreviewPrinter:
             self._print_line(f"{name}: {', '.join(queues) or 'none'}", 2)
             for problem in coverage.problems:
                 self._print_line(f"→ {problem}", 4)
+
+    def _print_dependencies(self) -> None:
+        groups = defaultdict(list)
+        for workload in self._preview.workloads:
+            if workload.dependencies:
+                groups[tuple(map(self._format_dependency, workload.dependencies))].append(self._get_name(workload))
+        if groups:
+            self._print_heading("Dependencies")
+        for dependencies, names in groups.items():
+            shown = dependencies[: None if self._wide else _MAX_NAMES]
+            more = f"; and {len(dependencies) - len(shown)} more" if shown != dependencies else ""
+            self._print_line(f"{self._join_workloads(names)}: {'; '.join(shown)}{more}", 2)
+
+    def _format_dependency(self, dependency: DependencySummary) -> str:
+        target = dependency.target.replace(f"/{self._preview.namespace}/", "/", 1)
+        notes = [*dependency.sources, *([] if dependency.inspected else ["not inspected"])]
+        return f"{dependency.kind} {target} ({', '.join(notes)})"
 
     def _get_name(self, workload: WorkloadPreview) -> str:
         return f"{workload.kind}/{workload.name}" if self._name_counts[workload.name] > 1 else workload.name

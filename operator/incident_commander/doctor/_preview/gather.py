@@ -21,6 +21,7 @@ from incident_commander.api.policy import Mode, ReleaseAnalysis
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Severity
 from incident_commander.doctor._preview.coverage import Coverage, Subjects, read_coverage
+from incident_commander.doctor._preview.dependencies import DependencySummary, read_dependencies
 from incident_commander.doctor._preview.outages import OUTAGES
 from incident_commander.doctor._preview.prediction import Prediction, Response, predict
 from incident_commander.doctor._preview.queues import QueueCoverage, read_queue_coverage
@@ -36,7 +37,7 @@ from incident_commander.evidence._requests.discovery import read_objects
 from incident_commander.evidence._symptoms.tenancy import ADDRESSED_KINDS
 from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.collect.gaps import format_names
-from incident_commander.evidence.evidence import build_target_ref
+from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards._blockers import describe_blocker
@@ -65,6 +66,7 @@ class WorkloadPreview:
     alerts: Sequence[str] | None = None
     requests: RequestCoverage | None = None
     queues: QueueCoverage | None = None
+    dependencies: Sequence[DependencySummary] = ()
 
 
 @dataclass(slots=True)
@@ -108,6 +110,7 @@ async def preview_namespace(
     coverage = await _read_coverage(cluster, prometheus, situations, preview)
     requests = await _read_requests(cluster, prometheus, situations, preview)
     queues = await _read_queues(cluster, prometheus, situations, preview)
+    dependencies = await read_dependencies(cluster, prometheus, namespace, rulebook.now, preview.warnings)
     deployments = facts.list_objects(kinds.DEPLOYMENT)
     may_detect = isinstance(deployments, Unread) or "detector" in map(fields.name, deployments)
     workloads = [situation.target for situation in situations.values()]
@@ -126,7 +129,14 @@ async def preview_namespace(
         for entry in _preview_workload(situation, rulebook, runbooks):
             outages = {name: _mark_missed(p) if is_missed else p for name, p in entry.outages.items()}
             preview.workloads.append(
-                replace(entry, alerts=alerts, outages=outages, requests=requests.get(key), queues=queues.get(key))
+                replace(
+                    entry,
+                    alerts=alerts,
+                    outages=outages,
+                    requests=requests.get(key),
+                    queues=queues.get(key),
+                    dependencies=dependencies.get(reference(situation.target), ()),
+                )
             )
     return preview
 

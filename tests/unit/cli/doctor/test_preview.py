@@ -151,3 +151,15 @@ async def test_the_callers_variable_applies_only_before_installation(monkeypatch
     CliRunner().invoke(app, ["--prometheus-url", flag] if flag else [], catch_exceptions=False)
     result = await examine_cluster(world.cluster(), Servers(), world.clock.now, run.call_args.args[0])
     assert result.facts.prometheus == expected
+
+
+async def test_each_dependency_is_shown_with_its_sources():
+    env = [{"name": "LEDGER_URL", "value": "https://jane:hunter2@ledger.billing.svc/v1"}]
+    world = deploy(workload(container={"env": env}), workload("db"))
+    spec = {"targets": ["Deployment/web"], "dependencies": [{"kind": "Deployment", "name": "db"}]}
+    world.apply(kinds.SERVICE_PROFILE, "shop", {"metadata": {"name": "web"}, "spec": spec})
+    call = {"namespace": "shop", "deployment": "web", "dst_namespace": "shop", "dst_deployment": "db"}
+    console = Console(file=io.StringIO(), width=160)
+    PreviewPrinter(console, await preview(world, Servers(rules=[], dst_deployment=[call])), wide=False).print()
+    line = "web: calls Deployment/db (metrics, profile); calls Service/billing/ledger (settings, not inspected)"
+    assert line in console.file.getvalue()
