@@ -11,12 +11,12 @@ from incident_commander.api import kinds
 from incident_commander.api._forwarding import FORWARDED_TO
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, Outcome, Phase
-from incident_commander.api.policy import Mode, ReleaseAnalysis, RemediationPolicy
+from incident_commander.api.policy import Detection, Mode, ReleaseAnalysis, RemediationPolicy
 from incident_commander.gateway.alerts.receiver import Receiver
 from incident_commander.gateway.metrics import GatewayMetrics
 from incident_commander.gateway.settings import GatewaySettings
 from incident_commander.views.detail import build_detail
-from incident_rehearsal.behaviour import Behaviour, Context
+from incident_rehearsal.behaviour import Behaviour, Context, Image
 from incident_rehearsal.dataplane._monitoring import RequestMonitoring
 from incident_rehearsal.dataplane.traffic import Traffic
 from incident_rehearsal.identities import service_account
@@ -38,6 +38,10 @@ def run_ledger(context: Context) -> Behaviour:
         delay_seconds=2.0 if context.tag == "slow" else 0.0,
         periodic_log=f"ERROR account {BANK_MARKER} is overdrawn",
     )
+
+
+def run_incompatible_ledger(context: Context) -> Behaviour:
+    return run_ledger(context) if context.tag == "slow" else Behaviour(breaks_callers=True)
 
 
 class Estate:
@@ -120,9 +124,11 @@ class Estate:
         return "\n".join(str(notice) for notice in self.inbox.notices if notice.namespace == namespace)
 
     async def wait_for_offer(self) -> Incident:
-        await self.run(480, lambda: self.is_in("bank", Phase.AWAITING_APPROVAL))
-        states = [(i.key, i.status.phase, i.status.message) for i in self.system.incidents()]
-        assert self.is_in("bank", Phase.AWAITING_APPROVAL), states
+        await self.run(480, lambda: self.is_in("bank", Phase.AWAITING_APPROVAL) or self.is_in("bank", Phase.ESCALATED))
+        states = [
+            f"{h.cause} {h.confidence}: {h.summary}" for i in self.system.incidents() for h in i.status.hypotheses
+        ]
+        assert self.is_in("bank", Phase.AWAITING_APPROVAL), "\n".join(states)
         return self.get("bank")
 
     def approve(self) -> None:
@@ -230,6 +236,42 @@ async def test_a_dependency_with_its_own_alert_keeps_its_automatic_rollback() ->
     assert estate.get("bank").status.approval is None
     assert estate.get("bank").status.execution.attempts
     assert not estate.get("shop").status.execution.attempts
+    assert "unlikely to help" not in estate.read_pages("shop")
+
+
+@pytest.mark.parametrize("groups", [[("shop", "bank")], []], ids=["grouped", "separate"])
+async def test_only_a_caller_in_the_group_can_fail_a_fix(groups: Any) -> None:
+    estate = await Estate(groups, alerting=("bank",)).warm_up()
+    estate.ledger.roll_out(tag="slow")
+    await estate.system.engine.run(seconds=45)
+    incompatible = Image(estate.ledger.repository, frozenset({"1", "slow"}), run_incompatible_ledger)
+    estate.world.registry.publish(incompatible)
+
+    await estate.run(1200, lambda: any(i.status.phase.terminal for i in estate.system.incidents("bank")))
+
+    status = estate.get("bank").status
+    assert (status.outcome is Outcome.REMEDIATED) is not bool(groups), status.message
+    assert ("Deployment/web in namespace shop" in str(status)) is bool(groups)
+    estate.assert_private()
+
+
+async def test_a_caller_that_turns_unready_reaches_the_dependencys_owners() -> None:
+    estate = Estate(alerting=(), detection=Detection.WATCH)
+
+    def is_ledger_up() -> bool:
+        return bool(estate.world.api.get(kinds.DEPLOYMENT, "bank", "ledger")["spec"]["replicas"])
+
+    probed = Behaviour(upstreams=("ledger.bank.svc",), accepts_probes=is_ledger_up)
+    estate.world.registry.publish(Image(estate.web.repository, frozenset({"1"}), lambda _: probed))
+    await estate.warm_up()
+    edit_spec(estate, kinds.DEPLOYMENT, replicas=0)
+
+    await estate.wait_for_offer()
+
+    assert "Deployment/ledger in namespace bank was scaled to zero" in estate.read_pages("shop")
+    estate.approve()
+    await estate.run(900, lambda: estate.get("bank").status.phase.terminal)
+    assert estate.get("bank").status.outcome is Outcome.REMEDIATED, estate.get("bank").status.message
 
 
 async def test_the_callers_own_release_is_a_rival() -> None:

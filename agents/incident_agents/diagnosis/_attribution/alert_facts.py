@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from incident_agents.diagnosis._attribution.effects import is_new_client
+from incident_agents.diagnosis._attribution.effects import is_new_client, is_stop
 from incident_agents.diagnosis._attribution.failures import Undated
 from incident_agents.diagnosis._attribution.links import iter_links, list_data_peers
 from incident_agents.diagnosis._attribution.suspect import Observation
@@ -14,6 +14,7 @@ from incident_agents.diagnosis.onset import MAX_ALERT_DELAY
 from incident_agents.diagnosis.symptoms.alerts import is_status_or_scrape_alert
 from incident_agents.diagnosis.symptoms.explained_alerts import find_unexplained_alerts
 from incident_agents.diagnosis.workload import RECENT_ROLLOUT
+from incident_commander.api._forwarding import FORWARDED_IN_GROUP, find_group_copy
 from incident_commander.api.incident import Alert
 from incident_commander.evidence._attribution.facts import Alternative, Harm, Link, Reach, Timing
 from incident_commander.evidence._symptoms.signals import PLATFORM_METRIC
@@ -33,6 +34,8 @@ def observe_alert(case: Case, failure: Undated, change: Change, findings: Sequen
     yield (Timing.UNDATED if is_recent else Timing.OUTLIVED if change.kind is ChangeKind.DNS else Timing.DORMANT), ""
     if failure.workload is None and _removes_target(case, change):
         yield Link.SYMPTOM, "the alert is about what was deleted"
+    if find_group_copy(failure.alerts) and is_stop(change.main_edit) and change.workloads & failure.path:
+        yield Link.SYMPTOM, "a caller in another namespace has lost its backend"
     yield from iter_links(case, change, failure.path, findings)
     if change.workloads & failure.path and not is_new_client(case, change.main_edit):
         yield Link.PATH, ""
@@ -53,10 +56,14 @@ def observe_alert(case: Case, failure: Undated, change: Change, findings: Sequen
 
 
 def _needs_explanation(case: Case, alert: Alert, change: Change) -> bool:
-    """Return True for an application's alert whose series has no baseline from before the change."""
+    """Return True for an application's alert whose series has no baseline from before the change.
+
+    A caller's alert from the namespace group counts as one: the state of this namespace's pods cannot explain it.
+    """
     selectors = list_selectors(alert)
     is_platform = selectors and all(PLATFORM_METRIC.match(selector.metric or "") for selector in selectors)
-    if is_platform or is_status_or_scrape_alert(alert) or alert not in find_unexplained_alerts(case):
+    is_explained = is_platform or is_status_or_scrape_alert(alert) or alert not in find_unexplained_alerts(case)
+    if is_explained and FORWARDED_IN_GROUP not in alert.annotations:
         return False
     measured = (symptom for symptom in case.evidence.symptoms if symptom.fingerprint == alert.fingerprint)
     return all(symptom.points[0][0] > change.at.timestamp() for symptom in measured)

@@ -9,6 +9,7 @@ from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.metrics.subjects import Subjects, get_subject_resolver
 from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
+from incident_commander.api._forwarding import FORWARDED_IN_GROUP
 from incident_commander.api.detection import is_detected, is_regression
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.statement import Severity
@@ -55,7 +56,9 @@ def is_status_or_scrape_alert(alert: Alert) -> bool:
 
 
 def is_status_alert(alert: Alert) -> bool:
-    """Return True if the alert can be checked against Kubernetes object status."""
+    """Return True if the alert can be checked against this namespace's object status, unlike a caller's alert."""
+    if FORWARDED_IN_GROUP in alert.annotations:
+        return False
     if is_detected(alert):
         return not is_regression(alert)
     return _STATUS_ALERT.search(alert.name) is not None and not _reads_application(alert)

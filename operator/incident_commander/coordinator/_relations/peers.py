@@ -6,7 +6,9 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
+from incident_commander.api._forwarding import REMOTE_SERVICE_FACT
 from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Incident
 from incident_commander.api.onset import FailureMode
 from incident_commander.api.reasons import Reason
 from incident_commander.coordinator._relations.facts import Breadth, Fix, Kind, Peer, Scope, Step
@@ -22,7 +24,7 @@ from incident_commander.coordinator._relations.hold import Link
 from incident_commander.coordinator._relations.intent import Intent
 from incident_commander.coordinator._relations.roots import classify_peer
 from incident_commander.evidence._workloads.calls import parse_service_host
-from incident_commander.planning._change_steps import FAILURE_LINK
+from incident_commander.planning._change_steps import FAILURE_LINK, SUSPECTED_CHANGE
 
 MAX_ONSET_DIFFERENCE = timedelta(seconds=90)
 MIN_PEERS = 2
@@ -76,9 +78,23 @@ def iter_peer_links(intent: Intent, peers: Peers) -> Iterator[Link]:
             other, fixing=other.fixing and other.is_dependency, escalated=has_paged and _conveys(other, own)
         )
         peer = Peer.NEITHER if has_new_fault else classify_peer(failure, own, view.now)
+        if (
+            peer is Peer.NEITHER
+            and other.is_dependency
+            and other.namespace == _find_suspected_namespace(intent.incident)
+        ):
+            continue  # The diagnosis names that dependency's change, which is more than a shared cause says.
         yield Link(_classify(own, other, peer, breadth, intent.fix), Scope.CLUSTER, peer, failure, breadth=breadth)
     if view.now < (until := _find_wait_end(intent, peers)):
         yield Link(Kind.UNKNOWN, Scope.CLUSTER, Peer.NEITHER, detail=until)
+
+
+def _find_suspected_namespace(incident: Incident) -> str:
+    """Return the namespace of a dependency whose change is the only suspect, or an empty string."""
+    for top in incident.status.hypotheses[:1]:
+        if top.cause is Cause.HARMFUL_CHANGE and SUSPECTED_CHANGE not in top.facts:
+            return top.facts.get(REMOTE_SERVICE_FACT, "").partition("/")[0]
+    return ""
 
 
 def _may_log_same_error(own: Failure, others: Sequence[Failure]) -> bool:

@@ -25,6 +25,7 @@ from incident_commander.api._forwarding import (
 )
 from incident_commander.api._namespace_group import list_group_namespaces
 from incident_commander.api.causes import Cause
+from incident_commander.api.detection import are_all_detected
 from incident_commander.api.evaluation import STATE_REASON
 from incident_commander.api.incident import Alert, AlertStatus, Incident, Outcome, Phase
 from incident_commander.api.meta import TargetRef
@@ -41,6 +42,7 @@ from incident_commander.intake._subjects.record import record_target
 from incident_commander.intake.correlate import Arrival
 from incident_commander.intake.correlation_key import Lane
 from incident_commander.intake.target import Candidates
+from incident_commander.planning._change_steps import SUSPECTED_CHANGE
 from incident_commander.ports import Clock, Cluster, PatchType
 from incident_commander.ports.cache import LoadingCache
 from incident_commander.ports.cluster import iter_pages, iter_prefiltered_pages
@@ -49,6 +51,8 @@ _POLL_SECONDS, _CONSENT_TTL_SECONDS = 15.0, 60.0
 _GROUP_POLL_SECONDS, _MAX_QUICKLY_POLLED = 5.0, 24
 """Each poll lists the Incidents of every consenting namespace, so only small groups are polled this often."""
 _DIAGNOSED_PHASES = (Phase.PLANNING, Phase.VOTING, Phase.AWAITING_APPROVAL)
+_OWN_ALERT_WAIT = timedelta(seconds=20)
+"""A failing dependency's own alert arrives about when its caller's does, and may start an automatic fix."""
 _MAX_DIAGNOSIS_AGE = timedelta(minutes=15)
 _MAX_ALERTS = 4
 _SERVICE = re.compile(f"(?P<namespace>{DNS_LABEL})/(?P<name>{DNS_LABEL})")
@@ -127,7 +131,10 @@ class Forwarder:
         shared, marker = _find_group_service(origin, group, now)
         service = shared or _find_failing_service(origin, now)
         new = [alert for alert in own.values() if alert.status is AlertStatus.FIRING]
-        if service is not None and service.namespace in callees and new and firing_copies < _MAX_ALERTS:
+        is_due = (
+            not shared or are_all_detected(new) or now - (origin.metadata.creation_timestamp or now) >= _OWN_ALERT_WAIT
+        )
+        if service is not None and service.namespace in callees and new and firing_copies < _MAX_ALERTS and is_due:
             alerts, existing = new[: _MAX_ALERTS - firing_copies], callees[service.namespace or ""]
             link = await self._forward(origin, service, alerts, marker, existing) or link
         if link and origin.metadata.annotations.get(FORWARDED_TO) != link:
@@ -205,7 +212,7 @@ def _find_group_service(incident: Incident, group: frozenset[str], now: datetime
     is_unfixed = incident.status.phase in _DIAGNOSED_PHASES or _has_just_ended_unfixed(incident, now)
     for hypothesis in incident.status.hypotheses if is_unfixed and incident.spec.target_ref else ():
         if (service := _get_remote_service(hypothesis)) and service.namespace in group:
-            has_rival = hypothesis.cause is Cause.HARMFUL_CHANGE and "suspectedChange" in hypothesis.facts
+            has_rival = hypothesis.cause is Cause.HARMFUL_CHANGE and SUSPECTED_CHANGE in hypothesis.facts
             return service, CALLER_CHANGED if has_rival else "true"
     return None, ""
 
