@@ -2,14 +2,25 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import numpy as np
 
 from incident_commander._releases.statistics import RECENT_SECONDS, Counts, fit_norm
 from incident_commander._releases.traffic import Traffic
 from incident_commander._releases.verdict import Signal
+from incident_commander.evidence._requests.rejections import ResponseRates, has_begun_rejecting
+from incident_commander.evidence._requests.sources import WITH_CLIENT_ERRORS
 
 _MIN_SHIFT = 0.05
 _MIN_LOST_RATIO = 0.1
+
+
+def include_client_errors(traffic: Traffic) -> Traffic:
+    """Return the traffic of all pods together, with its client errors counted as failed requests."""
+    table = traffic.add_up()
+    table[:, :2] += np.array(traffic.client_errors)[:, None]
+    return replace(traffic, source=traffic.source + WITH_CLIENT_ERRORS, pods={"": table}, client_errors=())
 
 
 class ClientErrors:
@@ -26,6 +37,12 @@ class ClientErrors:
     def measure_share(self, start: int, end: int) -> float:
         """Return the share of client errors among a window's responses."""
         return self._counts.sample(Signal.ERRORS, start, end).level
+
+    def is_rejecting(self, end: int) -> bool:
+        """Return True if client errors have replaced nearly all other responses in the interval before ``end``."""
+        sides = filter(None, (self._before, self._counts.summarise(end - 1, end)))
+        rates = [ResponseRates(s.errors / s.seconds, (s.requests - s.errors) / s.seconds) for s in sides]
+        return len(rates) == 2 and has_begun_rejecting(*rates)
 
     def describe_shift(self, start: int, end: int) -> str:
         """Describe an ongoing rise that displaced other responses. A crawler's errors only come on top of them."""

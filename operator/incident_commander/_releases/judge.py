@@ -6,8 +6,10 @@ import math
 from collections.abc import Sequence
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
+from functools import cached_property
 
 from incident_commander._releases.attribution import Controls
+from incident_commander._releases.client_errors import include_client_errors
 from incident_commander._releases.comparison import Comparison
 from incident_commander._releases.degradation import SUSTAINED_SECONDS, Degradation, iter_degradations
 from incident_commander._releases.passing import MIN_OBSERVATION, check_pass
@@ -49,6 +51,7 @@ def judge_release(
     comparisons = [Comparison(release, traffic) for traffic in sorted(sources, key=lambda traffic: traffic.is_probe)]
     controls = Controls(release, comparisons, dependencies)
     witnesses = [_Witness(release, caller, comparisons, dependencies) for caller in callers]
+    rejections = [_Rejections(c, dependencies) for c in comparisons if c.client_errors and not c.traffic.is_probe]
     observed_at = (release.completed_at + MIN_OBSERVATION).timestamp() if release.completed_at else math.inf
     looks = {
         traffic.start + (index + 1) * traffic.step
@@ -59,6 +62,7 @@ def judge_release(
     for at in _delay_looks(looks or {end.timestamp()}, release.held_until, end):
         results = [_look(comparison, at, controls) for comparison in comparisons]
         results += filter(None, (witness.look(at) for witness in witnesses))
+        results += filter(None, (source.look(at) for source in rejections))
         analysis = min(results, key=_rank, default=blind)
         if (flaw or not sources) and analysis.verdict is not Verdict.REGRESSED:
             analysis = blind if at >= observed_at else replace(blind, verdict=Verdict.PENDING)
@@ -151,6 +155,29 @@ class _Witness:
         if analysis is None or (analysis.verdict is Verdict.PENDING and analysis.reason is not Reason.INCONCLUSIVE):
             return None  # Another cause explains it.
         return replace(analysis, caller=self._name, message=f"at its caller {self._name}, {analysis.message}")
+
+
+class _Rejections:
+    """One source's view of the release if client errors count as failures."""
+
+    def __init__(self, plain: Comparison, dependencies: Sequence[Dependency]) -> None:
+        self._client_errors, self._dependencies = plain.client_errors, dependencies
+        self._release, self._traffic = plain.release, plain.traffic
+
+    @cached_property
+    def _comparison(self) -> Comparison:
+        return Comparison(self._release, include_client_errors(self._traffic))
+
+    def look(self, at: float) -> Analysis | None:
+        """Return a regression if nearly all requests are rejected. A smaller shift is often intended."""
+        if not (self._client_errors and self._client_errors.is_rejecting(self._traffic.locate(at))):
+            return None
+        controls = Controls(self._release, [self._comparison], self._dependencies)
+        analysis = _find_regression(self._comparison, at, controls)
+        if analysis is None or (analysis.verdict, analysis.signal) != (Verdict.REGRESSED, Signal.ERRORS):
+            return None
+        message = f"nearly all requests get client errors (4xx); counting those, {analysis.message}"
+        return replace(analysis, reason=Reason.REQUESTS_REJECTED, message=message)
 
 
 def _may_decide_soon(comparison: Comparison, at: float) -> bool:

@@ -27,6 +27,7 @@ class Reason(enum.StrEnum):
     NO_REGRESSION = "NoRegression"
     ERRORS_INCREASED = "ErrorsIncreased"
     LATENCY_INCREASED = "LatencyIncreased"
+    REQUESTS_REJECTED = "RequestsRejected"
     OBSERVING = "Observing"
     NO_RELEASE = "NoRelease"
     NO_METRICS = "NoMetrics"

@@ -6,17 +6,22 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
-from itertools import pairwise
+from functools import partial
+from itertools import accumulate, pairwise
+from operator import attrgetter
 from statistics import median
 
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.service_profile import ServiceProfile
 from incident_commander.evidence import namespace_queries, queries
+from incident_commander.evidence._requests.namespace import build_client_error_query
+from incident_commander.evidence._requests.rejections import ResponseRates, has_begun_rejecting
 from incident_commander.evidence.promql import inject_label_matchers
 from incident_commander.history.impact import LOOKBACK, Signals
 from incident_commander.ports import Metrics, Query, Series
 
 _POINTS = 360
+_MIN_OUTAGE_RATIO = 0.5
 _MIN_RATE_WINDOW_SECONDS = 60
 _MIN_STEP_SECONDS = 15
 """A typical scrape interval."""
@@ -56,6 +61,9 @@ async def service_signals(
     else:
         errors = await of_target(namespace_queries.request_errors(target.namespace))
         rate = await of_target(namespace_queries.request_rate(target.namespace)) if errors else ()
+        if errors and not any(ratio >= _MIN_OUTAGE_RATIO for series in errors for _, ratio in series.points):
+            rejected = await of_target(build_client_error_query(target.namespace))
+            errors = rejected if _has_rejected_nearly_all(rejected, rate) else errors
     has_latency_objective = objective is not None and objective.max_latency_milliseconds is not None
     latency = await of_target(namespace_queries.request_latency(target.namespace)) if has_latency_objective else ()
     return Signals(step, errors, rate, latency, await ask(queries.unready_ratio(target)))
@@ -73,6 +81,20 @@ async def query_unsmoothed(metrics: Metrics, query: Query, start: datetime, end:
     # A window that only sometimes holds two scrapes gives isolated samples.
     intervals = [after[0] - before[0] for line in series for before, after in pairwise(line.points)]
     return series if intervals and median(intervals) < 2 * step else await metrics.query_range(query, start, end, step)
+
+
+def _has_rejected_nearly_all(rejected: Sequence[Series], rate: Sequence[Series]) -> bool:
+    """Return True if client errors replaced the successful responses, so that they are the requests that failed."""
+    totals = {frozenset(series.labels.items()): dict(series.points) for series in rate}
+    by_time: dict[float, ResponseRates] = {}
+    for series in rejected:
+        requests = totals.get(frozenset(series.labels.items()), {})
+        for at, ratio in (point for point in series.points if requests.get(point[0], 0) > 0):
+            rates = by_time.get(at, ResponseRates(0, 0))
+            by_time[at] = ResponseRates(rates.rejected + ratio * requests[at], rates.other + (1 - ratio) * requests[at])
+    ordered = [by_time[at] for at in sorted(by_time)]
+    usual = accumulate(ordered, partial(max, key=attrgetter("other")))
+    return any(map(has_begun_rejecting, usual, ordered))
 
 
 def _is_served_by(labels: Mapping[str, str], target: TargetRef) -> bool:

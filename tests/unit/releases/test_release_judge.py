@@ -250,6 +250,27 @@ def test_a_caller_shows_a_regression_unless_it_has_another_cause():
     assert judge(callers=[Caller("web", [proxy()])]).reason == "NoMetrics"
 
 
+@pytest.mark.parametrize(
+    ("served", "rejected"),
+    [
+        pytest.param((10, 10), (0, 500), id="scanner"),
+        pytest.param((1, 0), (9, 10), id="always rejects most"),
+        pytest.param((10, 0), (2, 2), id="only a scanner remains"),
+    ],
+)
+def test_client_errors_that_replace_no_successes_are_no_regression(served, rejected):
+    table = np.where(during(0)[:, None], counts(0, rate=served[1]), counts(0, rate=served[0]))
+    table[:, 4] = 1
+    client_errors = list(15.0 * np.where(during(0), rejected[1], rejected[0]))
+    assert judge(replace(traffic(**{"": table}), client_errors=client_errors)).verdict != "Regressed"
+
+
+def test_client_errors_that_began_before_the_release_are_no_regression():
+    table = np.where(during(-60)[:, None], counts(0, rate=0), counts(0, rate=10))
+    table[:, 4] = 1
+    assert judge(replace(traffic(**{"": table}), client_errors=list(150.0 * during(-60)))).verdict != "Regressed"
+
+
 def test_a_flaw_rules_out_a_pass_but_not_a_regression():
     for analysis in (judge(flaw="a typo"), judge(proxy(), flaw="a typo")):
         assert (analysis.verdict, analysis.reason, analysis.message) == ("NotJudged", "UnreliableMetrics", "a typo")
@@ -260,7 +281,7 @@ def test_a_flaw_rules_out_a_pass_but_not_a_regression():
     ("served", "errors", "verdict", "reason"),
     [
         pytest.param(2, 0, "NotJudged", "ClientErrorsIncreased", id="shift"),
-        pytest.param(0, 0, "NotJudged", "ClientErrorsIncreased", id="complete shift"),
+        pytest.param(0, 0, "Regressed", "RequestsRejected", id="complete shift"),
         pytest.param(2, 0.25, "NotJudged", "ClientErrorsIncreased", id="chronic errors remain"),
         pytest.param(2, 1, "Regressed", "ErrorsIncreased", id="server errors too"),
         pytest.param(10, 0.05, "Good", "NoRegression", id="crawler"),

@@ -29,12 +29,23 @@ _MAX_SOURCES = 6
 @lru_cache(maxsize=48)
 def list_common_expressions(measure: str, namespace: str) -> tuple[str, ...]:
     """Return the PromQL of a measure per server, for each common source."""
-    expressions = []
-    for family, identity in _iter_identities(is_common=True):
-        source = _build_source(replace(family, path_labels=family.path_labels[:1]), identity, namespace)
-        by = f"{identity.namespace_label}, {identity.label}{', ingress' if identity.naming is Naming.SERVICE else ''}"
-        expressions.append(_format_measure(measure, source, by))
+    expressions = (_format_common(measure, *pair, namespace) for pair in _iter_identities(is_common=True))
     return tuple(dict.fromkeys(expressions))
+
+
+def build_client_error_query(namespace: str) -> Query:
+    """Build the query for the ratio of 4xx responses (0 to 1) per server, from the common sources."""
+    parts = []
+    for family, identity in _iter_identities(is_common=True):
+        if statuses := tuple(replace(s, failure=s.client_error) for s in family.statuses if s.client_error):
+            parts.append(f"({_format_common(ERRORS, replace(family, statuses=statuses), identity, namespace)})")
+    return Query("request_client_error_ratio", " or ".join(dict.fromkeys(parts)), {"namespace": namespace}, "ratio")
+
+
+def _format_common(measure: str, family: Family, identity: Identity, namespace: str) -> str:
+    source = _build_source(replace(family, path_labels=family.path_labels[:1]), identity, namespace)
+    by = f"{identity.namespace_label}, {identity.label}{', ingress' if identity.naming is Naming.SERVICE else ''}"
+    return _format_measure(measure, source, by)
 
 
 async def read_other_sources(

@@ -32,6 +32,8 @@ from incident_commander.ports import Object
 PROFILE = "profile"
 """The family name of a ServiceProfile's own metrics."""
 _NATIVE = "/native"
+WITH_CLIENT_ERRORS = "+4xx"
+"""Ends the name of a source that counts client errors as failures."""
 
 Matchers = tuple[Matcher, ...]
 
@@ -48,7 +50,7 @@ class Source:
     """One view of a workload's requests. Sources overlap, so their counts must never be added."""
 
     name: str
-    """``FAMILY/IDENTITY[/native]``, from which ``find_source`` rebuilds the source."""
+    """``FAMILY/IDENTITY[/native][+4xx]``, from which ``find_source`` rebuilds the source."""
     title: str
     scope: Matchers
     """Selects the workload's series. It applies to each of the following selectors."""
@@ -96,6 +98,18 @@ class Source:
         """Return the source that reads the native form of the histogram."""
         return replace(self, name=self.name + _NATIVE, is_native=True)
 
+    def include_client_errors(self) -> Source:
+        """Return the source that counts client errors as failed requests."""
+        rejected = [selector[-1] for selector in self.client_errors]
+        exclusions = {matcher._replace(operator="!~") for matcher in rejected}
+        requests, *failures = (
+            tuple(matcher for matcher in selector if matcher not in exclusions)
+            for selector in (self.requests, *self.failures)
+        )
+        failures += ((*requests, matcher) for matcher in rejected)
+        name = self.name + WITH_CLIENT_ERRORS
+        return replace(self, name=name, requests=requests, failures=tuple(failures), client_errors=())
+
     def format_call(self, function: str, matchers: Matchers, window: str) -> str:
         """Apply a range function, such as ``rate``, to one of the source's selectors."""
         base, _, part = get_metric(matchers).rpartition("_")
@@ -137,6 +151,9 @@ def list_candidates(workload: Object, objects: Sequence[Object]) -> list[Source]
 
 def find_source(name: str, workload: Object, objects: Sequence[Object]) -> Source | None:
     """Rebuild a source from its name. No name selects the series of another workload."""
+    if name.endswith(WITH_CLIENT_ERRORS):
+        plain = find_source(name.partition(WITH_CLIENT_ERRORS)[0], workload, objects)
+        return plain.include_client_errors() if plain else None
     source = next((s for s in list_candidates(workload, objects) if s.name == name.removesuffix(_NATIVE)), None)
     return source.to_native() if source and name.endswith(_NATIVE) else source
 

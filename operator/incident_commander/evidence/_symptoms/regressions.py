@@ -25,7 +25,7 @@ from incident_commander.evidence._requests.catalogue import Shape
 from incident_commander.evidence._requests.counts import Interval, read_counts
 from incident_commander.evidence._requests.discovery import discover_sources, read_objects
 from incident_commander.evidence._requests.expressions import format_signal
-from incident_commander.evidence._requests.sources import RequestSignal, Source, find_source
+from incident_commander.evidence._requests.sources import WITH_CLIENT_ERRORS, RequestSignal, Source, find_source
 from incident_commander.evidence._service.statistics import add_min_effect
 from incident_commander.evidence._symptoms import tree
 from incident_commander.evidence._symptoms.reader import SymptomReader
@@ -81,7 +81,8 @@ async def measure_regressions(
             continue
         if peers is None and signal is RequestSignal.LATENCY and source.shape is Shape.MOVING_AVERAGE:
             symptom = await _remove_lag(reader, source, symptom)
-        symptoms.append(replace(symptom, fingerprint=alert.fingerprint))
+        is_refusal = symptom.is_refusal or source.name.endswith(WITH_CLIENT_ERRORS)
+        symptoms.append(replace(symptom, fingerprint=alert.fingerprint, is_refusal=is_refusal))
         if peers is not None and symptom.step and alert is latest[0]:
             # The other signal shows whether the change ended an outage, and the request rate that a gauge lacks.
             compared = [(workload, source, other) for other in RequestSignal if other is not signal and source.latency]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 from contextlib import suppress
+from datetime import timedelta
 from typing import NamedTuple
 
 from incident_agents.diagnosis._attribution.outages import Outage, find_outages, find_unalerted_outages
@@ -12,14 +13,16 @@ from incident_agents.diagnosis._attribution.replicas import iter_replicas
 from incident_agents.investigation.scope import Scope
 from incident_agents.investigation.tools.logs import read_timed_lines
 from incident_agents.investigation.tools.metrics import is_in_namespace
-from incident_commander.errors import ClusterError, LogsUnavailable
-from incident_commander.evidence._requests.namespace import ERRORS
+from incident_commander.errors import ClusterError, LogsUnavailable, MetricsUnavailable
+from incident_commander.evidence._requests.namespace import ERRORS, build_client_error_query
+from incident_commander.evidence._requests.rejections import MIN_REJECTED_RATIO
 from incident_commander.evidence._symptoms.symptom import Quantity
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.logs._errors import is_probe, parse_http_status
-from incident_commander.ports import LogRef, Object
+from incident_commander.history.service_signals import query_unsmoothed
+from incident_commander.ports import LogRef, Object, Series
 
-_WINDOW_SECONDS = 120
+_WINDOW_SECONDS, _STEP_SECONDS = 120, 15
 _MAX_PODS, _MAX_LINES, _TIMEOUT_SECONDS = 24, 200, 10
 _MIN_FAILING_RATIO, _MIN_FAILURES = 0.05, 3
 
@@ -42,6 +45,11 @@ async def measure_error_rates(scope: Scope, listed: Sequence[Object]) -> dict[st
     since = scope.end.timestamp() - _WINDOW_SECONDS
     ratios = _measure_ratios(scope, since)
     rates = {pod: ErrorRate(f"{r:.0%} of requests fail", r >= _MIN_FAILING_RATIO) for pod, r in ratios.items()}
+    for pod, rejected in (await _measure_client_errors(scope)).items():
+        if rejected >= _MIN_FAILING_RATIO:
+            is_failing = rejected >= MIN_REJECTED_RATIO or ratios.get(pod, 0) >= _MIN_FAILING_RATIO
+            failures = f"; {rates[pod].text}" if ratios.get(pod, 0) >= _MIN_FAILING_RATIO else ""
+            rates[pod] = ErrorRate(f"{rejected:.0%} of requests get client errors (4xx){failures}", is_failing)
 
     async def count_responses(pod: Object) -> None:
         statuses = []
@@ -54,12 +62,27 @@ async def measure_error_rates(scope: Scope, listed: Sequence[Object]) -> dict[st
         if statuses:
             failed = sum(status.startswith("5") for status in statuses)
             is_failing = failed >= max(_MIN_FAILURES, _MIN_FAILING_RATIO * len(statuses))
-            rates[fields.name(pod)] = ErrorRate(f"5xx in {failed} of {len(statuses)} logged requests", is_failing)
+            rejected = sum(status.startswith("4") for status in statuses)
+            is_rejecting = rejected >= max(_MIN_FAILURES, MIN_REJECTED_RATIO * len(statuses))
+            counts = f"4xx in {rejected} and 5xx in {failed}" if rejected else f"5xx in {failed}"
+            text = f"{counts} of {len(statuses)} logged requests"
+            rates[fields.name(pod)] = ErrorRate(text, is_failing or is_rejecting)
 
     unmeasured = [pod for pod in listed if pods.is_ready(pod) and fields.name(pod) not in rates]
     with suppress(TimeoutError):
         await asyncio.wait_for(asyncio.gather(*map(count_responses, unmeasured[:_MAX_PODS])), _TIMEOUT_SECONDS)
     return rates
+
+
+async def _measure_client_errors(scope: Scope) -> dict[str, float]:
+    """Return each pod's latest ratio of 4xx responses, which the error ratio counts as successes."""
+    results: Sequence[Series] = ()
+    if scope.sources.metrics is not None:
+        query, start = build_client_error_query(scope.namespace), scope.end - timedelta(seconds=_WINDOW_SECONDS)
+        with suppress(MetricsUnavailable):
+            results = await query_unsmoothed(scope.sources.metrics, query, start, scope.end, _STEP_SECONDS)
+    local = (series for series in results if "pod" in series.labels and is_in_namespace(series, scope.namespace))
+    return {series.labels["pod"]: series.points[-1][1] for series in local if series.points}
 
 
 def _measure_ratios(scope: Scope, since: float) -> dict[str, float]:
