@@ -62,7 +62,7 @@ def extend_simulator(monkeypatch):
 class Site:
     """edge calls web, which calls api. Only web has alerts on its requests."""
 
-    def __init__(self, *, reverts_objects=True, pod=None, container=None, address=None, **policy):
+    def __init__(self, *, reverts_objects=True, pod=None, container=None, address=None, settings=None, **policy):
         world = self.world = World(1)
         policy["verification"] = {"windowSeconds": 240}
         policies = [build_policy(Mode.AUTO, revert_harmful_edits=True, release_grace_seconds=0, **policy)]
@@ -70,7 +70,7 @@ class Site:
         world.add_namespace("shop", managed=True)
         world.add_node("a", cpu="32", memory="64Gi")
         Traffic(world, CallerMonitoring())
-        world.set_config("shop", "api", {"LAYOUT": "rows"})
+        world.set_config("shop", "api", {"LAYOUT": "rows", **(settings or {})})
         self.api = Service(world, "shop", "api", application, ("1", "2"), 3, config="api", strategy="Recreate")
         self.api.deploy()
         if pod or container:

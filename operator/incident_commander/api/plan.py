@@ -286,9 +286,15 @@ class Step(Model):
         return self.action is ActionName.SET_FIELD and "trigger" in self.parameters
 
     @property
+    def interrupts_job(self) -> bool:
+        """Whether the step suspends a Job without requiring that it is safe to restart, or proposes that in git."""
+        is_suspension = ActionName.SUSPEND_JOB in (self.action, self.parameters.get("action"))
+        return is_suspension and self.parameters.get("evenIfUnsafe") == "true"
+
+    @property
     def has_manual_undo(self) -> bool:
-        """Whether only a user may undo the step, as when it fences a database."""
-        return self.sets_field and self.parameters.get("undo") == "Manual"
+        """Whether only a user may undo the step, as when it fences a database or interrupts a Job."""
+        return self.interrupts_job or (self.sets_field and self.parameters.get("undo") == "Manual")
 
     @property
     def replaces_stuck_pod(self) -> bool:

@@ -87,6 +87,8 @@ class Draft:
     silent: list[str] = field(default_factory=list)
     preface: str = ""
     """A sentence that opens the message if the Incident ends."""
+    postscript: str = ""
+    """Sentences that close the message if the Incident ends. The message is shortened to make space for them."""
     is_quiet: bool = False
     """True to leave the new phase out of the timeline. Pages and reminders follow the last entry that has one."""
     ending: Ending | None = None
@@ -135,6 +137,8 @@ class Draft:
     def end(self, phase: Phase, outcome: Outcome, reason: Reason, message: str, *, resolved: bool) -> Draft:
         """Set a terminal phase, its outcome and the Resolved condition. During a proposed fix, end only that."""
         message = f"{self.preface} {message[:1].upper()}{message[1:]}" if self.preface else message
+        if self.postscript:
+            message = f"{message[: 1022 - len(self.postscript)].rstrip('.')}. {self.postscript}"
         if self.incident.status.fix_proposal and self.incident.status.fix_run:
             self.fields.pop("phase", None)
             self.ending = Ending(phase, outcome, reason, message[:1024], resolved, self.actor)

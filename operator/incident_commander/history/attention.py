@@ -9,7 +9,7 @@ from incident_commander.api.incident import Incident, IncidentStatus, Outcome, P
 from incident_commander.api.names import DNS_LABEL
 from incident_commander.api.outcomes import OUTCOMES
 from incident_commander.api.paging import MAX_REVERT_COMMANDS
-from incident_commander.api.plan import ACTION_TRAITS
+from incident_commander.api.plan import ACTION_TRAITS, ActionName
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE
 from incident_commander.gitops._wording import describe_git_task
@@ -96,6 +96,21 @@ def list_follow_ups(incident: Incident) -> list[str]:
         pause = attempt.active_pause
         tasks.append(f"{task} so that {pause.reconciler.short_ref} resumes" if pause else task)
     return list(dict.fromkeys(tasks))
+
+
+def describe_interrupted_jobs(incident: Incident, *, is_verified: bool) -> str:
+    """Name the Jobs whose unfinished work waits for a user, and the command that resumes them."""
+    attempt, plan = get_applied_attempt(incident), incident.status.plan
+    if attempt is None or plan is None or not any(step.interrupts_job for step in plan.steps):
+        return ""
+    suspensions = (step for step in attempt.steps if step.action is ActionName.SUSPEND_JOB)
+    if not (jobs := [step.target.short_ref for step in suspensions if step.outcome is StepOutcome.APPLIED]):
+        return ""
+    subject = f"{jobs[0]} is" if len(jobs) == 1 else f"{len(jobs)} Jobs, including {jobs[0]}, are"
+    return (
+        f"{subject} still suspended. If the work is safe to repeat from the beginning, resume it with "
+        f"`{incident.undo_command}{' --lift' if is_verified else ''}`; otherwise delete the Job"
+    )
 
 
 def _is_left_unfixed(incident: Incident) -> bool:

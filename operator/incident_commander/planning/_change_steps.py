@@ -24,6 +24,7 @@ FACT_BY_ACTION: Mapping[ActionName, str] = {
     ActionName.REVERT_CHANGE: "editedObjects",
     ActionName.ROLLBACK_ROLLOUT: "releasedWorkloads",
     ActionName.RESTART_ROLLOUT: "restartedWorkloads",
+    ActionName.SUSPEND_JOB: "runningJobs",
 }
 OWN_PARAMETERS = ("toRevision", VERSIONS, RETRY)
 """The parameters that differ between the objects of one Runbook step."""
@@ -103,6 +104,12 @@ def list_restored_targets(hypotheses: Iterable[Hypothesis]) -> list[TargetRef]:
     """Return the objects that the hypotheses would restore to recorded versions. They may no longer exist."""
     reversals = (r for hypothesis in hypotheses for r in decode_reversals(hypothesis, ActionName.REVERT_CHANGE))
     return [reversal.target for reversal in reversals if VERSIONS in reversal.parameters]
+
+
+def fits_change(steps: Iterable[RunbookStep], hypothesis: Hypothesis) -> bool:
+    """Return False if the steps only revert edits and the change is a running Job, or the other way round."""
+    suspends = {step.action is ActionName.SUSPEND_JOB for step in steps if step.on == "Change"}
+    return not suspends or (FACT_BY_ACTION[ActionName.SUSPEND_JOB] in hypothesis.facts) in suspends
 
 
 def expand_step(step: RunbookStep, hypothesis: Hypothesis) -> Iterable[tuple[RunbookStep, TargetRef]]:

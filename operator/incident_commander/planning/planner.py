@@ -44,7 +44,7 @@ from incident_commander.planning._approval.intent import (
 from incident_commander.planning._approval.replacement import add_blast_radius
 from incident_commander.planning._approval.table import Derivation, judge_plan
 from incident_commander.planning._approval.writes import list_writes
-from incident_commander.planning._change_steps import expand_step, find_offer
+from incident_commander.planning._change_steps import expand_step, find_offer, fits_change
 from incident_commander.planning._custom_fixes import require_offered
 from incident_commander.planning._custom_resources import require_field_offered, resolve_resource
 from incident_commander.planning._failed_reverts import is_refuted, require_untried
@@ -301,6 +301,7 @@ def _runbook_matches(incident: Incident, hypothesis: Hypothesis, runbook: Runboo
         hypothesis.cause in runbook.spec.match.causes
         and not explain_mismatch(incident, hypothesis, runbook)
         and not needs_symptom(runbook)
+        and fits_change(runbook.spec.steps, hypothesis)
     )
 
 

@@ -55,12 +55,21 @@ def advise_revert(change: Change, revert: Revert, commands: Sequence[str], *, me
     if change.kind is ChangeKind.RESTART:
         action = "The restart changed no setting; look for a moved image tag, a changed Secret or lost state"
         return Remedy(action, command=_format_kubectl("logs", main))
+    if change.kind is ChangeKind.JOB:
+        return _advise_on_job(main, revert)
     if not revert.is_needed:
         return Remedy(f"The change to {main.short_ref} leaves nothing to revert")
     condition = "" if measured else " if no other cause is found"
     options = _iter_recorded_advice(revert, commands) if commands else _iter_plain_advice(change, revert)
     remedies = [Remedy(text.replace("{if}", condition), command=command, target=str(main)) for text, command in options]
     return next((remedy for remedy in remedies if len(remedy) <= MAX_FACT_LENGTH), remedies[-1])
+
+
+def _advise_on_job(job: TargetRef, revert: Revert) -> Remedy:
+    if not any(write.action is ActionName.SUSPEND_JOB for write in revert.writes):
+        return Remedy(f"Find out what {job.short_ref} changed, and undo that", command=_format_kubectl("logs", job))
+    command = _format_kubectl("patch", job, "--type=merge", "-p", '{"spec":{"suspend":true}}')
+    return Remedy("Suspend the Job if its work may be interrupted", command=command)
 
 
 def _iter_recorded_advice(revert: Revert, commands: Sequence[str]) -> Iterator[tuple[str, str]]:

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from datetime import timedelta
 
+from incident_agents.diagnosis._attribution.jobs import is_running
 from incident_agents.diagnosis.case import Case
 from incident_commander.api import kinds
 from incident_commander.evidence._attribution.facts import Content
@@ -20,6 +22,8 @@ from incident_commander.ports import Object
 _DESCRIPTIVE = re.compile(r"metadata\.(?!annotations\.[^/]+/)|spec\.clusterIP")
 """Controllers read only annotations with a prefix."""
 _HOOK_ANNOTATIONS = frozenset({"helm.sh/hook", "argocd.argoproj.io/hook"})
+_MAX_HOOK_DELAY = timedelta(minutes=10)
+"""A hook can wait for its release's rollout, which has this deadline by default."""
 _CAPACITY = re.compile(r"[rR]eplicas$|\.(?:limits|hard|max)\.|Seconds$|failureThreshold$")
 _OPTIONAL = re.compile(r"\.env(?:\[[^\]]+\])?$|^data\.\S+$")
 
@@ -31,11 +35,11 @@ def list_differences(edit: ObjectEdit) -> list[Difference]:
     return edit.recorded.differences if edit.recorded is not None else []
 
 
-def classify_content(change: Change) -> Content:
+def classify_content(case: Case, change: Change) -> Content:
     """Return the kind of difference that the change made."""
     edit = change.main_edit
     if change.kind is ChangeKind.JOB:
-        return Content.JOB
+        return Content.RUNNING_JOB if is_running(case, edit) else Content.JOB
     if change.kind is ChangeKind.RESTART:
         return Content.RESTART
     if edit.verb == "created":
@@ -109,7 +113,8 @@ def _is_unused_addition(case: Case, edit: ObjectEdit) -> bool:
             uses = (use for reader in readers for use in list_uses(pod_spec(reader)) if use.needed)
             return any((use.kind, use.name) == (kinds.CONFIG_MAP, edit.object.name) for use in uses)
         case ChangeKind.JOB:  # A hook is a part of its release, which is the suspect.
-            return not _HOOK_ANNOTATIONS.isdisjoint(fields.strings(created, "metadata", "annotations"))
+            is_hook = not _HOOK_ANNOTATIONS.isdisjoint(fields.strings(created, "metadata", "annotations"))
+            return is_hook and (not is_running(case, edit) or _has_release_since(case, edit))
         case ChangeKind.AUTOSCALER:
             messages = (fields.text(event, "message") for event in case.events(str(edit.object), "SuccessfulRescale"))
             return not any("below target" in text or "above Spec.MaxReplicas" in text for text in messages)
@@ -119,6 +124,12 @@ def _is_unused_addition(case: Case, edit: ObjectEdit) -> bool:
             is_specific = all(host and "*" not in host for host in hosts)
             return is_specific and all(hosts.isdisjoint(_list_hosts(route)) for route in others)
     return False
+
+
+def _has_release_since(case: Case, hook: ObjectEdit) -> bool:
+    """Return False while a hook holds its release back, as a migration before an upgrade does."""
+    updated = (w for w in case.workloads if w.namespace == hook.object.namespace and w.earlier)
+    return any((w.revisions[0].since or hook.at) >= hook.at - _MAX_HOOK_DELAY for w in updated)
 
 
 def _is_spare_service(case: Case, edit: ObjectEdit) -> bool:

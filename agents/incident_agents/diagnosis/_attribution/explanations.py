@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -17,7 +16,6 @@ from incident_agents.diagnosis._failure.fit import assess_fit
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import MAX_REMARK_CONFIDENCE, Basis, estimate
 from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.evidence._attribution.facts import Harm, Link, Timing
@@ -75,10 +73,6 @@ def explain(
     facts = {LAST_WORKING_STATE: "true"} if is_offer and suspect.decision is not Decision.NAME else {}
     facts |= {FAILURE_LINK: link} if suspect.link and (is_offer or not is_measured) else {}
     facts |= finding.facts
-    if change.kind is ChangeKind.JOB:
-        job = change.main_edit.object
-        command = shlex.join(("kubectl", "logs", job.short_ref, "-n", job.namespace or ""))
-        facts["remedy"] = Remedy(f"Find out what {job.short_ref} changed, and undo that", command=command)
     affected = finding.affected | ({failure.workload.ref} if failure.workload else set())
     comparison = _compare(case, suspect, chosen.citation if chosen else None)
     coincides = is_offer or not is_measured

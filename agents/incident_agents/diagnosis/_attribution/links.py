@@ -21,6 +21,7 @@ from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.onset import MAX_ALERT_DELAY
 from incident_agents.diagnosis.symptoms.failure_rate import deepest_failure, measure_failures
+from incident_agents.diagnosis.topology._dependencies import get_dependency_graph
 from incident_agents.diagnosis.topology.calls import transitive_callees
 from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
@@ -28,11 +29,12 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence._attribution.facts import Link
+from incident_commander.evidence._graph.edges import STORES
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, ObjectEdit
 from incident_commander.evidence.collect.gaps import OWN_DNS_FAILURE
 from incident_commander.evidence.differences import Difference
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.mounts import Source, get_sources, pod_spec
+from incident_commander.evidence.kube.mounts import pod_spec
 from incident_commander.evidence.kube.storage import list_claim_writers
 from incident_commander.evidence.logs._errors import is_below_warning
 from incident_commander.evidence.logs.gist import extract_message
@@ -148,8 +150,8 @@ def iter_neighbour_links(case: Case, change: Change, path: frozenset[str]) -> It
     for ref in sorted(_list_callees(case, client) & path):
         yield Link.NEIGHBOUR, f"only the timing and their common use of {ref} link them"
     for ref in sorted(list_data_peers(case, change, path)):
-        own, other = (_list_claims(workload) | _list_secrets(workload) for workload in (client, case.by_ref[ref]))
-        shared = min(f"{kind.kind}/{name}" for kind, name in own & other)
+        kind, *_, name = min(_list_stores(case, client) & _list_stores(case, case.by_ref[ref])).split("/")
+        shared = name if kind == "Host" else f"{kind}/{name}"
         yield Link.NEIGHBOUR, f"only the timing and {shared}, which {ref} also uses, link them"
 
 
@@ -163,20 +165,21 @@ def list_used_workloads(case: Case, change: Change, path: frozenset[str]) -> fro
 def list_data_peers(case: Case, change: Change, path: frozenset[str]) -> frozenset[str]:
     """Return the workloads on the path whose volumes a started or stopped one writes.
 
-    A Job with a workload's Secret is assumed to use the same external database.
+    A Job that shares a store with a workload, or a Secret that may name one, is assumed to use the same data.
     """
     if (client := _find_client(case, change, path)) is None:
         return frozenset()
     inputs = _list_claims(client) if any(map(list_claim_writers, client.pods)) else set()
-    inputs |= _list_secrets(client) if change.kind is ChangeKind.JOB else set()
+    inputs |= _list_stores(case, client) if change.kind is ChangeKind.JOB else set()
     local = (w for w in case.workloads if w.ref in path and w.namespace == client.namespace)
-    return frozenset(w.ref for w in local if inputs & (_list_claims(w) | _list_secrets(w)))
+    return frozenset(w.ref for w in local if inputs & _list_stores(case, w))
 
 
 def _find_client(case: Case, change: Change, path: frozenset[str]) -> Workload | None:
     edit = change.main_edit
     is_client = str(edit.object) not in path and (is_new_client(case, edit) or is_stop(edit))
-    return case.by_ref.get(str(edit.object)) if is_client else None
+    ref = min(edit.workloads) if edit.kind is ChangeKind.JOB else str(edit.object)  # A CronJob stands for its Jobs.
+    return case.by_ref.get(ref) if is_client and ref not in path else None
 
 
 def _iter_links(case: Case, edit: ObjectEdit, workload: Workload, findings: Sequence[Finding]) -> Iterator[str]:
@@ -257,14 +260,16 @@ def _is_stricter(difference: Difference) -> bool:
     return not is_addition(difference)
 
 
-def _list_claims(workload: Workload) -> set[Source]:
+def _list_claims(workload: Workload) -> set[str]:
     volumes = (volume for pod in workload.pods for volume in fields.items(pod, "spec", "volumes"))
     names = (fields.text(volume, "persistentVolumeClaim", "claimName") for volume in volumes)
-    return {(kinds.PERSISTENT_VOLUME_CLAIM, name) for name in names if name}
+    return {f"{kinds.PERSISTENT_VOLUME_CLAIM.kind}/{workload.namespace}/{name}" for name in names if name}
 
 
-def _list_secrets(workload: Workload) -> set[Source]:
-    return {(kind, name) for kind, name in get_sources(workload.object) if kind == kinds.SECRET}
+def _list_stores(case: Case, workload: Workload) -> set[str]:
+    """Return the workload's claims and stores. A ConfigMap's addresses are known, so sharing it shows nothing more."""
+    stores = get_dependency_graph(case).select(STORES).list_callees(workload.ref, is_direct=True)
+    return _list_claims(workload) | {store for store in stores if not store.startswith(f"{kinds.CONFIG_MAP.kind}/")}
 
 
 def _list_callees(case: Case, client: Workload) -> frozenset[str]:

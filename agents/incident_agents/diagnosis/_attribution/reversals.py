@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
 from incident_agents.diagnosis._attribution.admission import is_refused_by, list_mutated_pods
+from incident_agents.diagnosis._attribution.jobs import is_running
 from incident_agents.diagnosis._attribution.ways_back import WAYS_BACK, Record, Shape, Way, WayFacts, Writer
 from incident_agents.diagnosis.case import Case, cached_per_case, group_by
 from incident_agents.diagnosis.workload import Workload
@@ -75,6 +76,8 @@ class Revert:
 
 def plan_revert(case: Case, change: Change, subject: Workload | None) -> Revert:
     """Return at most one write for each object. A new pod template also makes the pods load reverted configuration."""
+    if running := [edit.object for edit in change.edits if is_running(case, edit)]:
+        return Revert(writes=[Reversal(ActionName.SUSPEND_JOB, job) for job in running], ways={Way.SUSPEND})
     revert = Revert()
     edits = [edit for edit in change.edits if edit.kind is not ChangeKind.RESTART and not _is_required(case, edit)]
     groups = group_by(edits, lambda edit: str(edit.object))

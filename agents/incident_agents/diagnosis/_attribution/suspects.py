@@ -117,7 +117,7 @@ def _compare(case: Case, failure: Failure, change: Change, findings: Sequence[Fi
 def _describe(case: Case, suspect: Suspect) -> Iterator[Observation]:
     """Yield the facts that do not depend on the failure."""
     change = suspect.change
-    yield classify_content(change), ""
+    yield classify_content(case, change), ""
     if not change.is_own and (tried := _REVERT_BY_RESULT.get(assess_revert(case, change))):
         yield tried, "reverting it did not help"
     yield _classify_revert(case, change), ""
@@ -207,7 +207,8 @@ def _widen(case: Case, suspect: Suspect, suspects: Sequence[Suspect]) -> Suspect
 
 def _is_part_of(other: Suspect, suspect: Suspect) -> bool:
     """Return True for another edit of the same object that fits as well, or one that the same pods loaded."""
-    if other is suspect or Decision.NAME in (other.decision, suspect.decision):
+    has_job = ChangeKind.JOB in (other.change.kind, suspect.change.kind)
+    if other is suspect or has_job or Decision.NAME in (other.decision, suspect.decision):
         return False
     if _is_loaded_together(other.change, suspect.change):
         return True

@@ -58,6 +58,8 @@ class Way(Enum):
     RESTORE_IF_APPROVED = auto()
     ROLL_BACK_FURTHER = auto()
     MANUAL = auto()
+    SUSPEND = auto()
+    """For a running Job, which has no earlier state for the table to choose from."""
 
 
 WAYS_BACK: tuple[Row[str, Way], ...] = (

@@ -29,6 +29,7 @@ from incident_commander.coordinator.phases.outcome import escalate
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.guards.claim import describe_claim
+from incident_commander.history.attention import describe_interrupted_jobs
 from incident_commander.verification._outage.assess import assess
 from incident_commander.verification._outage.facts import (
     Change,
@@ -95,6 +96,8 @@ def verify(view: View) -> Transition:
         update["effect"] = _EFFECTS[state.effect][0]
     verification = verification.model_copy(update=update)
     draft.set(verification=verification)
+    if state.change not in _REVERTED | Change.OVERWRITTEN:
+        draft.postscript = describe_interrupted_jobs(view.incident, is_verified=row.decision is Decision.PASS)
     record_revert_result(view, draft, verification, state)
     match row.decision:
         case Decision.PASS:

@@ -98,6 +98,8 @@ class Content(Flag):
     """It scaled a workload to zero, suspended a CronJob or deleted either."""
     JOB = auto()
     """It ran a Job, whose work cannot be reverted."""
+    RUNNING_JOB = auto()
+    """It started a Job that still runs. Suspending it releases its locks and connections, and ends its load."""
     RESTART = auto()
     """It replaced pods without changing a setting."""
 

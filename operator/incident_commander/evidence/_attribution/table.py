@@ -45,6 +45,8 @@ class Rule(Enum):
     LASTING = "The change may have done damage that its revert did not repair."
     SAME_INPUT = "A rollback would not return to a state that has worked, so the Secret or setting comes first."
     JOB = "A Job that used the same service or volume began with the failure."
+    RUNNING_JOB = "Such a Job still runs, but only an approver can judge whether its work may be interrupted."
+    NAMED_JOB = "The failure points to a Job that still runs."
     RESTART = "A restart began the failure, and may have loaded an input that the timeline does not show."
     NO_WAY_BACK = "A restart or a Job that only roughly fits gives on-call nothing to revert."
     PROVEN = "The harm began with the change, and the failure itself identifies it."
@@ -70,6 +72,7 @@ class Rule(Enum):
 
 _UNRIVALLED = Alternative.NONE | Alternative.EFFECT
 _SOLE = (Timing.AT_ONSET, Reach.FITS, _UNRIVALLED)
+_NEIGHBOUR_AT_ONSET = (Timing.AT_ONSET, ~Link.NONE, ~Reach.MISFITS, ~(Alternative.LIKELY | Alternative.CERTAIN))
 POINTS = Link.PROOF | Link.SYMPTOM | Link.LOGGED
 """The links by which the failure itself points to a change."""
 
@@ -79,15 +82,9 @@ ATTRIBUTION_TABLE: tuple[Row[Rule, Decision], ...] = (
     Row(Rule.REFUTED, Decision.LIST, Revert.USELESS),
     Row(Rule.LASTING, Decision.NAME, Revert.TOO_LATE),
     Row(Rule.SAME_INPUT, Decision.LIST, Revert.KEEPS_SUSPECT),
-    Row(
-        Rule.JOB,
-        Decision.NAME,
-        Content.JOB,
-        Timing.AT_ONSET,
-        ~Link.NONE,
-        ~Reach.MISFITS,
-        ~(Alternative.LIKELY | Alternative.CERTAIN),
-    ),
+    Row(Rule.JOB, Decision.NAME, Content.JOB, *_NEIGHBOUR_AT_ONSET),
+    Row(Rule.RUNNING_JOB, Decision.OFFER, Content.RUNNING_JOB, *_NEIGHBOUR_AT_ONSET),
+    Row(Rule.NAMED_JOB, Decision.OFFER, Content.RUNNING_JOB, POINTS, ~Reach.MISFITS, ~Alternative.CERTAIN),
     Row(
         Rule.RESTART,
         Decision.NAME,
@@ -98,7 +95,7 @@ ATTRIBUTION_TABLE: tuple[Row[Rule, Decision], ...] = (
         Alternative.NONE,
         Harm.REQUESTS,
     ),
-    Row(Rule.NO_WAY_BACK, Decision.IGNORE, Content.JOB | Content.RESTART),
+    Row(Rule.NO_WAY_BACK, Decision.IGNORE, Content.JOB | Content.RUNNING_JOB | Content.RESTART),
     Row(Rule.PROVEN, Decision.APPLY, *_SOLE, Link.PROOF, Harm.REQUESTS | Harm.PODS),
     Row(Rule.MEASURED, Decision.APPLY, *_SOLE, Link.SYMPTOM | Link.LOGGED | Link.PATH, Harm.REQUESTS, Revert.DIRECT),
     Row(Rule.MEASURED_AND_LINKED, Decision.APPLY, *_SOLE, Link.SYMPTOM, Harm.REQUESTS, ~Content.ADDITION),

@@ -9,13 +9,13 @@ from incident_commander.evidence import citing
 from incident_commander.evidence._graph.edges import Edge, EdgeKind, EdgeSource
 from incident_commander.evidence._graph.inventory import Inventory
 from incident_commander.evidence._workloads.calls import (
-    list_configured_hosts,
     list_configured_services,
+    list_workload_hosts,
     parse_service_host,
 )
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
-from incident_commander.evidence.kube.mounts import get_sources, pod_spec
+from incident_commander.evidence.kube.mounts import get_sources
 
 LOCAL_HOSTS = ("127.", "0.0.0.0")
 
@@ -27,7 +27,7 @@ def find_possible_stores(inventory: Inventory) -> Iterator[Edge]:
     """
     for workload in inventory.workloads:
         namespace, cite = fields.namespace(workload), partial(citing.cite_object, workload, "metadata.name")
-        hosts = list_configured_hosts({"spec": pod_spec(workload)})
+        hosts = set(list_workload_hosts(workload, inventory.topology))
         external = (host for host in hosts if parse_service_host(host, namespace) == ("", ""))
         services = list_configured_services(workload, inventory.topology)
         stores = [

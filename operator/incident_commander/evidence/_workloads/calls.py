@@ -35,11 +35,17 @@ TRIMMED_ADDRESS = re.compile(
 
 def list_configured_services(workload: Object, topology: Topology) -> set[tuple[str, str]]:
     """Return the namespace and name of each Service in a workload's settings, whether or not it exists."""
+    namespace = fields.namespace(workload)
+    return {parse_service_host(host, namespace) for host in list_workload_hosts(workload, topology)} - {("", "")}
+
+
+def list_workload_hosts(workload: Object, topology: Topology) -> list[str]:
+    """Return the hosts in a workload's environment, arguments and ConfigMaps."""
     namespace, hosts = fields.namespace(workload), list(_list_template_hosts(workload))
     for kind, name in get_sources(workload):
         if kind == kinds.CONFIG_MAP and (config_map := topology.find(kind, namespace, name)):
             hosts += _list_config_hosts(config_map)
-    return {parse_service_host(host, namespace) for host in hosts} - {("", "")}
+    return hosts
 
 
 @cached_per_version

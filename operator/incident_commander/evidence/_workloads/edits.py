@@ -69,7 +69,7 @@ class ChangeKind(enum.Enum):
     DNS = enum.auto()
     NODE = enum.auto()
     JOB = enum.auto()
-    """The run of a Job that no CronJob started."""
+    """The run of a Job. The timeline has only those that no CronJob started."""
     RESTART = enum.auto()
 
 
@@ -132,6 +132,26 @@ class ObjectEdit:
     """The workloads that call this Service, or a Service of this created or deleted workload."""
     is_shared: bool = False
     """Whether the namespace's users may learn only that the object changed. ``recorded`` then has no content."""
+
+
+def build_job_run(job: Object, workload: Object, now: datetime) -> ObjectEdit | None:
+    """Describe the start of a Job. ``workload`` is its CronJob, or the Job itself."""
+    if (at := fields.created(job)) is None:
+        return None
+    failed_at = fields.moment(fields.condition(job, "Failed"), "lastTransitionTime")
+    end = fields.moment(job, "status", "completionTime") or failed_at or now
+    return ObjectEdit(
+        kind=ChangeKind.JOB,
+        object=build_target_ref(job),
+        at=at,
+        author=written.author if (written := last_edit(job)) else "",
+        verb="created",
+        detail="",
+        citation=citing.cite_object(job, "metadata.creationTimestamp"),
+        workloads=frozenset({reference(workload)}),
+        effective=(Interval(at, min(end, at + _MAX_ROLLOUT)),),
+        is_current=True,
+    )
 
 
 class EditReader:
@@ -294,23 +314,9 @@ class EditReader:
     def _read_jobs(self) -> Iterator[ObjectEdit]:
         """Yield the Jobs that are neither scheduled nor part of the installation. Each acts for as long as it runs."""
         for job in self._evidence.list_objects(kinds.JOB):
-            at = fields.created(job)
-            if at is None or self._topology.top(job) is not job or at <= self._installed_at + _MAX_ROLLOUT_PAUSE:
-                continue
-            failed_at = fields.moment(fields.condition(job, "Failed"), "lastTransitionTime")
-            end = fields.moment(job, "status", "completionTime") or failed_at or self._evidence.captured_at
-            yield ObjectEdit(
-                kind=ChangeKind.JOB,
-                object=build_target_ref(job),
-                at=at,
-                author=written.author if (written := last_edit(job)) else "",
-                verb="created",
-                detail="",
-                citation=citing.cite_object(job, "metadata.creationTimestamp"),
-                workloads=frozenset({reference(job)}),
-                effective=(Interval(at, min(end, at + _MAX_ROLLOUT)),),
-                is_current=True,
-            )
+            run = build_job_run(job, job, self._evidence.captured_at) if self._topology.top(job) is job else None
+            if run and run.at > self._installed_at + _MAX_ROLLOUT_PAUSE:
+                yield run
 
     def _read_object(self, kind: Kind, live: Object | None, entries: Sequence[ObjectChange]) -> Iterator[ObjectEdit]:
         """Yield the edits of an object other than its rollouts and scalings, newest first."""

@@ -22,7 +22,7 @@ def find_required_permission(step: Step, plan: Plan | None = None, approver: str
     """
     proposed = plan.fix_proposal if plan else None
     is_risky = plan is not None and plan.is_proposed_fix and not is_low_risk(step)
-    is_restricted = is_risky or (proposed is not None and approver == proposed.author)
+    is_restricted = is_risky or step.interrupts_job or (proposed is not None and approver == proposed.author)
     if step.verb is Verb.NONE or not (is_restricted or needs_approver(step) or _crosses_zero(step, plan)):
         return None
     ref = step.target
@@ -58,6 +58,8 @@ def explain_required_approver(step: Step, plan: Plan) -> str | None:
     needed = find_required_permission(step, plan)
     if needed is None:
         return None
+    if step.interrupts_job:
+        return f"the approver must have permission to {needed}"
     if plan.is_proposed_fix:
         return f"the proposed change is not low-risk, so the approver must have permission to {needed}"
     return f"the approver must have permission to {needed} to revert the change, which {MAY_BE_DELIBERATE}"

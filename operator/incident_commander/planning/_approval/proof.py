@@ -35,7 +35,8 @@ def explain_missing_proof(plan: Plan, hypothesis: Hypothesis) -> str | None:
         return None
     evidence = ", but ".join(filter(None, (facts.get("failureLink"), facts.get("doubt"))))
     evidence = evidence or "the measurements cannot tell whether this change is at fault"
-    return f"the revert is unproven and may not help: {evidence}"
+    fix = "suspension" if any(step.interrupts_job for step in plan.steps) else "revert"
+    return f"the {fix} is unproven and may not help: {evidence}"
 
 
 def explain_forwarded_alert(incident: Incident, plan: Plan) -> str | None:

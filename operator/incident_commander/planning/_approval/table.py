@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
+from incident_commander.actions._job_risks import explain_interruption
 from incident_commander.actions._restore.step import explain_doubt
 from incident_commander.actions.action import Situation
 from incident_commander.api.incident import Incident
@@ -69,9 +70,15 @@ _DISPOSABLE = Waiver("limits.deleteEmptyDirData: true", lambda spec: spec.limits
 
 RULES: tuple[WriteRule | PlanRule, ...] = (
     WriteRule(
+        "InterruptedJob",
+        "The step suspends a Job with `evenIfUnsafe`, so its work may not be safe to repeat.",
+        lambda w: explain_interruption(w.situation.target, w.situation.related) if w.step.interrupts_job else None,
+    ),
+    WriteRule(
         "ApproverPermissions",
         "The step reverts a creation or a deletion, or a change to a NetworkPolicy, ResourceQuota or LimitRange, "
         "or it scales a workload from or to zero (except to revert the last scaling, if no other rule applies), "
+        "or it suspends a Job with `evenIfUnsafe`, "
         "or it comes from a FixProposal or a standing Runbook and is not low-risk.",
         lambda w: permissions.explain_required_approver(w.step, w.plan),
     ),

@@ -37,6 +37,8 @@ def _is_outranked(fix: Plan, offer: Hypothesis, revert: Plan) -> bool:
         needs_user = "revertCommand" in offer.facts and offer.facts.keys().isdisjoint(FACT_BY_ACTION.values())
         return needs_user and FAILURE_LINK in offer.facts and not is_revert
     written, reverted = _list_fields(fix), _list_fields(revert)
+    if any(step.interrupts_job for step in revert.steps) and written & reverted:
+        return False  # The other plan suspends the same Job, which is known to be safe to restart.
     workloads = {target for target, path in reverted if path.startswith("/spec/template")}
     if is_revert:
         is_bulk = len(workloads) >= MIN_BULK_WORKLOADS and not any(path.endswith("/image") for _, path in reverted)

@@ -25,7 +25,7 @@ class UndoRule(Enum):
     IN_GIT = "Only a user reverts a commit."
     HELD = "A user's claim or an emergency stop covers the Incident."
     NO_UNDO = "The custom fix has no undo."
-    MANUAL = "The Runbook sets `undo: Manual`."
+    MANUAL = "The Runbook sets `undo: Manual`, or resuming a Job would repeat work that may not be safe to repeat."
     IRREVERSIBLE = "The fix did harm that no undo can repair."
     NOTHING_LEFT = "Nothing is left to restore, so the undo writes nothing and the next plan may follow."
     UNSAFE = "The restored pods could not start, or may be unable to read the data."
