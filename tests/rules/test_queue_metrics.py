@@ -136,6 +136,14 @@ TRAPS = {
     "reset": (rabbitmq("rabbitmq_") | {f"{ACKED}1": count(30, last=20) | count(30, 21)}, FULL),
     "relabelled": (rabbitmq("rabbitmq_", last=20) | rabbitmq("rabbitmq_", "job=b", first=21), FULL),
     "closed-channel": (rabbitmq("rabbitmq_") | {f"{ACKED}1": count(30, last=3)}, (50, 0, 3)),
+    "standalone-exporter": (
+        {
+            f"rabbitmq_queue_messages {QUEUE}": hold(50),
+            f"rabbitmq_queue_messages_ack_total {QUEUE}": hold(7),
+            f"rabbitmq_queue_messages_delivered_total {QUEUE}": count(30),
+        },
+        (50, 0, None),
+    ),
     "no-counters": ({f"rabbitmq_detailed_queue_messages {QUEUE}": hold(50)}, BACKLOG_ONLY),
     "moved-offsets": (KAFKA | {"kafka_consumergroup_members consumergroup=g": hold(0)}, (50, None, 3)),
     "emptied-list": ({"redis_key_size db=db0 key=jobs": hold(50, last=9), "redis_up": hold(1)}, (0, None, None)),

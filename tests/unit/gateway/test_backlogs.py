@@ -101,5 +101,20 @@ async def test_the_optional_permissions_are_optional(site, kind):
     assert site.list_targets() == ["bank/mailer"]
 
 
+async def test_a_broken_custom_resource_blocks_no_alert(site):
+    site.faults.inject(lambda: errors.Unavailable("webhook"), resource=kinds.ROLLOUT.resource, times=None)
+    await site.send(build_alert(BACKLOG))
+    assert site.list_targets() == ["bank/mailer"]
+
+
+@pytest.mark.parametrize(
+    ("watched", "expected"), [("kafka/0", True), ("10.96.0.7/0", True), ("kafka/1", False), ("clickhouse/0", False)]
+)
+async def test_an_exporters_settings_identify_its_broker(site, watched, expected):
+    site.add_workload("data/kafka-exporter", {"CE_BROKER_URL": f"redis://{watched}"})
+    await site.send(build_alert("data/kafka-exporter queue_name=celery ? celery_queue_length > 100"))
+    assert (site.list_targets() == ["bank/tasks"]) is expected
+
+
 def test_another_queues_alert_does_not_keep_this_one_firing():
     assert 'queue="mail"' in queries.alert({"alertname": "Backlog", "pod": "mq-0", "queue": "mail"}).promql

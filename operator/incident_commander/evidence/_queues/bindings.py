@@ -20,6 +20,7 @@ from incident_commander.evidence._queues.catalogue import CLIENT_METRICS, FAMILI
 from incident_commander.evidence._queues.settings import (
     Address,
     Setting,
+    find_vhost,
     list_command,
     list_group_names,
     list_queue_names,
@@ -51,6 +52,7 @@ _WORKER = compile_lazily(r"\b(work|workers?|consumers?|consume|subscriber|listen
 _PRODUCER = compile_lazily(r"\b(producer|produce|publisher|publish|enqueue|beat|scheduler|cron|loadgen|generator)\b")
 _MONITOR = compile_lazily(r"\b(exporter|flower)\b")
 _MONITORING_PORT = compile_lazily(r"metrics|prom|monitor|health|telemetry")
+_DEFAULT_QUEUES = frozenset(family.default_queue for family in FAMILIES)
 _TRIGGERS = {
     "kafka": (System.KAFKA, "topic", "consumerGroup", "bootstrapServers", ""),
     "apache-kafka": (System.KAFKA, "topic", "consumerGroup", "bootstrapServers", ""),
@@ -132,6 +134,7 @@ class Bindings:
 
     def __init__(self, objects: Iterable[Object]) -> None:
         self._objects: dict[tuple[str, str], dict[str, Object]] = defaultdict(dict)
+        self._known: dict[int, tuple[Object, list[Binding]]] = {}
         for obj in objects:
             self._objects[fields.text(obj, "kind"), fields.namespace(obj)][fields.name(obj)] = obj
 
@@ -146,6 +149,11 @@ class Bindings:
 
     def list_for(self, workload: Object) -> list[Binding]:
         """Return a workload's bindings. The strongest source that names a consumed queue replaces the others."""
+        if id(workload) not in self._known:  # The entry retains the workload, so its id is not reused.
+            self._known[id(workload)] = workload, self._derive(workload)
+        return list(self._known[id(workload)][1])
+
+    def _derive(self, workload: Object) -> list[Binding]:
         settings = list_settings(workload, self._get(kinds.CONFIG_MAP, fields.namespace(workload)))
         brokers = self._parse_brokers(workload, settings)
         declared = list(self._iter_declared(workload, brokers))
@@ -155,9 +163,9 @@ class Bindings:
         if scaled:  # An autoscaler need not watch every queue of a worker.
             consumed = [b for b in consumed if b.strength is Strength.STATED]
         bindings = declared or scaled
-        for binding in (*consumed, *(b for b in inferred if b.role is Role.PRODUCES)):
-            if not any(known.matches(binding.queue, binding.group) for known in bindings):
-                bindings.append(binding)
+        for added in (consumed, [b for b in inferred if b.role is Role.PRODUCES]):
+            distinct = {(b.queue, b.group): b for b in sorted(added, key=lambda b: b.strength)}.values()
+            bindings += [b for b in distinct if not any(known.matches(b.queue, b.group) for known in bindings)]
         return bindings
 
     def list_brokers(self, workload: Object) -> tuple[Address, ...]:
@@ -169,10 +177,10 @@ class Bindings:
         return self._objects.get((kind.kind, namespace), {})
 
     def _parse_brokers(self, workload: Object, settings: Sequence[Setting]) -> tuple[Address, ...]:
-        vhost = next((s.value for s in settings if re.search(r"\b(vhost|virtual host)$", s.words)), "")
         addresses = [(setting, address) for setting in settings if (address := parse_address(setting))]
         # A task framework's result backend and an application's cache hold no queue.
         addresses = [(s, a) for s, a in addresses if not re.search(r"\b(backend|cache)\b", s.words)]
+        vhost = find_vhost(settings) if addresses else ""
         return tuple(
             dict.fromkeys(
                 Address(system, self._qualify(host, workload), space or (vhost if system is System.RABBITMQ else ""))
@@ -263,19 +271,23 @@ class Bindings:
         role, strength = self._infer_role(workload, signs)
         base = Binding("", Role.CONSUMES, Origin.SETTINGS, brokers=brokers)
         yield from (replace(base, queue=name) for name in tasks)
+        member = Strength.STATED if role is Role.CONSUMES else Strength.LIKELY
         inputs = [name for s, name in named if _READS.search(s.words) and not _WRITES.search(s.words)]
         for setting, name in named:
             if _WRITES.search(setting.words):
                 yield replace(base, queue=name, role=Role.PRODUCES)
+            elif tasks and set(tasks) <= _DEFAULT_QUEUES:  # Without an option, the worker's settings choose its queues.
+                yield replace(base, queue=name, strength=Strength.LIKELY)
             elif tasks or (inputs and name not in inputs):
                 yield replace(base, queue=name, role=Role.PRODUCES, strength=Strength.POSSIBLE)
             elif groups and (role, strength) == (Role.PRODUCES, Strength.LIKELY):  # It shares a consumer's settings.
                 yield replace(base, queue=name, role=role, strength=strength)
-            elif not groups:
+            elif groups:
+                yield from (replace(base, queue=name, group=group, strength=member) for group in groups)
+            else:
                 yield replace(base, queue=name) if inputs else replace(base, queue=name, role=role, strength=strength)
         if (role, strength) != (Role.PRODUCES, Strength.LIKELY):
-            stated = Strength.STATED if role is Role.CONSUMES else Strength.LIKELY
-            yield from (replace(base, group=group, strength=stated) for group in groups)
+            yield from (replace(base, group=group, strength=member) for group in groups)
         if not (groups or named or tasks) and role is Role.CONSUMES and base.systems != frozenset(System):
             yield replace(base, strength=strength)  # Only its client metrics can name the queue.
 

@@ -75,7 +75,23 @@ def _compare_exporter(source: QueueSource, bindings: Bindings) -> bool | None:
         return False if is_addressable and all(fields.strings(s, "spec", "selector") for s in services) else None
     watched = [b for b in bindings.list_brokers(exporter) if b.system in {broker.system for broker in brokers}]
     watched = [broker for broker in watched if not broker.host.startswith(("localhost", "127."))]
-    return may_be_same_broker(brokers, watched) if watched else None
+    if watched and may_be_same_broker(brokers, watched):
+        return True
+    is_comparable = any(not _may_be_aliases(own, other, bindings) for own in brokers for other in watched)
+    return False if is_comparable else None
+
+
+def _may_be_aliases(first: Address, second: Address, bindings: Bindings) -> bool:
+    """Return True if different hosts may lead to one broker: an IP address and a name, or Services of the same pods."""
+    if first.host == second.host:
+        return False
+    if first.host[-1].isdigit() != second.host[-1].isdigit():
+        return True
+    one, other = (bindings.find_service(address.host) for address in (first, second))
+    own, others = (fields.strings(service, "spec", "selector").items() for service in (one, other))
+    return (
+        bool(own and others) and fields.namespace(one) == fields.namespace(other) and (own <= others or others <= own)
+    )
 
 
 def _is_named_after_broker(entry: _Found) -> bool:

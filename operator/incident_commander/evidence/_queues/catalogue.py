@@ -112,13 +112,16 @@ def _iter_rabbitmq() -> Iterator[Family]:
     """Yield the families of ``/metrics/per-object`` and ``/metrics/detailed``. Older versions count per channel."""
     for name, prefix in (("rabbitmq", "rabbitmq_"), ("rabbitmq-detailed", "rabbitmq_detailed_")):
         consumed = ("messages_acked_total", "messages_delivered_total", "get_total")  # The last two need no ack.
+        plugin = (_count(*(f"{prefix}{per}_{end}" for end in consumed)) for per in ("queue", "channel"))
+        # kbudde/rabbitmq_exporter shares the backlog's name, but its delivered_total includes unacknowledged messages.
+        standalone = [_count("rabbitmq_queue_messages_ack_total")] if name == "rabbitmq" else []
         yield Family(
             name,
             "RabbitMQ",
             frozenset({System.RABBITMQ}),
             "queue",
             (Metric(f"{prefix}queue_messages"),),
-            consumed=tuple(_count(*(f"{prefix}{per}_{end}" for end in consumed)) for per in ("queue", "channel")),
+            consumed=(*standalone, *plugin),
             produced=(
                 _count(f"{prefix}queue_exchange_messages_published_total"),
                 (Metric(f"{prefix}queue_messages_published_total", Shape.COUNTER, {"vhost": "queue_vhost"}),),

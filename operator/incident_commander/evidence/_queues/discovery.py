@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 
 from incident_commander.api import kinds
-from incident_commander.errors import Forbidden, NotFound, NotRecorded
+from incident_commander.errors import ClusterError, Forbidden, NotFound, NotRecorded
 from incident_commander.evidence._promql_syntax import Matcher, PromQLError, Selector
 from incident_commander.evidence._queues.bindings import (
     BINDING_KINDS,
@@ -55,7 +55,8 @@ async def read_queue_objects(cluster: Cluster, namespace: str) -> list[Object]:
     """Read the objects that bind a namespace's workloads to queues, skipping absent and forbidden kinds."""
     objects: list[Object] = []
     for kind in (*WORKLOAD_KINDS, *BINDING_KINDS):
-        with suppress(Forbidden, NotFound, NotRecorded):
+        # A custom resource's broken conversion webhook must not hide the other sources.
+        with suppress(Forbidden, NotFound, NotRecorded, *(() if kind in kinds.ALL else (ClusterError,))):
             listed = await cluster.list(kind, namespace) if await cluster.offers(kind) else []
             objects += (obj if "kind" in obj else kind.body(**obj) for obj in listed)
     used = {name for obj in objects if "template" in fields.mapping(obj, "spec") for _, name in get_sources(obj)}

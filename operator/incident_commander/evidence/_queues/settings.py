@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from functools import lru_cache
 from typing import NamedTuple
 from urllib.parse import unquote
 
@@ -24,11 +25,12 @@ _DIRECTED_KEY = compile_lazily(r"\b(consumes?|publish|produces?|subscribe)( (fro
 _GROUP_KEY = compile_lazily(
     r"\b((consumer|kafka|stream) ?group( id| name)?|durable( name)?|(nats|jetstream) consumer( name)?)$|^group id$"
 )
+_VHOST_KEY = compile_lazily(r"\b(vhost|virtual host)$")
 _NAME = compile_lazily(r"(?!sha256:|(?i:true|false|yes|no|none|null)$)(?=.*[A-Za-z])[\w.:{}/-]{1,200}")
 _SQS_URL = compile_lazily(r"https?://[^/\s]+/(?:queue/)?\d{12}/([\w.-]{1,80})/?")
 _URL = compile_lazily(r"(?:([a-z][a-z0-9+]*)://)?(?:\S*@)?([a-z0-9][a-z0-9.-]*)(?::(\d+))?(?:/([^?\s]*))?(?:\?\S*)?")
 _VARIABLE = compile_lazily(r"\$[({]?(\w+)[)}]?")
-_FILE_HINT = compile_lazily(r"(?i)queue|topic|stream|group|amqp|kafka|nats")
+_FILE_HINT = compile_lazily(r"(?i)queue|topic|(?<!up)stream|consumer|group.?id|amqp|rabbit|kafka|nats|redis")
 _SYSTEM_SIGNS = (
     (System.RABBITMQ, r"(py)?amqps?|rabbit(mq)?|567[12]"),
     (System.KAFKA, r"kafka|bootstrap|909[23]"),
@@ -58,6 +60,7 @@ class Address(NamedTuple):
     space: str = ""
 
 
+@lru_cache(maxsize=4096)
 def split_words(text: str) -> str:
     """Convert any naming style to lower-case words with single spaces."""
     return " ".join(re.findall(r"[a-z0-9]+", re.sub(r"(?<=[a-z])(?=[A-Z])", " ", text).lower()))
@@ -78,6 +81,11 @@ def list_group_names(setting: Setting) -> list[str]:
     return parse_names(setting.value) if _GROUP_KEY.search(setting.words) else []
 
 
+def find_vhost(settings: Iterable[Setting]) -> str:
+    """Return the vhost that is set apart from the broker's address, or an empty string."""
+    return next((setting.value for setting in settings if _VHOST_KEY.search(setting.words)), "")
+
+
 def parse_names(value: str) -> list[str]:
     """Split a list of names, skipping numbers, booleans and URLs."""
     parts = (part.strip(" \"'[]") for part in value.split(",")[:_MAX_NAMES])
@@ -88,8 +96,10 @@ def parse_address(setting: Setting) -> Address | None:
     """Return the broker that a setting points to, if any."""
     if _SQS_URL.fullmatch(setting.value):
         return Address(System.SQS, "")
+    if ":" not in setting.value and not is_host_key(setting.name):
+        return None
     url = _URL.fullmatch(re.split(r"[,;\n]", setting.value)[0])
-    if url is None or not (url[1] or url[3] or is_host_key(setting.name)) or setting.words.endswith("vhost"):
+    if url is None or _VHOST_KEY.search(setting.words):
         return None
     scheme, host, port, path = url.groups("")
     signs = [scheme] if scheme and scheme not in ("tcp", "tls", "plaintext") else [port, *setting.words.split()]
@@ -143,7 +153,7 @@ def summarise_queue_settings(key: str, text: str) -> list[str]:
     lines = []
     for setting in _parse_entry(key, text):
         address = parse_address(setting)
-        if names := list_queue_names(setting) or list_group_names(setting):
+        if names := list_queue_names(setting) or list_group_names(setting) or parse_names(find_vhost([setting])):
             lines.append(f"{_SUMMARY_PREFIX}{setting.name}={','.join(names)}")
         elif address and address.system is System.RABBITMQ and _NAME.fullmatch(address.space):
             lines.append(f"{_SUMMARY_PREFIX}{setting.name}=amqp://{address.host}/{address.space}")
@@ -168,7 +178,7 @@ def _parse_entry(key: str, text: str) -> list[Setting]:
         settings = [Setting(name, value[:_MAX_VALUE_LENGTH]) for name, value in iter_values(parse_document(text))]
     else:
         return []
-    return [s for s in settings if list_queue_names(s) or list_group_names(s) or parse_address(s)]
+    return [s for s in settings if list_queue_names(s) or list_group_names(s) or parse_address(s) or find_vhost([s])]
 
 
 def _expand(text: str, variables: Mapping[str, str]) -> str:

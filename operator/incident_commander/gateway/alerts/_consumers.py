@@ -18,7 +18,7 @@ from incident_commander.ports import Clock, Cluster, Object
 from incident_commander.ports.cache import LoadingCache
 
 _TTL_SECONDS = 60.0
-_MAX_CACHED_NAMESPACES = 128
+_MAX_CACHED_GROUPS = 32
 
 
 class ConsumerFinder:
@@ -27,16 +27,14 @@ class ConsumerFinder:
     def __init__(self, cluster: Cluster, clock: Clock, slots: asyncio.Semaphore, directory: Directory) -> None:
         self._cluster, self._slots, self._directory = cluster, slots, directory
         self._policies: LoadingCache[str, list[RemediationPolicy]] = LoadingCache(clock, 1, lambda _: _TTL_SECONDS)
-        self._objects: LoadingCache[str, list[Object]] = LoadingCache(
-            clock, _MAX_CACHED_NAMESPACES, lambda _: _TTL_SECONDS
+        self._bindings: LoadingCache[frozenset[str], Bindings] = LoadingCache(
+            clock, _MAX_CACHED_GROUPS, lambda _: _TTL_SECONDS
         )
 
     async def find(self, backlog: Backlog) -> list[Key]:
         """Return the possible consumers in the alert's namespace and its group. Raises ``ClusterError``."""
-        objects: list[Object] = []
-        for namespace in sorted(await self._list_namespaces(backlog)):
-            objects += await self._objects.get(namespace, partial(self._read_objects, namespace))
-        return find_consumers(backlog, Bindings(objects))
+        namespaces = frozenset(await self._list_namespaces(backlog))
+        return find_consumers(backlog, await self._bindings.get(namespaces, partial(self._read_bindings, namespaces)))
 
     async def _list_namespaces(self, backlog: Backlog) -> Collection[str]:
         """Like any other name in an alert without a namespace, a queue is then looked up in the whole cluster."""
@@ -49,6 +47,9 @@ class ConsumerFinder:
         async with self._slots:
             return await read_group_policies(self._cluster)
 
-    async def _read_objects(self, namespace: str) -> list[Object]:
-        async with self._slots:
-            return await read_queue_objects(self._cluster, namespace)
+    async def _read_bindings(self, namespaces: Collection[str]) -> Bindings:
+        objects: list[Object] = []
+        for namespace in sorted(namespaces):
+            async with self._slots:
+                objects += await read_queue_objects(self._cluster, namespace)
+        return Bindings(objects)
