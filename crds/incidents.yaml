@@ -1735,7 +1735,7 @@ spec:
                                   description: >-
                                     The health when diagnosed; Degraded is ready but failing. Omitted if the kind has no health.
                                   type: string
-                                  enum: [Healthy, Degraded, Unhealthy, ScaledToZero, Unknown]
+                                  enum: [Ready, Completed, Degraded, Unhealthy, ScaledToZero, Unknown]
                                 change:
                                   description: >-
                                     The suspected change of the object, or else its latest recent one. It never has the changed

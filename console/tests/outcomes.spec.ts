@@ -86,9 +86,9 @@ test.describe("after a cascade", () => {
     await expect(getRegion(page, "Timeline")).toContainText("contained but not fixed");
     await expect(page.getByText("find where a connection is not closed")).toHaveCount(1);
     await expect(page.getByRole("figure", { name: "Path from the alert" }).getByRole("listitem")).toHaveText([
-      /^Alert:.*orders.*(Degraded|Unhealthy).*calls/,
+      /Alert:.*orders.*Degraded.*calls/,
       /postgres.*is called by/,
-      /^Suspect:.*reports/,
+      /Suspect:.*reports/,
     ]);
     await expectAccessible(page);
     await expect(getPlot(page, "Request error ratio")).toBeVisible();

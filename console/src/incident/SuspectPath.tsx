@@ -8,7 +8,13 @@ import "./suspect-path.css";
 
 type PathNode = Schemas["PathNodeView"];
 
-const HEALTH_TONES = { Healthy: "good", Degraded: "warn", Unhealthy: "bad", ScaledToZero: "plain" } as const;
+const HEALTH_TONES = {
+  Ready: "good",
+  Completed: "plain",
+  Degraded: "warn",
+  Unhealthy: "bad",
+  ScaledToZero: "plain",
+} as const;
 
 const SOURCES: Record<Schemas["PathEdgeSource"], string> = {
   Settings: "settings",

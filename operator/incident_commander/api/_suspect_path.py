@@ -12,7 +12,8 @@ MAX_PATH_NODES = 6
 class PathHealth(enum.StrEnum):
     """The health when diagnosed. Degraded: the status was normal, but an alert, metric or log showed a failure."""
 
-    HEALTHY = "Healthy"
+    READY = "Ready"
+    COMPLETED = "Completed"
     DEGRADED = "Degraded"
     UNHEALTHY = "Unhealthy"
     SCALED_TO_ZERO = "ScaledToZero"

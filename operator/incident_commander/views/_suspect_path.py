@@ -34,7 +34,8 @@ _RELATIONS = {
 }
 _NO_RELATION = "has no known dependency on"
 _HEALTH_WORDS: dict[PathHealth | None, str] = {
-    PathHealth.HEALTHY: "healthy",
+    PathHealth.READY: "ready",
+    PathHealth.COMPLETED: "completed",
     PathHealth.DEGRADED: "degraded",
     PathHealth.UNHEALTHY: "unhealthy",
     PathHealth.SCALED_TO_ZERO: "no replicas",

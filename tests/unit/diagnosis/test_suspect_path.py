@@ -58,7 +58,7 @@ def test_each_workload_has_its_health_and_recent_change():
     app.restarts("db", last=ended(1, "Error"))
     web, orders, db = trace(app, DB)
     assert outline([web, orders, db]) == "web Calls orders Calls db -"
-    assert (web.edge.source, orders.health, db.health) == ("Settings", PathHealth.HEALTHY, PathHealth.UNHEALTHY)
+    assert (web.edge.source, orders.health, db.health) == ("Settings", PathHealth.READY, PathHealth.UNHEALTHY)
     assert (web.change, orders.change.kind, db.change) == (None, PathChangeKind.RESTARTED, None)
 
 

@@ -60,7 +60,9 @@ def _grade(case: Case, ref: str, is_healthy: bool | None) -> PathHealth:
         return PathHealth.UNHEALTHY
     if _shows_failure(case, ref):
         return PathHealth.DEGRADED
-    return PathHealth.HEALTHY if is_healthy else PathHealth.UNKNOWN
+    if is_healthy is None:
+        return PathHealth.UNKNOWN
+    return PathHealth.COMPLETED if split_ref(ref)[0] == kinds.JOB.kind else PathHealth.READY
 
 
 def _shows_failure(case: Case, ref: str) -> bool:
