@@ -305,7 +305,7 @@ async def test_doctor_shows_the_queues_or_what_is_missing(url, namespace, expect
     assert absent is None
 
 
-@pytest.mark.parametrize(("case", "expected"), [("kafka", [50]), ("two-vhosts", [50, 999]), ("jetstream", [40])])
+@pytest.mark.parametrize(("case", "expected"), [("kafka", [50]), ("two-vhosts", [50, 999]), ("sidekiq", [])])
 async def test_the_namespaces_backlogs_separate_vhosts_and_skip_unknown_lag(metrics, case, expected):
     series = await metrics.query(namespace_queries.queue_messages(case), at(STEPS))
     assert sorted(value for s in series for _, value in s.points) == expected

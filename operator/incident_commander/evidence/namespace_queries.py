@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 
 from incident_commander.evidence import trace_queries
 from incident_commander.evidence._promql_syntax import Matcher, Selector
-from incident_commander.evidence._queues.catalogue import FAMILIES
+from incident_commander.evidence._queues.catalogue import FAMILIES, System
 from incident_commander.evidence._requests.namespace import ERRORS, LATENCY, RATE, list_common_expressions
 from incident_commander.evidence._symptoms.tree import format_node
 from incident_commander.evidence.kube import fields
@@ -23,6 +23,9 @@ MAX_QUERIED_NODES = 20
 """Maximum nodes included in node queries."""
 
 _BY_POD = "namespace, pod"
+
+_BROKERS = frozenset({System.RABBITMQ, System.KAFKA})
+"""Diagnosis can attribute these backlogs to their broker. The others are read per consumer."""
 
 _REPLICATION_LAG = (
     *("pg_replication_lag_seconds", "pg_replication_lag", "cnpg_pg_replication_lag"),
@@ -97,9 +100,7 @@ def request_errors(namespace: str) -> Query:
 def queue_messages(namespace: str) -> Query:
     """Build the query for message backlog, per queue or consumer group. Without those labels it is a total."""
     parts = []
-    for family in FAMILIES:
-        if family.liveness:  # Redis reports the size of any key, which is a backlog only if a workload consumes it.
-            continue
+    for family in (family for family in FAMILIES if family.systems <= _BROKERS):
         waiting = family.backlog[0]
         selector = Selector(
             (Matcher(METRIC_NAME, "=", waiting.name), Matcher("namespace", "=", namespace), *waiting.matchers)
