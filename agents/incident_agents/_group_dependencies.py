@@ -138,4 +138,4 @@ def _iter_changes(
         is_backend = backend is not None and backend.ref in change.workloads and change.kind is not ChangeKind.SERVICE
         is_edit = change.kind not in (ChangeKind.JOB, ChangeKind.RESTART) and not change.is_own
         if is_local and is_edit and (is_service or is_backend) and plan_revert(case, change, None).is_needed:
-            yield SharedChange(withhold_values(change), classify_content(change), caller, route, is_down)
+            yield SharedChange(withhold_values(change), classify_content(case, change), caller, route, is_down)
