@@ -37,6 +37,7 @@ nav:
       - notifications.md
       - console.md
       - detection.md
+      - workers.md
       - forecasting.md
       - mcp.md
       - investigation.md

@@ -28,6 +28,7 @@ class Reason(enum.StrEnum):
     ERRORS_INCREASED = "ErrorsIncreased"
     LATENCY_INCREASED = "LatencyIncreased"
     REQUESTS_REJECTED = "RequestsRejected"
+    CONSUMPTION_FELL = "ConsumptionFell"
     OBSERVING = "Observing"
     NO_RELEASE = "NoRelease"
     NO_METRICS = "NoMetrics"

@@ -15,6 +15,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.stored_text import NO_PROMETHEUS
 from incident_commander.evidence._graph.telemetry import OBSERVED_CALLS, build_call_query
 from incident_commander.evidence._requests.namespace import read_other_sources
+from incident_commander.evidence._service.pods import MEASURED_KINDS
 from incident_commander.evidence._symptoms.gather import measure_symptoms
 from incident_commander.evidence._symptoms.regressions import (
     list_peers,
@@ -25,6 +26,7 @@ from incident_commander.evidence._symptoms.regressions import (
 from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence._symptoms.tenancy import ADDRESSED_KINDS, Tenant
 from incident_commander.evidence._symptoms.unalerted import estimate_failures
+from incident_commander.evidence._workers.gather import may_be_about_queue, measure_queues, replace_gauges
 from incident_commander.evidence.alert_expression import build_gauge_queries
 from incident_commander.evidence.collect._object_reader import ObjectReader
 from incident_commander.evidence.collect.gaps import NOT_IN_BUNDLE, Gaps
@@ -132,6 +134,9 @@ class MetricReader:
                 read_copies = partial(measure_forwarded_regressions, self._cluster, self._metrics, alerts, group)
                 forwarded = await self._calls.run(source, partial(read_copies, self._calls.started))
                 self.symptoms = [*self.symptoms, *(forwarded or ())]
+        if any(map(may_be_about_queue, alerts)) and self._target and self._target.kind in MEASURED_KINDS:
+            queues = partial(measure_queues, self._cluster, self._metrics, self._target, alerts, self._calls.started)
+            self.symptoms = replace_gauges(self.symptoms, await self._calls.run("the worker's queues", queues) or ())
         if not self.symptoms and self._calls.late:
             self.unmeasured = ["metrics"]
         for gap in gaps:

@@ -10,6 +10,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Hypothesis
+from incident_commander.evidence._workers.health import QUEUE_FACT
 from incident_commander.planning._approval.permissions import find_required_permission
 from incident_commander.planning._approval.writes import Source, Write, find_source
 from incident_commander.planning._change_steps import MEASURED_HARM, UNUSUAL_EDIT
@@ -82,3 +83,10 @@ def explain_measured_harm(write: Write) -> str | None:
     """Name the setting that puts a revert for errors or latency behind approval."""
     reason = "the policy requires approval to revert a change for measured harm (spec.approval.forMeasuredHarm)"
     return reason if write.reverts_harm else None
+
+
+def explain_worker_fix(plan: Plan, hypothesis: Hypothesis) -> str | None:
+    """Name the opt-in that a fix for a queue needs, unless it is unproven and needs approval anyway."""
+    if plan.only_asks or QUEUE_FACT not in hypothesis.facts or explain_missing_proof(plan, hypothesis):
+        return None
+    return "an automatic fix for a queue worker needs spec.workers.automaticFixes in the policy"

@@ -66,6 +66,7 @@ _OVERRIDE = Waiver("userEdits: Override", lambda spec: spec.user_edits is UserEd
 _HARMFUL_EDITS = Waiver("revertHarmfulEdits: true", lambda spec: spec.revert_harmful_edits)
 _RESTORE = Waiver("restoreLastWorkingState: true", lambda spec: spec.restore_last_working_state)
 _MEASURED = Waiver("approval.forMeasuredHarm: false", lambda spec: not spec.approval.for_measured_harm)
+_WORKERS = Waiver("workers.automaticFixes: true", lambda spec: spec.workers.automatic_fixes)
 _DISPOSABLE = Waiver("limits.deleteEmptyDirData: true", lambda spec: spec.limits.delete_empty_dir_data)
 
 RULES: tuple[WriteRule | PlanRule, ...] = (
@@ -238,6 +239,12 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         "The revert rests on measured errors or latency. This rule is off by default.",
         proof.explain_measured_harm,
         (_MEASURED,),
+    ),
+    PlanRule(
+        "QueueWorker",
+        "The failure shows only in a queue's backlog and consumption.",
+        lambda d: proof.explain_worker_fix(d.plan, d.hypothesis),
+        (_WORKERS,),
     ),
 )
 """The rules, in the order in which ``Plan.approval_reason`` gives their reasons."""

@@ -17,13 +17,14 @@ from incident_commander._releases.gather import (
     read_evidence,
     read_remote_callers,
 )
+from incident_commander._releases.queues import analyse_worker_release
 from incident_commander._releases.release import MAX_ANALYSIS, Release, list_releases
 from incident_commander._releases.traffic import MIN_STEP_SECONDS
 from incident_commander._releases.verdict import Analysis, Reason, Verdict
 from incident_commander.api import kinds
 from incident_commander.api.detection import REQUEST_SOURCE_LABEL, is_regression
 from incident_commander.api.incident import Alert, AlertStatus
-from incident_commander.api.policy import ReleaseAnalysis
+from incident_commander.api.policy import ReleaseAnalysis, RemediationPolicy
 from incident_commander.errors import AlreadyExists, ClusterError, MetricsUnavailable, NotDelivered
 from incident_commander.evidence._requests.counts import read_counts
 from incident_commander.evidence._requests.discovery import read_objects
@@ -35,7 +36,7 @@ from incident_commander.evidence.kube.authors import CREATION_WINDOW
 from incident_commander.evidence.kube.owners import Objects
 from incident_commander.history.events import build_object_event
 from incident_commander.intake.silences import find_silence
-from incident_commander.planning.policy import parse_stored_policy, select_release_analysis
+from incident_commander.planning.policy import is_worker_detection_enabled, parse_stored_policy, select_release_analysis
 from incident_commander.ports import Metrics, Object
 from incident_commander.scanner.detection._alerts import build_webhook, iter_firing_alerts
 from incident_commander.scanner.detection._regressions import Regression, build_regression, describe_analysis
@@ -161,8 +162,11 @@ class ReleaseWatch:
 
     def get_setting(self, workload: Workload) -> ReleaseAnalysis:
         """Return what the policies ask for this workload."""
-        policies = self.detector.store.read("").get(kinds.REMEDIATION_POLICY.resource, ())
-        return select_release_analysis(workload.object, list(map(parse_stored_policy, policies)))
+        return select_release_analysis(workload.object, self._policies)
+
+    @property
+    def _policies(self) -> list[RemediationPolicy]:
+        return list(map(parse_stored_policy, self.detector.store.read("").get(kinds.REMEDIATION_POLICY.resource, ())))
 
     async def _is_still_pending(self, pending: _Pending | None, stored: object, now: datetime) -> bool:
         """Check an unchanged workload without reading objects. A verdict needs a live read, as a watch can be stale."""
@@ -187,7 +191,8 @@ class ReleaseWatch:
                 pending.append(release)
                 continue
             is_current = release.superseded_at is None and (release.change is None or release.change.is_current)
-            if analysis.verdict is Verdict.REGRESSED and is_current:
+            # QueueWatch alerts on a worker, with or without a release.
+            if analysis.verdict is Verdict.REGRESSED and is_current and analysis.reason is not Reason.CONSUMPTION_FELL:
                 await self._raise_alert(workload, workloads, remote, release, analysis)
             await self.record(release, analysis)
             progress.recorded.add(release.key)
@@ -225,7 +230,11 @@ class ReleaseWatch:
         try:
             if release.path:
                 return await analyse_path_change(self.metrics, evidence, release)
-            return await analyse_release(self.metrics, evidence, release, remote)
+            analysis = await analyse_release(self.metrics, evidence, release, remote)
+            if analysis.reason is Reason.NO_METRICS and is_worker_detection_enabled(release.workload, self._policies):
+                cluster, now = self.detector.cluster, evidence.captured_at
+                return await analyse_worker_release(cluster, self.metrics, release, now) or analysis
+            return analysis
         except MetricsUnavailable:
             if evidence.captured_at < release.at + MAX_ANALYSIS:
                 raise

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from itertools import accumulate
 
@@ -29,6 +29,8 @@ _MAX_PROBE_DELAY = timedelta(minutes=1)
 """How long a pod's readiness and the poll that reads it may lag behind the pod's state."""
 _MAX_TURN_SECONDS = 120
 """How long a backlog may go on growing after a right fix, for example while consumers rebalance."""
+_MAX_CONNECT_SECONDS = 45
+"""How long a ready consumer may need to connect, and its broker to report that."""
 _SYMPTOM_TRENDS = {Course.RECOVERED: Trend.BETTER, Course.WORSE: Trend.WORSE}
 
 
@@ -69,9 +71,21 @@ def locate_symptom_steps(
         before = [point for point in points if point[0] <= at]
         worst = max(before, key=lambda point: (symptom.sign * point[1], point[0]), default=None)
         if worst and (trend := _assess_symptom(symptom, worst[1], written_at, now)):
+            if symptom.queue and trend is Trend.BETTER:
+                yield from _locate_queue_recovery(workload, symptom, points, at)
+                continue
             start = worst if trend is Trend.BETTER else before[-1]
             since = points[points.index(start) :]
             yield from _locate(workload, trend, since, start[1], points[-1][1], symptom.window_seconds)
+
+
+def _locate_queue_recovery(workload: str, symptom: Symptom, points: Points, written_at: float) -> Iterator[ServiceStep]:
+    """Measure from the mildest failing sample, because a shortfall varies with arrivals. New consumers start late."""
+    failing = [(at, value) for at, value in points if at <= written_at and value >= (symptom.threshold or 0)]
+    if failing:
+        since, level = points[points.index(failing[0]) :], min(value for _, value in failing)
+        for step in _locate(workload, Trend.BETTER, since, level, points[-1][1], symptom.window_seconds):
+            yield replace(step, onset=(step.onset[0] - _MAX_CONNECT_SECONDS, step.onset[1]))
 
 
 def locate_backlog_steps(workload: str, symptoms: Iterable[Symptom], written_at: datetime) -> Iterator[ServiceStep]:
