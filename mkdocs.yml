@@ -65,6 +65,7 @@ nav:
           - reference/detection.md
           - reference/release-analysis.md
           - reference/request-metrics.md
+          - reference/queue-metrics.md
           - reference/forecasting.md
       - Diagnosis:
           - reference/causes.md
