@@ -85,6 +85,7 @@ nav:
           - reference/attribution.md
           - reference/rollbacks.md
           - reference/restores.md
+          - reference/suspending-jobs.md
           - reference/proposed-fixes.md
           - reference/patchable-fields.md
           - reference/custom-fixes.md

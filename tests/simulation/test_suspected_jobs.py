@@ -139,3 +139,31 @@ async def test_routine_run_is_neither_a_suspect_nor_a_rival(fault, is_proven):
     status = await site.run(after(580, fault))
     assert "Job/report" not in describe(status)
     assert ("measuredHarm" in status.hypotheses[0].facts) is is_proven, describe(status)
+
+
+def exhaust_connections(site):
+    """Make api fail its probes while the Job runs."""
+    line = 'ERROR connection to server at "db", port 5432 failed: FATAL:  sorry, too many clients already'
+    for pod, container in site.world.kubelet.running():
+        if pod["metadata"]["name"].startswith("api-"):
+            container.behaviour = replace(container.behaviour, accepts_probes=site.is_suspended)
+            if not site.is_suspended():
+                container.write_log(f"{site.world.clock.now():%FT%TZ} {line}")
+    site.world.clock.after(5, lambda: exhaust_connections(site))
+
+
+PROBE = {"readinessProbe": {"httpGet": {"port": 8080}}}
+
+
+async def test_greedy_job_that_is_not_safe_to_restart_is_offered():
+    site = Batch(container=PROBE)
+    await site.system.engine.run(seconds=600)
+    await site.run(lambda s: s.start_job(backoffLimit=0), exhaust_connections, pause=5)
+    await site.approve(SUSPEND)
+
+
+async def test_greedy_job_that_is_safe_to_restart_keeps_its_own_runbook():
+    site = Batch(container=PROBE, address={"API_URL": "http://api", **DATABASE})
+    await site.system.engine.run(seconds=600)
+    status = await site.run(Batch.start_job, exhaust_connections, pause=5)
+    assert (status.plan.runbook, status.phase) == ("suspend-greedy-job", Phase.VERIFYING), describe(status)

@@ -8,14 +8,17 @@ from incident_commander.api import kinds
 from incident_commander.api.names import ANNOTATION_RERUN
 from incident_commander.api.plan import ActionName
 from incident_commander.errors import Refusal
+from incident_commander.planning._approval.permissions import find_required_permission
 from tests.unit.actions.workloads import NOW
 
 
-def step(*, meta=None, of_pods=None, pod=None, status=None, **spec):
+def step(*, meta=None, of_pods=None, pod=None, status=None, parameters=None, **spec):
     template = {"metadata": {"annotations": of_pods or {}}, "spec": {"containers": [{"name": "it"}], **(pod or {})}}
     named = {"namespace": "shop", "name": "export", "uid": "u", "resourceVersion": "7", **(meta or {})}
     job = kinds.JOB.body(metadata=named, spec={"suspend": False, "template": template, **spec}, status=status or {})
-    return CATALOGUE[ActionName.SUSPEND_JOB].plan(Situation(job), {}, bounds=Bounds(), issued_at=NOW, step_name="it")
+    return CATALOGUE[ActionName.SUSPEND_JOB].plan(
+        Situation(job), parameters or {}, bounds=Bounds(), issued_at=NOW, step_name="it"
+    )
 
 
 @pytest.mark.parametrize("how", [{}, {"backoffLimit": 0, "meta": {"annotations": {ANNOTATION_RERUN: "allowed"}}}])
@@ -46,7 +49,14 @@ def test_any_sign_that_it_is_to_run_on_leaves_it_to_people(how):
     assert refused.value.reason == "NotInterruptible"
 
 
-def test_one_that_has_ended_is_left_alone():
+def test_forcing_it_needs_an_approver_and_a_user_to_resume_it():
+    forced, plain = step(backoffLimit=0, parameters={"evenIfUnsafe": "true"}), step()
+    assert (find_required_permission(forced).resource, forced.has_manual_undo) == ("jobs", True)
+    assert (find_required_permission(plain), plain.has_manual_undo) == (None, False)
+
+
+@pytest.mark.parametrize("parameters", [{}, {"evenIfUnsafe": "true"}])
+def test_one_that_has_ended_is_left_alone(parameters):
     ended = {"conditions": [{"type": "Complete", "status": "True", "lastTransitionTime": "2026-01-01T00:00:00Z"}]}
     with pytest.raises(Refusal, match="has already finished"):
-        step(status=ended)
+        step(status=ended, parameters=parameters)

@@ -4,6 +4,7 @@ from base64 import b64encode
 from dataclasses import replace
 from datetime import timedelta
 from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
 import pytest
 import yaml
@@ -217,6 +218,13 @@ async def test_error_ratios_are_shown_by_pod_and_internal_series_are_not():
     scope = await open_with(series={"request_error_ratio": series, "request_sources": series})
     assert (await list_rows("list_workloads", scope))[0].pods[0].endswith("40% of requests fail")
     assert [row.series for row in await list_rows("list_metrics", scope)] == ["request_error_ratio{pod=web}"]
+
+
+async def test_a_pod_that_rejects_every_request_is_not_said_to_fail_none():
+    scope = await open_with(series={"request_error_ratio": [Series({"pod": "web"}, [(NOW.timestamp(), 0.0)])]})
+    metrics = AsyncMock(**{"query_range.return_value": [Series({"pod": "web"}, [(NOW.timestamp(), 1.0)])]})
+    row, *_ = await list_rows("list_workloads", replace(scope, sources=replace(scope.sources, metrics=metrics)))
+    assert (row.pods[0].endswith("100% of requests get client errors (4xx)"), row.healthy) == (True, False)
 
 
 async def test_templates_separate_statuses_and_end_with_startup_lines():
