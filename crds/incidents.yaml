@@ -1567,7 +1567,7 @@ spec:
                       facts:
                         description: Parameters that runbooks may refer to as ${facts.NAME}.
                         type: object
-                        maxProperties: 44
+                        maxProperties: 48
                         additionalProperties: {type: string, maxLength: 256}
                       analyser:
                         description: Name of the analyser that produced the hypothesis.

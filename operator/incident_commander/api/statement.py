@@ -94,7 +94,7 @@ MIN_CONFIDENCE = 60
 """Minimum confidence to act, in percent. Below it, the coordinator waits for a better diagnosis, then escalates."""
 
 
-MAX_FACTS = 44
+MAX_FACTS = 48
 """Maximum number of facts per hypothesis."""
 
 
