@@ -66,7 +66,9 @@ class Shop:
         Service(world, broker, "rabbitmq", lambda _: Behaviour(), ("1",), 1, port=5672).deploy()
         self.is_pricing_up = True
         pricing = Behaviour(accepts_probes=lambda: self.is_pricing_up)
-        Service(world, "shop", "pricing", lambda _: pricing, ("1",), 1).deploy()
+        versions = {"1": pricing, "slow": replace(pricing, delay_seconds=1)}
+        self.pricing = Service(world, "shop", "pricing", lambda context: versions[context.tag], tuple(versions), 1)
+        self.pricing.deploy()
         self.worker.deploy()
         self.queue = BrokerQueue(world, broker, "rabbitmq", "orders", 4)
 
@@ -204,6 +206,15 @@ async def test_a_purge_with_stopped_producers_is_no_recovery():
     assert (incident.status.phase, incident.status.outcome) == (Phase.ESCALATED, Outcome.INCONCLUSIVE)
 
 
+async def test_a_purge_does_not_heal_a_hung_worker():
+    shop = await start(workers={}, rules=[replace(BACKLOG, expression="rabbitmq_queue_messages > 1500")])
+    shop.hang()
+    await shop.finish()
+    shop.queue.backlog = 0
+    (incident,) = await shop.wait(330)
+    assert (incident.spec.alerts[0].status, incident.status.outcome) == (AlertStatus.RESOLVED, None)
+
+
 async def test_a_worker_that_stops_crashing_but_consumes_nothing_is_not_remediated():
     shop = await start(workers={}, rules=DEFAULT_RULES, strategy="Recreate")
     shop.worker.roll_out(tag="crashes")
@@ -249,6 +260,52 @@ async def test_a_worker_with_a_failing_dependency_is_not_restarted():
     status = (await shop.reach(Phase.EXECUTING, Phase.VERIFYING, Phase.AWAITING_APPROVAL, Phase.ESCALATED)).status
     assert status.hypotheses[0].object.name == "pricing"
     assert Cause.CONSUMER_STALLED not in [hypothesis.cause for hypothesis in status.hypotheses]
+
+
+async def test_a_worker_whose_new_errors_name_a_ready_dependency_is_not_restarted():
+    shop = await start()
+    shop.hang()
+
+    def log_error():
+        for _, container in (entry for entry in shop.world.kubelet.running() if entry[1].name == "worker"):
+            container.write_log("ERROR task failed: POST http://pricing/quote returned 500 Internal Server Error")
+
+    shop.world.clock.every(3, log_error)
+    status = (await shop.finish()).status
+    assert (status.phase, status.hypotheses[0].object.name) == (Phase.ESCALATED, "pricing"), status.message
+
+
+async def test_the_release_of_a_slow_dependency_is_rolled_back():
+    shop = await start()
+    shop.pricing.roll_out(tag="slow")
+    await shop.approve("RollbackRollout")
+    incident = await shop.finish()
+    assert_remediated(incident)
+    assert [step.target.name for step in incident.status.plan.steps] == ["pricing"]
+
+
+async def test_a_producers_release_is_suspected_when_its_messages_are_not_consumed():
+    shop = Shop()
+    env = shop.env | {"QUEUE_NAME": "orders"}
+    producer = Service(shop.world, "shop", "order-producer", lambda _: Behaviour(), ("1", "2"), 1, env=env)
+    producer.deploy()
+    await shop.wait(250)
+    producer.roll_out(tag="2")
+    shop.hang()
+    offer = await shop.approve("RollbackRollout")
+    assert [step.target.name for step in offer.status.plan.steps] == ["order-producer"]
+
+
+@pytest.mark.parametrize(("tag", "verdict"), [("2", "ReleaseGood"), ("requeues", "ReleaseRegressed")])
+async def test_a_release_gets_a_verdict_from_its_queue(tag, verdict):
+    shop = await start(workers={"detection": True}, release_analysis="Enabled")
+    shop.worker.roll_out(tag=tag)
+    incidents = await shop.wait(360)
+    reasons = [event["reason"] for event in shop.world.api.store.scan(kinds.EVENT)]
+    assert [reason for reason in reasons if reason.startswith("Release")] == [verdict]
+    assert [alert.name for incident in incidents for alert in incident.spec.alerts] == ["DetectedBacklog"] * (
+        tag != "2"
+    )
 
 
 async def test_bursts_harmless_releases_and_scaling_to_zero_open_no_incident():

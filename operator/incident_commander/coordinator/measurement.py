@@ -20,7 +20,7 @@ from incident_commander.coordinator._fix_proposals.siblings import confirm_serve
 from incident_commander.coordinator._symptom_check import list_workloads, observe_service, observe_symptoms
 from incident_commander.coordinator._verification.credit import Effects, find_owners
 from incident_commander.coordinator._verification.handover import Handover, find_handover
-from incident_commander.coordinator._verification.queues import list_diagnosed_queues, read_queues
+from incident_commander.coordinator._verification.queues import check_worker_failure, list_diagnosed_queues, read_queues
 from incident_commander.coordinator._verification.timeline import read_surroundings
 from incident_commander.coordinator.alerts import check_alerts_resolved
 from incident_commander.errors import ClusterError, MetricsUnavailable, Refusal
@@ -126,6 +126,7 @@ async def observe(
     if since is None or clock.now() >= since + window:
         ready_at = incident.status.verification.well_since if incident.status.verification else None
         checks = [*observation.checks, *await _run_metric_checks(metrics, clock, plan, target, since, alerts, ready_at)]
+        checks += await check_worker_failure(cluster, metrics, incident, clock.now()) if attempt is None else []
         if attempt is not None and incident.status.plan is not None and is_preventive(incident, incident.status.plan):
             runway = await read_runway(cluster, metrics, clock, incident)
             checks.insert(0, check_runway(incident.status.forecast, runway, attempt.started_at))

@@ -18,6 +18,7 @@ from incident_commander.api.paging import Problem
 from incident_commander.coordinator._attention.decision import add_attention
 from incident_commander.coordinator._attention.impact import LOOKBACK, measure_impact
 from incident_commander.coordinator._paging.gather import try_read_service
+from incident_commander.coordinator._verification.queues import check_worker_failure
 from incident_commander.coordinator.alerts import check_alerts_resolved
 from incident_commander.coordinator.measurement import health_check
 from incident_commander.coordinator.phases.execution import nothing_written
@@ -187,7 +188,8 @@ class ProblemMonitor:
             return Recovery(f"{target.short_ref} no longer exists and no alert is firing.", may_flap=False)
         if not judge_recovery([*alerts, health_check(health)]) or (incident.spec.predicted and not alerts):
             return None
-        if not judge_recovery(await self._check_service(incident, target)):
+        queues = await check_worker_failure(self._cluster, self._metrics, incident, self._clock.now())
+        if not judge_recovery([*queues, *await self._check_service(incident, target)]):
             return None
         kind = kinds.find_kind(target.api_version, target.kind)
         workload = find(evidence.objects, kind, target.namespace, target.name) if kind is not None else None

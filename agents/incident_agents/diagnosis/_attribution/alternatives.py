@@ -6,7 +6,12 @@ from collections.abc import Iterator, Sequence, Set
 
 from incident_agents.diagnosis._attribution.effects import is_minor, is_stop, list_differences
 from incident_agents.diagnosis._attribution.links import list_used_workloads
-from incident_agents.diagnosis._attribution.outages import Outage, build_request_graph, list_dependants
+from incident_agents.diagnosis._attribution.outages import (
+    Outage,
+    build_request_graph,
+    find_unalerted_outages,
+    list_dependants,
+)
 from incident_agents.diagnosis._attribution.suspect import Observation
 from incident_agents.diagnosis._attribution.traffic import find_traffic_change, has_usual_load
 from incident_agents.diagnosis.case import Case
@@ -34,9 +39,11 @@ def iter_alternatives(
     reached = change.workloads | used
     if not used and (traffic := find_traffic_change(outage)):
         yield Alternative.CERTAIN, traffic
-    if outage.symptom.queue and outage.symptom.queue.state is QueueState.BROKER_DOWN:
-        is_own = outage.workload.ref in change.workloads
-        yield (Alternative.POSSIBLE if is_own else Alternative.NONE), "publishing stopped too, as when the broker fails"
+    if outage.symptom.queue and outage.workload.ref in change.workloads:
+        if outage.symptom.queue.state is QueueState.BROKER_DOWN:
+            yield Alternative.LIKELY, "publishing stopped too, as when the broker fails"
+        for other in (other for other in find_unalerted_outages(case) if other.workload.ref in outage.path - reached):
+            yield Alternative.POSSIBLE, f"requests to the dependency {other.workload.ref} got worse too"
     if is_loaded_by_pods(change):
         yield from ((Alternative.LIKELY, note) for note in _iter_failing_dependencies(case, outage, reached))
     rivals = [finding for finding in findings if _is_rival(case, outage, change, reached, finding)]

@@ -46,6 +46,9 @@ def explain(
     refs = frozenset(w.ref for w in (*_list_changed(case, suspect), *filter(None, [failure.workload])))
     named = [mechanism] if mechanism else [f for f in findings[:1] if str(f.object) in refs]
     chosen = choose_error(case, refs, [cited for finding in named for cited in finding.evidence])
+    is_worker = isinstance(failure, Outage) and failure.symptom.queue is not None
+    if is_worker and chosen and assess_fit(case, chosen.citation) not in causes.FITS:
+        chosen = None  # No failed requests can be compared with the error, so it must have begun with the failure.
     if not link and chosen and quotes_new_value(change, chosen.message):
         link = "the error quotes the new value"
     doubt = _DOUBT_BY_RULE.get(suspect.rule) or suspect.doubt

@@ -13,6 +13,7 @@ from incident_agents.diagnosis._attribution.outages import Outage, list_dependan
 from incident_agents.diagnosis._attribution.replicas import AFFECTED, NORMAL, Replicas, iter_replicas
 from incident_agents.diagnosis._attribution.suspect import Observation, Suspect
 from incident_agents.diagnosis._attribution.traffic import is_traffic_known
+from incident_agents.diagnosis._attribution.workers import list_producers
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
@@ -49,6 +50,8 @@ def observe_requests(
     yield from [(Link.PATH, "")] if is_on_path else iter_neighbour_links(case, change, outage.path)
     if _shapes_requests(case, outage, change):
         yield Link.NEIGHBOUR, f"only the timing and its calls to {outage.workload.short_ref} link them"
+    if outage.symptom.queue and is_loaded_by_pods(change) and change.workloads & list_producers(case, outage.workload):
+        yield Link.NEIGHBOUR, f"only the timing and the messages that it sends to {outage.workload.short_ref} link them"
     yield Link.NONE, f"{outage.workload.short_ref} is not known to depend on it"
     yield from ((Reach.MISFITS, note) for note in _iter_misfits(case, outage, change, rollouts, broken))
     yield from ((Reach.UNCERTAIN, note) for note in _iter_wider_failures(case, outage, change))

@@ -8,11 +8,12 @@ from dataclasses import replace
 from math import ceil
 
 from incident_agents.diagnosis._attribution.outages import Outage, build_request_graph, find_outages, list_outages
-from incident_agents.diagnosis._failure.errors import choose_error
+from incident_agents.diagnosis._failure.fit import list_fits
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
+from incident_agents.diagnosis.topology._dependencies import get_dependency_graph
 from incident_agents.diagnosis.topology.calls import transitive_callees
 from incident_agents.diagnosis.topology.stores import detect_datastore
 from incident_agents.diagnosis.workload import Workload
@@ -20,6 +21,8 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
+from incident_commander.evidence._causes.facts import FITS
+from incident_commander.evidence._graph.edges import QUEUES, EdgeKind
 from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
 from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence._workers.health import QueueHealth, QueueState
@@ -69,6 +72,13 @@ def find_queue(case: Case, finding: Finding) -> QueueHealth | None:
     return symptom.queue if symptom and not has_failing_pods else None
 
 
+def list_producers(case: Case, worker: Workload) -> set[str]:
+    """Return the workloads that publish to the worker's queues. Their changes can make messages unprocessable."""
+    graph = get_dependency_graph(case).select(QUEUES)
+    queues = (edge.target for edge in graph.list_edges_from(worker.ref) if edge.kind is EdgeKind.CONSUMES)
+    return {edge.origin for queue in queues for edge in graph.list_edges_to(queue) if edge.kind is EdgeKind.PRODUCES}
+
+
 def _is_rival(
     case: Case, finding: Finding, worker: Workload, dependencies: Sequence[Workload], health: QueueHealth
 ) -> bool:
@@ -86,11 +96,11 @@ def _is_rival(
 def _find_failing_dependency(
     case: Case, worker: Workload, dependencies: Sequence[Workload], health: QueueHealth
 ) -> Workload | None:
-    """Return a dependency whose pods or requests fail, or that the worker's new errors name."""
+    """Return a dependency whose pods or requests fail, or that the worker's new, recurring errors name."""
     if health.state.is_served:
         return None
     degraded = {outage.workload.ref for outage in list_outages(case)}
-    error = choose_error(case, frozenset({worker.ref}), min_score=0) if health.state.is_worker_failure else None
+    errors = " ".join(message.line for message, fit in list_fits(case, worker) if fit in FITS and message.recurs)
     for dependency in dependencies:
         if dependency.ref in degraded or case.list_unhealthy_pods(dependency) or not dependency.ready:
             return dependency
@@ -98,7 +108,7 @@ def _find_failing_dependency(
         if detect_datastore(dependency) in _BROKERS:
             if health.state is QueueState.BROKER_DOWN:
                 return dependency
-        elif error and re.search(rf"(?<![\w-]){re.escape(dependency.name)}(?![\w-])", error.message):
+        elif re.search(rf"(?<![\w-]){re.escape(dependency.name)}(?![\w-])", errors):
             return dependency
     return None
 

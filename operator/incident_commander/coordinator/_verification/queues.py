@@ -5,13 +5,15 @@ from __future__ import annotations
 from contextlib import suppress
 from datetime import datetime
 
-from incident_commander.api.incident import Incident
+from incident_commander.api.incident import Check, Incident
 from incident_commander.errors import MetricsUnavailable
 from incident_commander.evidence._service.pods import MEASURED_KINDS
+from incident_commander.evidence._symptoms.recovery import Course
 from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence._workers.gather import may_be_about_queue, measure_queues
 from incident_commander.evidence._workers.health import QUEUE_FACT
 from incident_commander.ports import Cluster, Metrics
+from incident_commander.verification._symptom import build_check
 
 
 def list_diagnosed_queues(incident: Incident) -> set[str]:
@@ -31,3 +33,11 @@ async def read_queues(
         with suppress(MetricsUnavailable):
             return await measure_queues(cluster, metrics, target, alerts, now, list_diagnosed_queues(incident))
     return []
+
+
+async def check_worker_failure(
+    cluster: Cluster, metrics: Metrics | None, incident: Incident, now: datetime
+) -> list[Check]:
+    """Return a failed check while an alerted worker consumes too little. A purge also ends a backlog alert."""
+    queues = (s.queue for s in await read_queues(cluster, metrics, incident, now, is_final=False) if s.fingerprint)
+    return [build_check(Course.UNCHANGED, q.describe()) for q in queues if q and q.state.is_worker_failure][:1]

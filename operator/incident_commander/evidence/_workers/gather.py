@@ -16,6 +16,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.errors import Forbidden, NotFound, NotRecorded, QueryRefused
 from incident_commander.evidence._namespace_groups import read_group_namespaces
 from incident_commander.evidence._promql_syntax import Selector
+from incident_commander.evidence._queues.bindings import Role, list_bindings
 from incident_commander.evidence._queues.catalogue import FAMILIES
 from incident_commander.evidence._queues.counts import QueueInterval, read_queue
 from incident_commander.evidence._queues.discovery import discover_queues, read_queue_objects
@@ -53,19 +54,26 @@ def may_be_about_queue(alert: Alert) -> bool:
 
 
 async def find_queues(
-    cluster: Cluster, metrics: Metrics, workload: Object, at: datetime, known: Collection[str] = ()
+    cluster: Cluster,
+    metrics: Metrics,
+    workload: Object,
+    at: datetime,
+    known: Collection[str] = (),
+    objects: Sequence[Object] = (),
 ) -> list[QueueSource]:
     """Discover a workload's queues. Raises ``ClusterError`` or ``MetricsUnavailable``.
 
     ``known`` names queues that it was seen to consume. A harmful edit may have removed them from its settings, and
-    not every component may read the object that names them.
+    not every component may read the object that names them. ``objects`` saves a call of ``read_queue_objects``.
     """
     namespace = fields.namespace(workload)
-    objects = await read_queue_objects(cluster, namespace)
+    objects = list(objects or await read_queue_objects(cluster, namespace))
     if not any(obj["kind"] == kinds.CONFIG_MAP.kind for obj in objects):  # The coordinator may get, but not list them.
         for name in (name for kind, name in read_by(pod_spec(workload)) if kind == kinds.CONFIG_MAP):
             with suppress(Forbidden, NotFound, NotRecorded):
                 objects.append(kinds.CONFIG_MAP.body(**await cluster.get(kinds.CONFIG_MAP, namespace, name)))
+    if not (known or any(binding.role is Role.CONSUMES for binding in list_bindings(workload, objects))):
+        return []
     namespaces = await read_group_namespaces(cluster, namespace)
     sources = await discover_queues(metrics, workload, objects, at, namespaces)
     if missing := sorted(set(known) - {source.queue for source in sources})[:MAX_QUEUES]:
@@ -123,6 +131,7 @@ def build_symptom(source: QueueSource, intervals: Sequence[QueueInterval], now: 
         for at in range(int(flow.end), int(min(end, flow.end + flow.seconds, now.timestamp() + 1)), _STEP_SECONDS)
     ]
     backlog = source.family.backlog[0]
+    health = assess_queue(source.queue, intervals, now.timestamp() - source.family.delay_seconds)
     return Symptom(
         fingerprint="",
         metric=backlog.name,
@@ -134,7 +143,7 @@ def build_symptom(source: QueueSource, intervals: Sequence[QueueInterval], now: 
         window_seconds=max(_MIN_WINDOW_SECONDS, 2 * scrape),
         points=[(at, flow.shortfall) for at, flow in samples] or [(i.end, i.backlog or 0.0) for i in intervals],
         traffic=[(at, max(flow.arrival_rate, flow.consumed_rate)) for at, flow in samples] or None,
-        queue=assess_queue(source.queue, intervals, now.timestamp() - source.family.delay_seconds),
+        queue=replace(health, is_shared=bool(source.other_consumers)),
     )
 
 

@@ -55,6 +55,8 @@ class QueueHealth:
     """Whether the failure has outlasted a restart and the worker's own usual pauses, and is not ending."""
     has_lost_consumers: bool = False
     """Whether the broker reports fewer consumers than before the failure."""
+    is_shared: bool = False
+    """Whether other workloads consume the queue too."""
 
     def describe(self) -> str:
         """State the rates and the backlog."""

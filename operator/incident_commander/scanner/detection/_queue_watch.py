@@ -13,16 +13,18 @@ from incident_commander.api.detection import QUEUE_LABEL, DetectedFailure, is_ba
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.errors import ClusterError, MetricsUnavailable, NotDelivered
 from incident_commander.evidence._queues.counts import QueueInterval, read_queue
+from incident_commander.evidence._queues.discovery import read_queue_objects
 from incident_commander.evidence._queues.sources import QueueSource
 from incident_commander.evidence._workers.flows import assess_queue
 from incident_commander.evidence._workers.gather import BASELINE, find_queues
 from incident_commander.evidence._workers.health import QueueHealth
 from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.config_state import readiness_changed_at
+from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 from incident_commander.intake.silences import find_silence
 from incident_commander.planning.policy import is_worker_detection_enabled, parse_stored_policy
-from incident_commander.ports import Metrics
+from incident_commander.ports import Metrics, Object
 from incident_commander.scanner.detection._alerts import build_alert, build_webhook, iter_firing_alerts
 from incident_commander.scanner.detection.detector import Detector
 from incident_commander.scanner.detection.store import WORKLOAD_KINDS
@@ -83,10 +85,14 @@ class QueueWatch:
         }
         enabled = {key for key, w in workloads.items() if is_worker_detection_enabled(w.object, policies)}
         workers, errors = self._workers.setdefault(namespace, {}), list[Exception]()
+        objects: list[Object] = []
         for key in sorted({*enabled, *workers}):
             worker = workers.setdefault(key, _Worker())
             try:
                 if key in workloads and (key in enabled or worker.alert):  # Opting out does not resolve an alert.
+                    if _is_discovery_due(worker, workloads[key]):
+                        objects = objects or await read_queue_objects(self.detector.cluster, namespace)
+                        await self._discover(worker, workloads[key], objects)
                     await self._look(worker, workloads[key])
                 else:
                     await self._resolve(worker)
@@ -103,7 +109,6 @@ class QueueWatch:
         if not desired_pods(workload.object) or (alert and now - alert.starts_at > _MAX_ALERT_AGE):
             await self._resolve(worker)
             return
-        await self._discover(worker, workload)
         start = max((alert.starts_at if alert else now) - BASELINE, now - _MAX_HISTORY)
         for queue, (source, _) in worker.sources.items():
             if not source.has_consumption or (alert and alert.labels.get(QUEUE_LABEL) != queue):
@@ -116,18 +121,11 @@ class QueueWatch:
                 await self._send(worker, alert or self._build_alert(workload, health))
                 return
 
-    async def _discover(self, worker: _Worker, workload: Workload) -> None:
+    async def _discover(self, worker: _Worker, workload: Workload, objects: Sequence[Object]) -> None:
         """Refresh the sources. A queue is retained for a while, because a harmful edit may remove it from a setting."""
-        now, obj = workload.now, workload.object
-        is_new = now - (workload.released_at or fields.created(obj) or now) < _NEW_WORKLOAD_AGE
-        if worker.discovered_at and now - worker.discovered_at < (
-            _NEW_WORKLOAD_REDISCOVERY if is_new else _REDISCOVERY
-        ):
-            return
-        cluster, kind = self.detector.cluster, next(kind for kind in WORKLOAD_KINDS if kind.kind == obj["kind"])
-        alerted = [worker.alert.labels.get(QUEUE_LABEL, "")] if worker.alert else []
-        for live in await cluster.list(kind, fields.namespace(obj), fields=f"metadata.name={fields.name(obj)}"):
-            sources = await find_queues(cluster, self.metrics, kind.body(**live), now, alerted)
+        now, alerted = workload.now, [worker.alert.labels.get(QUEUE_LABEL, "")] if worker.alert else []
+        for live in (obj for obj in objects if reference(obj) == reference(workload.object)):
+            sources = await find_queues(self.detector.cluster, self.metrics, live, now, alerted, objects)
             retained = {queue: entry for queue, entry in worker.sources.items() if now - entry[1] < BASELINE}
             worker.sources = retained | {source.queue: (source, now) for source in sources}
         worker.discovered_at = now
@@ -153,6 +151,12 @@ class QueueWatch:
             update = {"status": AlertStatus.RESOLVED, "ends_at": self.detector.clock.now()}
             await self.detector.submit(build_webhook(worker.alert.model_copy(update=update)))
         worker.alert, worker.is_acknowledged = None, False
+
+
+def _is_discovery_due(worker: _Worker, workload: Workload) -> bool:
+    age = workload.now - (workload.released_at or fields.created(workload.object) or workload.now)
+    period = _NEW_WORKLOAD_REDISCOVERY if age < _NEW_WORKLOAD_AGE else _REDISCOVERY
+    return worker.discovered_at is None or workload.now - worker.discovered_at >= period
 
 
 def _is_reportable(health: QueueHealth, intervals: Sequence[QueueInterval], workload: Workload) -> bool:
