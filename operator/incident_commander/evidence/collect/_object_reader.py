@@ -171,13 +171,14 @@ class ObjectReader:
         self, omitted: Sequence[Object], by_kind: Mapping[Kind, list[Object] | None]
     ) -> dict[Kind, list[Object] | None]:
         """Remove the objects, and mark the shortened lists as partial."""
-        self.omitted_hosts |= {host for obj in omitted for host in list_hosts(obj)}
         narrowed, omitted_ids = dict(by_kind), set(map(id, omitted))
         for kind, objects in by_kind.items():
             retained = [obj for obj in objects or () if id(obj) not in omitted_ids]
             if len(retained) < len(objects or ()):
                 narrowed[kind] = retained
-                removed = (obj for obj in objects or () if id(obj) in omitted_ids)
+                # Most of them are Events, which are neither hosts nor in the change journal.
+                removed = [obj for obj in objects or () if id(obj) in omitted_ids] if kind != kinds.EVENT else []
+                self.omitted_hosts.update(host for obj in removed for host in list_hosts(obj))
                 self.omitted |= {(kind.resource, fields.namespace(obj) or None, fields.name(obj)) for obj in removed}
                 self.partial.append(kind)
         return narrowed
