@@ -4,7 +4,10 @@ import pytest
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome
+from incident_commander.evidence._graph.telemetry import OBSERVED_CALLS
 from incident_commander.evidence.collect import narrowing
+from incident_commander.evidence.collect.gatherer import gather
+from incident_commander.evidence.collect.scope import VOTER_SCOPE
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.situation import read_situation
 from tests.simulation.test_blast_radius import CRASHING, Shop, crashes_in_release_2
@@ -49,3 +52,13 @@ async def test_narrowing_retains_a_declared_dependency_and_not_the_profiles_busi
     evidence = await collect(shop, RELATED)
     assert {"app-6", "app-7"} & set(map(fields.name, evidence.list_objects(kinds.DEPLOYMENT))) == {"app-7"}
     assert "private" not in str(evidence.list_objects(kinds.SERVICE_PROFILE))
+
+
+async def test_a_voter_queries_the_observed_calls_without_a_gap(shop):
+    shop.deploy("web")
+    world = shop.world
+    cluster, metrics = world.cluster("admin"), world.metrics("admin")
+    evidence = await gather(
+        WEB, cluster=cluster, metrics=metrics, clock=world.clock, namespace="shop", scope=VOTER_SCOPE
+    )
+    assert (evidence.metrics[OBSERVED_CALLS].series, evidence.gaps) == ((), ())
