@@ -10,7 +10,7 @@ spec:
     causes: [MessageQueueBacklog]
     kinds: [HorizontalPodAutoscaler]
     minConfidence: 60
-  priority: 150
+  priority: 50
   steps:
     - name: raise-minimum
       action: PatchHPA

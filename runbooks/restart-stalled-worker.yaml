@@ -10,7 +10,7 @@ spec:
     causes: [ConsumerStalled]
     kinds: [Deployment, StatefulSet, DaemonSet]
     minConfidence: 60
-  priority: 150
+  priority: 50
   steps:
     - name: restart
       action: RestartRollout

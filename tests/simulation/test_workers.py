@@ -185,7 +185,7 @@ async def test_a_scale_down_that_leaves_a_backlog_is_reverted(replicas):
 
 
 async def test_a_silent_hang_gets_a_restart_that_stays_while_the_backlog_drains():
-    shop = await start(rules=[BACKLOG])
+    shop = await start(rules=[BACKLOG], broker="brokers")
     shop.hang()
     await shop.wait(400)
     offer = await shop.approve("RestartRollout")
@@ -195,6 +195,18 @@ async def test_a_silent_hang_gets_a_restart_that_stays_while_the_backlog_drains(
     assert AlertStatus.FIRING in [alert.status for alert in incident.spec.alerts]
     await shop.wait(120)
     assert (len(shop.system.incidents()), len(shop.writes)) == (1, 1)
+
+
+async def test_a_teams_own_runbook_comes_first_and_needs_no_worker_opt_in():
+    shop = await start(workers={}, rules=[BACKLOG])
+    check = {"name": "backlog", "query": "max(rabbitmq_queue_messages)", "operator": ">", "threshold": "200"}
+    steps = [{"name": "restart", "action": "RestartRollout"}]
+    spec = {"match": {"alerts": [BACKLOG.alert], "promql": [check]}, "steps": steps}
+    shop.world.apply(kinds.RUNBOOK, None, kinds.RUNBOOK.body(metadata={"name": "restart-worker"}, spec=spec))
+    shop.hang()
+    incident = await shop.reach(Phase.VOTING)
+    assert incident.status.plan.runbook == "restart-worker"
+    assert "workers" not in (incident.status.plan.approval_reason or "")
 
 
 async def test_a_purge_with_stopped_producers_is_no_recovery():

@@ -13,6 +13,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
+from incident_agents.diagnosis.symptoms.alerts import is_firing
 from incident_agents.diagnosis.topology._dependencies import get_dependency_graph
 from incident_agents.diagnosis.topology.calls import transitive_callees
 from incident_agents.diagnosis.topology.stores import detect_datastore
@@ -24,7 +25,6 @@ from incident_commander.evidence import citing
 from incident_commander.evidence._causes.facts import FITS
 from incident_commander.evidence._graph.edges import QUEUES, EdgeKind
 from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
-from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence._workers.health import QueueHealth, QueueState
 from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.evidence import build_target_ref, reference
@@ -66,10 +66,15 @@ def iter_queue_findings(case: Case, confident: Sequence[Finding]) -> Iterator[tu
 
 
 def find_queue(case: Case, finding: Finding) -> QueueHealth | None:
-    """Return the alerted queue, if the finding is about a failure that no pod shows."""
-    symptom: Symptom | None = next((s for s in case.evidence.symptoms if s.queue and s.fingerprint), None)
+    """Return the alerted queue, if the finding rests on it, or if no pod and no other alert shows a failure."""
+    queues = {s.fingerprint: s.queue for s in case.evidence.symptoms if s.queue and s.fingerprint}
+    if not queues:
+        return None
+    if cited := next((o for o in find_outages(case) if o.symptom.queue and o.cite() in finding.evidence), None):
+        return cited.symptom.queue
+    has_other_alert = any(is_firing(case, alert) and alert.fingerprint not in queues for alert in case.alerts)
     has_failing_pods = any(map(case.list_unhealthy_pods, finding.list_workloads(case)))
-    return symptom.queue if symptom and not has_failing_pods else None
+    return None if has_other_alert or has_failing_pods else next(iter(queues.values()))
 
 
 def list_producers(case: Case, worker: Workload) -> set[str]:
@@ -102,7 +107,8 @@ def _find_failing_dependency(
     degraded = {outage.workload.ref for outage in list_outages(case)}
     errors = " ".join(message.line for message, fit in list_fits(case, worker) if fit in FITS and message.recurs)
     for dependency in dependencies:
-        if dependency.ref in degraded or case.list_unhealthy_pods(dependency) or not dependency.ready:
+        tolerated = 0 if detect_datastore(dependency) else len(dependency.ready)  # Any member may hold the data.
+        if dependency.ref in degraded or len(case.list_unhealthy_pods(dependency)) > tolerated:
             return dependency
     for dependency in dependencies:
         if detect_datastore(dependency) in _BROKERS:

@@ -10,7 +10,7 @@ spec:
     causes: [MessageQueueBacklog]
     kinds: [Deployment]
     minConfidence: 60
-  priority: 150
+  priority: 50
   steps:
     - name: add-replicas
       action: ScaleWorkload

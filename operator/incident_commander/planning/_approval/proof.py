@@ -87,6 +87,7 @@ def explain_measured_harm(write: Write) -> str | None:
 
 def explain_worker_fix(plan: Plan, hypothesis: Hypothesis) -> str | None:
     """Name the opt-in that a fix for a queue needs, unless it is unproven and needs approval anyway."""
-    if plan.only_asks or QUEUE_FACT not in hypothesis.facts or explain_missing_proof(plan, hypothesis):
+    is_owners_fix = plan.is_symptom_only or plan.fix_proposal is not None  # These have opt-ins of their own.
+    if plan.only_asks or is_owners_fix or QUEUE_FACT not in hypothesis.facts or explain_missing_proof(plan, hypothesis):
         return None
     return "an automatic fix for a queue worker needs spec.workers.automaticFixes in the policy"
