@@ -20,6 +20,7 @@ from incident_commander.api.policy import (
     GitOps,
     Limits,
     Mode,
+    NamespaceGroup,
     NetworkPolicies,
     PolicyMatch,
     ReleaseAnalysis,
@@ -66,7 +67,11 @@ def select_policy(
     spec = reduce(_merge_specs, (policy.spec for policy in matching))
     # Skip validation: the merged policy may exceed the schema's limit on freeze windows.
     spec = spec.model_copy(
-        update={"match": _select_match(matching, namespace), "freeze_windows": _merge_freeze_windows(matching)}
+        update={
+            "match": _select_match(matching, namespace),
+            "freeze_windows": _merge_freeze_windows(matching),
+            "namespace_groups": _merge_groups(matching),
+        }
     )
     return RemediationPolicy(metadata=ObjectMeta(name=name)).model_copy(update={"spec": spec})
 
@@ -145,7 +150,7 @@ def get_bounds(policy: RemediationPolicy | None) -> Bounds:
 
 
 def _merge_specs(left: RemediationPolicySpec, right: RemediationPolicySpec) -> RemediationPolicySpec:
-    """Merge two policies to the stricter value of each field, except ``match`` and the freeze windows."""
+    """Merge two policies to the stricter value of each field, except ``match``, freeze windows and groups."""
     return RemediationPolicySpec(
         mode=min(left.mode, right.mode, key=_STRICTEST_FIRST.index),
         prevention=min(left.prevention, right.prevention, key=_STRICTEST_FIRST.index),
@@ -190,6 +195,13 @@ def _merge_freeze_windows(policies: Sequence[RemediationPolicy]) -> list[FreezeW
     for policy in policies:
         windows += [window for window in policy.spec.freeze_windows if window not in windows]
     return windows
+
+
+def _merge_groups(policies: Sequence[RemediationPolicy]) -> list[NamespaceGroup] | None:
+    groups: list[NamespaceGroup] = []
+    for policy in policies:
+        groups += [group for group in policy.spec.namespace_groups or () if group not in groups]
+    return groups or None
 
 
 def _merge_limits(left: Limits, right: Limits) -> Limits:

@@ -16,6 +16,7 @@ from incident_commander.api.policy import (
     LabelSelector,
     Limits,
     Mode,
+    NamespaceGroup,
     NetworkPolicies,
     PolicyMatch,
     ReleaseAnalysis,
@@ -23,6 +24,7 @@ from incident_commander.api.policy import (
     RemediationPolicySpec,
     UserEdits,
     VerificationPolicy,
+    WorkerPolicy,
 )
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Severity
@@ -142,6 +144,8 @@ EVERY_FIELD = RemediationPolicySpec(
     auto_runbooks=["defragment-etcd@" + "0" * 32],
     min_confidence=80,
     prevention=Mode.APPROVE,
+    namespace_groups=[NamespaceGroup(name="shop", namespaces=["shop", "bank"])],
+    workers=WorkerPolicy(detection=True, automatic_fixes=True),
     limits=Limits(
         max_attempts=4,
         cooldown_seconds=7,
