@@ -473,7 +473,8 @@ spec:
                 namespaceGroups:
                   description: >-
                     Groups of namespaces that may see each other's health, changes and queue metrics. The groups of all policies
-                    apply, whatever their match. A policy that sets nothing else selects no target.
+                    apply, whatever their match. Add them to an existing policy, because a new one also restricts what it
+                    matches.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: map

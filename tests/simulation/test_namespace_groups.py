@@ -11,7 +11,7 @@ from incident_commander.api import kinds
 from incident_commander.api._forwarding import FORWARDED_TO
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, Outcome, Phase
-from incident_commander.api.policy import Detection, Mode, ReleaseAnalysis, RemediationPolicy
+from incident_commander.api.policy import Detection, Mode, ReleaseAnalysis
 from incident_commander.gateway.alerts.receiver import Receiver
 from incident_commander.gateway.metrics import GatewayMetrics
 from incident_commander.gateway.settings import GatewaySettings
@@ -59,10 +59,7 @@ class Estate:
         self.world = world = World(1, rules=())
         self.inbox = Inbox()
         declared = [{"name": f"g{n}", "namespaces": list(members)} for n, members in enumerate(groups)]
-        policies = [build_policy(Mode.AUTO, **policy)]
-        if declared:
-            body = {"metadata": {"name": "groups"}, "spec": {"namespaceGroups": declared}}
-            policies.append(RemediationPolicy.model_validate(body))
+        policies = [build_policy(Mode.AUTO, namespaceGroups=declared or None, **policy)]
         self.system = system = RehearsedSystem(world, policies=policies, destinations={"chat": self.inbox})
         world.add_node("node-1")
         for name in ("shop", "pay", "bank"):

@@ -313,13 +313,8 @@ class RemediationPolicySpec(Model):
     workers: WorkerPolicy = WorkerPolicy()
     namespace_groups: Annotated[list[NamespaceGroup] | None, Field(max_length=32), Key("name")] = None
     """Groups of namespaces that may see each other's health, changes and queue metrics. The groups of all policies
-    apply, whatever their match. A policy that sets nothing else selects no target.
+    apply, whatever their match. Add them to an existing policy, because a new one also restricts what it matches.
     """
-
-    @property
-    def has_only_groups(self) -> bool:
-        """Whether the policy declares namespace groups and leaves every other field at its default."""
-        return bool(self.namespace_groups) and self == RemediationPolicySpec(namespace_groups=self.namespace_groups)
 
 
 class RemediationPolicyStatus(Model):

@@ -44,7 +44,6 @@ def review(
 
     ``disabled_actions`` are not enabled in this installation. ``refused_queries`` maps queries to Prometheus errors.
     """
-    others = [other for other in others if not other.spec.has_only_groups]
     problem = _find_invalid_value(policy, now)
     if problem:
         accepted: Verdict = (
@@ -142,8 +141,6 @@ def _check_effective(
 ) -> Verdict:
     """Return the policy's Effective condition: whether it can allow a fix, and if not, why."""
     spec = policy.spec
-    if spec.has_only_groups:
-        return False, PolicyReason.NEVER_MATCHES, "only declares namespace groups: it allows and restricts no action"
     if spec.mode is Mode.OBSERVE:
         return False, PolicyReason.OBSERVE_ONLY, "mode Observe: plans are recommended, nothing is changed"
     supported_kinds = {kind for action in spec.actions for kind in CATALOGUE[action].kinds}

@@ -57,7 +57,7 @@ def select_policy(
     matching = [
         policy
         for policy in sorted(policies, key=lambda p: p.metadata.name)
-        if not policy.spec.has_only_groups and matches(policy.spec.match, namespace, labels, severity, target_kind)
+        if matches(policy.spec.match, namespace, labels, severity, target_kind)
     ]
     if not matching:
         return None

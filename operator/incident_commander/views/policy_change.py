@@ -32,7 +32,6 @@ def suggest_policy_change(
     namespace: str, actions: Collection[ActionName], policies: Sequence[RemediationPolicy]
 ) -> PolicyChange:
     """Return the change. It keeps the limits, freeze windows and other settings that apply to the namespace."""
-    policies = [policy for policy in policies if not policy.spec.has_only_groups]
     matching = [p for p in policies if any(fnmatchcase(namespace, glob) for glob in p.spec.match.namespaces or "*")]
     broad = [p for p in matching if p.spec.match == PolicyMatch(namespaces=p.spec.match.namespaces)]
     notes = [

@@ -31,12 +31,11 @@ def test_a_glob_shares_nothing():
     assert parse_group_policies([declare(("web", "*"))]) == []
 
 
-@pytest.mark.parametrize(("spec", "mode"), [({}, Mode.AUTO), ({"actions": ["RestartRollout"]}, Mode.OBSERVE)])
-def test_only_a_policy_with_other_settings_restricts(spec, mode):
+def test_a_policy_still_restricts_after_groups_are_added():
     auto = {"metadata": {"name": "auto"}, "spec": {"mode": "Auto", "actions": ["RestartRollout"]}}
-    policies = [RemediationPolicy.model_validate(body) for body in (auto, declare(("web", "bank"), **spec))]
+    policies = [RemediationPolicy.model_validate(body) for body in (auto, declare(("web", "bank"), mode="Observe"))]
     policy = select_policy(policies, namespace="web", labels={}, severity=Severity.WARNING, target_kind="Deployment")
-    assert policy.spec.mode is mode
+    assert policy.spec.mode is Mode.OBSERVE
 
 
 def test_doctor_warns_about_a_missing_member():

@@ -25,8 +25,7 @@ _REFERENCES = {
 def is_selected(obj: Object, severity: str, spec: RemediationPolicySpec) -> bool:
     """Return True if a policy applies to an object in an Incident of the given severity."""
     return (
-        not spec.has_only_groups
-        and any(fnmatchcase(namespace_of(obj) or "", pattern) for pattern in spec.match.namespaces or ["*"])
+        any(fnmatchcase(namespace_of(obj) or "", pattern) for pattern in spec.match.namespaces or ["*"])
         and spec.match.selector.match_labels.items() <= labels_of(obj).items()
         and (not spec.match.severities or severity in spec.match.severities)
         and (not spec.match.kinds or obj["kind"] in spec.match.kinds)
