@@ -7,6 +7,7 @@ import pytest
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.policy import Mode
+from incident_commander.history.service_signals import service_signals
 from incident_rehearsal.behaviour import Behaviour
 from incident_rehearsal.dataplane._monitoring import RequestMonitoring
 from incident_rehearsal.dataplane.traffic import Traffic
@@ -86,7 +87,10 @@ async def test_it_is_detected_and_rolled_back_after_approval(monitoring, status)
 
 async def test_rollback_after_which_no_request_succeeds_is_not_verified():
     shop = Shop(APPLICATION, "403")
-    await shop.release(MAX_DETECTION_SECONDS)
+    incident = await shop.release(MAX_DETECTION_SECONDS)
+    now = shop.world.clock.now()
+    signals = await service_signals(shop.world.metrics(), incident.spec.target_ref, now, now, None)
+    assert max(series.points[-1][1] for series in signals.errors) == pytest.approx(1)
     shop.keeps_rejecting = True
     status = await shop.approve()
     assert status.phase is Phase.ESCALATED, describe(status)

@@ -33,8 +33,9 @@ class Batch(Site):
     def _behave(self, _):
         return Behaviour(exit_after=self.run_seconds, exit=Exit(0))
 
-    def build_spec(self, config="api", **spec):
+    def build_spec(self, config="api", env=(), **spec):
         container = {"name": "report", "image": self.image, "envFrom": [{"configMapRef": {"name": config}}]}
+        container["env"] = list(env)
         return {"template": {"spec": {"restartPolicy": "Never", "containers": [container]}}, **spec}
 
     def start_job(self, annotations=None, **spec):
@@ -165,5 +166,6 @@ async def test_greedy_job_that_is_not_safe_to_restart_is_offered():
 async def test_greedy_job_that_is_safe_to_restart_keeps_its_own_runbook():
     site = Batch(container=PROBE, address={"API_URL": "http://api", **DATABASE})
     await site.system.engine.run(seconds=600)
-    status = await site.run(Batch.start_job, exhaust_connections, pause=5)
+    env = [{"name": name, "value": value} for name, value in DATABASE.items()]
+    status = await site.run(lambda s: s.start_job(env=env), exhaust_connections, pause=5)
     assert (status.plan.runbook, status.phase) == ("suspend-greedy-job", Phase.VERIFYING), describe(status)

@@ -38,9 +38,10 @@ from incident_rehearsal.campaign._sequences import UNWEIGHTED
 from incident_rehearsal.campaign._trace import format_trace, list_executed
 from incident_rehearsal.campaign.blocks import explain_miss, list_blocks
 from incident_rehearsal.campaign.chaos import install_disruptions, is_byzantine
-from incident_rehearsal.campaign.families import FAMILIES, ROTATION, _crowds
+from incident_rehearsal.campaign.families import FAMILIES, _crowds
 from incident_rehearsal.campaign.families._custom_fixes import list_custom_fields
 from incident_rehearsal.campaign.families._requests import REQUEST_ALERTS, add_requests
+from incident_rehearsal.campaign.families._unweighted import proposals
 from incident_rehearsal.campaign.families.family import Family
 from incident_rehearsal.campaign.invariants import InvariantMonitor
 from incident_rehearsal.campaign.invariants.paging import Pager
@@ -110,7 +111,7 @@ class Simulation:
                 ),
             )
             is_judged = any(policy.spec.release_analysis is not ReleaseAnalysis.DISABLED for policy in policies)
-            is_case = any(FAMILIES[fault.family] not in ROTATION for fault in casts)
+            is_case = any(FAMILIES[fault.family] in proposals.FAMILIES for fault in casts)
             site.start_traffic(monitoring.with_known_names() if is_judged or is_case else monitoring)
         disabled = frozenset(map(ActionName, trial.disabled_actions))
         pager = Pager()

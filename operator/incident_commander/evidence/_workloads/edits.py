@@ -138,6 +138,10 @@ def build_job_run(job: Object, workload: Object, now: datetime) -> ObjectEdit | 
     """Describe the start of a Job. ``workload`` is its CronJob, or the Job itself."""
     if (at := fields.created(job)) is None:
         return None
+    started_at = fields.moment(job, "status", "startTime") or at
+    # Kubernetes resets the start time when a Job is resumed, as a queued one is.
+    is_resumed = started_at - at > _MAX_ROLLOUT_PAUSE and bool(fields.integer(job, "status", "active"))
+    at = started_at if is_resumed else at
     failed_at = fields.moment(fields.condition(job, "Failed"), "lastTransitionTime")
     end = fields.moment(job, "status", "completionTime") or failed_at or now
     return ObjectEdit(
@@ -146,8 +150,8 @@ def build_job_run(job: Object, workload: Object, now: datetime) -> ObjectEdit | 
         at=at,
         author=written.author if (written := last_edit(job)) else "",
         verb="created",
-        detail="",
-        citation=citing.cite_object(job, "metadata.creationTimestamp"),
+        detail="earlier, and resumed" if is_resumed else "",
+        citation=citing.cite_object(job, "status.startTime" if is_resumed else "metadata.creationTimestamp"),
         workloads=frozenset({reference(workload)}),
         effective=(Interval(at, min(end, at + _MAX_ROLLOUT)),),
         is_current=True,

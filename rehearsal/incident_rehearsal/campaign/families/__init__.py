@@ -40,5 +40,5 @@ FAMILIES: Mapping[str, Family] = {
     )
     for family in module.FAMILIES
 }
-ROTATION = tuple(family for family in FAMILIES.values() if family not in proposals.FAMILIES)
-"""The families that consecutive seeds cycle through. The others come with proposals of their own."""
+ROTATION = tuple(family for family in FAMILIES.values() if family.is_rotated and family not in proposals.FAMILIES)
+"""The families that consecutive seeds cycle through. The others run by name, or come with proposals of their own."""

@@ -66,6 +66,8 @@ class Family:
     alert_seconds: float = 200.0
     """The longest time from the last step to an alert."""
     weight: float = 1.0
+    is_rotated: bool = True
+    """False if the family runs only by name. Adding one to the rotation changes the trials of most seeds."""
     alert_delays: Mapping[str, float] = field(default_factory=dict)
     """The ``for`` durations of alerting rules that differ from the usual ones."""
     situations: tuple[str, ...] = ()

@@ -66,4 +66,17 @@ FAMILIES = (
         companions=(Companion("postgres"), Companion("api", ("postgres",))),
         calls=("postgres",),
     ),
+    Family(
+        "greedy-protected-job",
+        (Behave({"exit_after": None}), _START, Behave(_REFUSED, while_running=("", FIRST_TAG), on="api")),
+        "suspend-suspected-job",
+        (ActionName.SUSPEND_JOB,),
+        deliberate=True,
+        kinds=("Job",),
+        needs=("suspended", "protected"),
+        companions=(Companion("postgres"), Companion("api", ("postgres",))),
+        calls=("postgres",),
+        weight=0,
+        is_rotated=False,
+    ),
 )
