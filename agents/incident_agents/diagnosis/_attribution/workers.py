@@ -35,7 +35,7 @@ from incident_commander.ports import Object, Query
 _BROKERS = ("amqp", "kafka", "redis", "nats")
 _HEADROOM, _MAX_SCALE_FACTOR = 1.25, 4
 """Spare capacity drains the backlog. The limit bounds the load that one step adds to the worker's dependencies."""
-_EFFECTS = (Cause.MESSAGE_QUEUE_BACKLOG, Cause.APPLICATION_ERROR, Cause.HPA_AT_MAXIMUM, Cause.HPA_CANNOT_SCALE)
+_EFFECTS = (Cause.MESSAGE_QUEUE_BACKLOG, Cause.APPLICATION_ERROR)
 """The findings about a worker that its backlog, or its last error before a hang, would also produce."""
 
 
@@ -93,7 +93,7 @@ def _is_rival(
     subject = case.by_ref.get(str(finding.object))
     if subject and subject is not worker and detect_datastore(subject) in _BROKERS:
         return health.state is QueueState.BROKER_DOWN or not subject.ready or bool(case.list_unhealthy_pods(subject))
-    if finding.cause is Cause.HPA_AT_MAXIMUM:
+    if finding.object and finding.object.kind == kinds.HORIZONTAL_POD_AUTOSCALER.kind:
         return health.state is QueueState.OUTPACED
     return finding.cause not in _EFFECTS or (subject is not None and subject is not worker)
 
