@@ -210,7 +210,7 @@ class Bindings:
         api_version, kind = fields.text(workload, "apiVersion"), fields.text(workload, "kind")
         target = TargetRef(api_version=api_version, kind=kind, namespace=namespace, name=fields.name(workload))
         profile = select_profile(target, fields.strings(workload, "metadata", "labels"), profiles)
-        for queue in profile.spec.queues if profile else ():
+        for queue in (profile.spec.queues or ()) if profile else ():
             role = Role(queue.role.lower())
             yield Binding(queue.name, role, Origin.PROFILE, group=queue.consumer_group, brokers=brokers, declared=queue)
 

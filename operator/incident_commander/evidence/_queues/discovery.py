@@ -108,7 +108,7 @@ class _Search:
         known = [binding for binding in consumed if not (binding.declared and binding.declared.backlog)]
         series = await self._list_series(self._iter_selectors(known))
         sources: dict[str, QueueSource] = {}
-        gaps = []
+        gaps: list[str] = []
         for binding in consumed:
             survey = self._choose(binding, series) if binding in known else await self._confirm_declared(binding)
             gaps += survey.gaps

@@ -112,7 +112,8 @@ def parse_address(setting: Setting) -> Address | None:
 
 def list_settings(workload: Object, config_maps: Mapping[str, Object]) -> list[Setting]:
     """Return a workload's settings, with variables expanded. ``config_maps`` are those of its namespace, by name."""
-    spec, settings = pod_spec(workload), []
+    spec = pod_spec(workload)
+    settings: list[Setting] = []
     for container in fields.items(spec, "containers"):
         variables = read_environment(container, config_maps)
         settings += (Setting(name, _expand(value, variables)) for name, value in variables.items())
