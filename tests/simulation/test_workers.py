@@ -26,6 +26,7 @@ TAGS = {
     "requeues": replace(HEALTHY, messages_per_second={"orders": 0}),
     "slow": replace(HEALTHY, messages_per_second={"orders": 0.8}),
     "discards": replace(HEALTHY, discards_messages=True),
+    "moved": replace(HEALTHY, messages_per_second={"orders-v2": 3}),
     "crashes": Behaviour(exit_after=1, exit=Exit(1, ("panic: nil map",))),
 }
 BACKLOG = Rule("OrdersWaiting", "rabbitmq_queue_messages > 200", for_seconds=30)
@@ -128,6 +129,16 @@ async def start(**options):
 
 def assert_remediated(incident):
     assert incident.status.outcome is Outcome.REMEDIATED, incident.status.message
+
+
+async def test_a_move_to_another_queue_is_not_rolled_back_for_the_messages_left_behind():
+    shop = await start()
+    successor = BrokerQueue(shop.world, "shop", "rabbitmq", "orders-v2", 0)
+    shop.worker.roll_out(tag="moved")
+    await shop.wait(20)
+    shop.queue.published_per_second, successor.published_per_second = 0, 4
+    await shop.wait(300)
+    assert (shop.writes, successor.backlog < 50) == ([], True)
 
 
 @pytest.mark.parametrize(("tag", "broker"), [("requeues", "brokers"), ("slow", "shop"), ("discards", "shop")])

@@ -44,6 +44,8 @@ def iter_caveats(symptom: Symptom, step: Step) -> Iterator[str]:
             yield f"fewer than {_MIN_AFFECTED_REQUESTS} {symptom.unit} were affected"
     if symptom.queue and not symptom.queue.is_lasting:
         yield "consumption has not been low for longer than a restart or its usual pauses"
+    if symptom.queue and symptom.queue.has_lost_producers:
+        yield "publishing has fallen too, so the queue may have been replaced on purpose"
     if symptom.queue and symptom.queue.is_shared:
         yield "other workloads consume the same queue, and may be at fault"
     if is_recovering(symptom, step):

@@ -132,6 +132,7 @@ def assess_queue(queue: str, intervals: Sequence[QueueInterval], now: float) -> 
         failing_since=failure[0].end - failure[0].seconds,
         is_lasting=_is_lasting(failure, earlier),
         has_lost_consumers=latest.consumers is not None and latest.consumers < min(consumers, default=0),
+        latest_arrival_rate=latest.arrival_rate,
     )
 
 

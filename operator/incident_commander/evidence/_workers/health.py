@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import enum
+import math
 from dataclasses import dataclass
 
 QUEUE_FACT = "queue"
 """The fact of a hypothesis whose failure shows only in a queue."""
+_MIN_ARRIVAL_RATIO = 0.3
 
 
 class QueueState(enum.StrEnum):
@@ -57,6 +59,13 @@ class QueueHealth:
     """Whether the broker reports fewer consumers than before the failure."""
     is_shared: bool = False
     """Whether other workloads consume the queue too."""
+    latest_arrival_rate: float = math.inf
+    """The rate of arrivals in the last interval of a failure."""
+
+    @property
+    def has_lost_producers(self) -> bool:
+        """Whether far fewer messages arrive than before, as when the producers have moved to another queue."""
+        return self.latest_arrival_rate < _MIN_ARRIVAL_RATIO * self.usual_rate
 
     def describe(self) -> str:
         """State the rates and the backlog."""
