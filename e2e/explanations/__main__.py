@@ -15,13 +15,12 @@ from e2e.explanations.score import write_reports
 from e2e.harness.entrypoint import run_suite
 from e2e.harness.manifests import ROOT
 from e2e.harness.operator import PROGRAMS
-from e2e.harness.scanner import run_detector
 from e2e.harness.waiting import Failure
 from e2e.recovery.policy import DETECTED_PREFIX, build_policy
 from e2e.reference.application import Application
 from e2e.reference.cases import Case, load_cases
 from e2e.reference.monitoring import load_rules
-from e2e.reference.stack import Stack, start_stack
+from e2e.reference.stack import Stack, start_detector, start_stack
 from e2e.reverts.score import Record
 from e2e.reverts.trial import Timing, run_trial
 
@@ -97,12 +96,7 @@ async def _enable_detection(exits: AsyncExitStack, stack: Stack, log: Path) -> N
         "limits": {"maxPerHour": 100, "maxConcurrent": 20},
     }
     await stack.api.apply([policy])
-    alertmanager, prometheus = stack.monitoring.alertmanager, stack.monitoring.prometheus
-    detector = await exits.enter_async_context(
-        run_detector(stack.api, stack.operator.gateway, alertmanager, log, prometheus=prometheus, change_analysis=True)
-    )
-    exits.callback(detector.check)
-    exits.push_async_callback(stack.operator.alive)
+    await start_detector(exits, stack, log)
 
 
 if __name__ == "__main__":

@@ -7,6 +7,7 @@ import json
 import os
 import shlex
 import time
+from collections.abc import Sequence
 from contextlib import suppress
 from datetime import datetime
 from pathlib import Path
@@ -41,6 +42,8 @@ class Application:
         self._kubeconfig = stack.monitoring.private / f"{namespace}.kubeconfig"
         self._scratch = stack.monitoring.private / namespace
         self._addresses: dict[str, str] = {}
+        self.variables: dict[str, str] = {}
+        """Additional environment variables for the scripts."""
         self.probes: list[tuple[float, str]] = []
 
     async def deploy(self, install: str = _APPLY) -> None:
@@ -60,6 +63,7 @@ class Application:
     async def run_script(self, script: str, *, check: bool = True) -> Ran:
         """Run a shell script in the application's folder, with its namespace as kubectl's default."""
         environment = {
+            **self.variables,
             "KUBECONFIG": str(self._kubeconfig),
             "NAMESPACE": self.namespace,
             "SCRATCH": str(self._scratch),
@@ -97,12 +101,17 @@ class Application:
             return f"HTTP {response.status}"
         return "" if request.contains in text else f"the response lacks {request.contains!r}"
 
+    def list_namespaces(self) -> list[str]:
+        """Return the namespaces that belong to this copy alone."""
+        return [self.namespace]
+
     async def list_unready_workloads(self) -> list[str]:
         """Return the Deployments and StatefulSets that are not fully rolled out and ready."""
         return [
             f"{resource}/{workload['metadata']['name']}"
+            for namespace in self.list_namespaces()
             for resource in ("deployments", "statefulsets")
-            for workload in await self.stack.api.items(f"/apis/apps/v1/namespaces/{self.namespace}/{resource}")
+            for workload in await self.stack.api.items(f"/apis/apps/v1/namespaces/{namespace}/{resource}")
             if not _is_rolled_out(workload)
         ]
 
@@ -138,17 +147,17 @@ class Application:
 
     async def list_operator_writes(self, audit: AuditLog, origin: float) -> list[tuple[float, str]]:
         """Return the seconds since ``origin`` and the RESOURCE/NAME of each write by the operator."""
-        cost = await asyncio.to_thread(audit.cost, self.namespace, [], OPERATOR_NAMESPACE)
-        writes = []
-        for write in cost.to_workloads():
-            at = datetime.fromisoformat(write.received_at).timestamp() - origin
-            writes.append((round(at, 1), f"{write.resource.partition('/')[0]}/{write.name}"))
-        return writes
+        return await list_writes(audit, self.list_namespaces(), origin)
 
     def list_delivered_alerts(self) -> list[str]:
         """Return the names of the alerts that reached the operator."""
-        webhooks = self.stack.relay.webhooks[self.namespace]
-        return sorted({alert["labels"]["alertname"] for webhook in webhooks for alert in webhook["alerts"]})
+        return sorted({alert["labels"]["alertname"] for hook in self.list_webhooks() for alert in hook["alerts"]})
+
+    def list_webhooks(self) -> list[Json]:
+        return [webhook for namespace in self.list_namespaces() for webhook in self.stack.relay.webhooks[namespace]]
+
+    def list_pages(self) -> list[Json]:
+        return [page for namespace in self.list_namespaces() for page in self.stack.relay.pages[namespace]]
 
     async def observe(self, seen: Observation, injected_at: float) -> None:
         """Add the Incidents, pages, probes and writes since the fault to ``seen``."""
@@ -156,7 +165,7 @@ class Application:
         opened = await self.list_incidents()
         statuses = [incident.get("status", {}) for incident in opened]
         seen.outcomes = [status.get("outcome") or status.get("phase", "Pending") for status in statuses]
-        seen.pages, seen.alerts = list(relay.pages[namespace]), self.list_delivered_alerts()
+        seen.pages, seen.alerts = self.list_pages(), self.list_delivered_alerts()
         paged = {page["name"] for page in seen.pages}
         seen.linked = sum(
             "cascade" in status and "execution" not in status and incident["metadata"]["name"] not in paged
@@ -175,7 +184,7 @@ class Application:
         """Save the observation with the namespace's Incidents, webhooks, pods and events."""
         folder.mkdir(parents=True, exist_ok=True)
         opened = await self.list_incidents()
-        files = {"observation": observation, "incidents": opened, "webhooks": self.stack.relay.webhooks[self.namespace]}
+        files = {"observation": observation, "incidents": opened, "webhooks": self.list_webhooks()}
         for name, content in files.items():
             (folder / f"{name}.json").write_text(json.dumps(content, indent=1))
         (folder / "timeline.txt").write_text("".join(f"{i['metadata']['name']}\n{timeline(i)}\n" for i in opened))
@@ -185,7 +194,19 @@ class Application:
         """Run the case's clean-up, and delete the namespace unless KEEP is set."""
         await self.run_script(self.case.fault.cleanup, check=False)
         if not os.environ.get("KEEP"):
-            await self.stack.api.delete(f"/api/v1/namespaces/{self.namespace}")
+            for namespace in self.list_namespaces():
+                await self.stack.api.delete(f"/api/v1/namespaces/{namespace}")
+
+
+async def list_writes(audit: AuditLog, namespaces: Sequence[str], origin: float) -> list[tuple[float, str]]:
+    """Return the seconds since ``origin`` and the RESOURCE/NAME of the operator's writes to the namespaces."""
+    writes = []
+    for namespace in namespaces:
+        cost = await asyncio.to_thread(audit.cost, namespace, [], OPERATOR_NAMESPACE)
+        for write in cost.to_workloads():
+            at = datetime.fromisoformat(write.received_at).timestamp() - origin
+            writes.append((round(at, 1), f"{write.resource.partition('/')[0]}/{write.name}"))
+    return writes
 
 
 def _is_rolled_out(workload: Json) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shutil
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from e2e.cluster.parts import images, layout
@@ -38,6 +38,19 @@ def load_case_images(cases: Sequence[Case]) -> None:
     for case in cases:
         for release, instructions in case.fault.releases.items():
             _load_release(f"docker.io/local/reference-{release}", instructions)
+        for version, scripts in case.fault.edits.items():
+            _load_edited_release(case.folder.parents[1] / "images" / case.app.images[0], version, scripts)
+
+
+def _load_edited_release(folder: Path, version: str, scripts: Mapping[str, str]) -> None:
+    repository = f"docker.io/local/reference-{folder.name}"
+    with tempfile.TemporaryDirectory() as scratch:
+        for name, script in scripts.items():
+            source = folder / "app" / name
+            if (text := layout.run(["sed", script, str(source)])) == source.read_text():
+                raise layout.ClusterError(f"release {version} does not change {source}; correct its sed script")
+            Path(scratch, name).write_text(text)
+        images.derive(f"{repository}:1", f"{repository}:{version}", {f"app/{n}": Path(scratch, n) for n in scripts})
 
 
 def _load_release(name: str, instructions: str) -> None:

@@ -51,6 +51,12 @@ class App(_Model):
     traces: Endpoint | None = None
     subjects: dict[str, list[str]] = {}
     noise: list[re.Pattern[str]] = []
+    namespaces: list[str] = []
+    shared: list[Literal["RABBITMQ", "POSTGRES", "BYSTANDER"]] = []
+    queued: bool = False
+    values: dict[str, str] = {}
+    install: str = ""
+    cleanup: str = ""
 
 
 class Cause(_Model):
@@ -98,6 +104,10 @@ class Fault(_Model):
     never: list[_ObjectGlob] = []
     coincidence: bool = False
     releases: dict[_Release, str] = {}
+    edits: dict[str, dict[str, str]] = {}
+    group: Literal["workers", "namespaces", "jobs", "harmless"] | None = None
+    colocated: list[str] = []
+    values: dict[str, str] = {}
     change: Literal["edit", "lifecycle", "privileged"] | None = None
     delivery: Literal["apply", "replace", "helm", "sequence", "command"] | None = None
     harmless: list[str] = []

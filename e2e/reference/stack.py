@@ -26,6 +26,7 @@ from e2e.harness.operator import Processes, operator
 from e2e.harness.people import grant_reporter
 from e2e.harness.processes import Program
 from e2e.harness.registry import EmptyRegistry
+from e2e.harness.scanner import run_detector
 from e2e.harness.suite import build_namespace, delete_leftovers
 from e2e.harness.waiting import Failure, Teller, meanwhile
 from e2e.reference import builds, monitoring, volumes
@@ -55,10 +56,17 @@ class Stack:
 
     async def create_namespace(self, prefix: str) -> str:
         """Create a namespace whose alerts reach the operator. Its prefix selects a policy and reveals no fault."""
-        name = f"{prefix}-{next(self.suffixes)}"
+        name = self.reserve_namespace(prefix)
+        await self.create_reserved_namespace(name)
+        return name
+
+    def reserve_namespace(self, prefix: str) -> str:
+        """Return an unused name, for a policy that must list the namespace before it exists."""
+        return f"{prefix}-{next(self.suffixes)}"
+
+    async def create_reserved_namespace(self, name: str) -> None:
         await self.api.apply([build_namespace(name)])
         await grant_reporter(self.api, [name], OPERATOR_NAMESPACE)
-        return name
 
 
 async def start_stack(
@@ -70,6 +78,7 @@ async def start_stack(
     *,
     models: Path | None = None,
     prometheus_cpu: str | None = None,
+    with_operator: bool = True,
 ) -> Stack:
     """Start the stack and register its clean-up. ``out`` is emptied and receives the logs.
 
@@ -112,11 +121,13 @@ async def start_stack(
     gateways = [f"http://{address}" for name, address in processes.addresses.items() if name.startswith("gateway")]
     await exits.enter_async_context(relay.serve(gateways, await identities.token(OPERATOR_NAMESPACE, account)))
     exits.push_async_callback(processes.end)
-    await processes.start(say)
+    if with_operator:
+        await processes.start(say)
     run_id = secrets.token_hex(2)
     suffixes = (f"{run_id}-{index:02}" for index in itertools.count())
-    await monitoring.route_alerts(monitors, f"{relay.url}/alerts", f".+-{run_id}-.+")
-    exits.push_async_callback(monitors.send_to_nobody)
+    if with_operator:
+        await monitoring.route_alerts(monitors, f"{relay.url}/alerts", f".+-{run_id}-.+")
+        exits.push_async_callback(monitors.send_to_nobody)
     return Stack(
         api,
         session,
@@ -129,6 +140,16 @@ async def start_stack(
         suffixes,
         identities,
     )
+
+
+async def start_detector(exits: AsyncExitStack, stack: Stack, log: Path) -> None:
+    """Run the detector with release and change analysis. The clean-up fails if it or the operator has exited."""
+    alertmanager, prometheus = stack.monitoring.alertmanager, stack.monitoring.prometheus
+    detector = await exits.enter_async_context(
+        run_detector(stack.api, stack.operator.gateway, alertmanager, log, prometheus=prometheus, change_analysis=True)
+    )
+    exits.callback(detector.check)
+    exits.push_async_callback(stack.operator.alive)
 
 
 async def _add_investigator(processes: Processes, identities: Identities, models: Path) -> Processes:

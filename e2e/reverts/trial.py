@@ -138,12 +138,17 @@ async def _has_recovered(app: Application) -> bool:
 async def _accept_first_offer(app: Application, seen: Record) -> None:
     while not (page := next(filter(find_offer, app.stack.relay.pages[app.namespace]), None)):  # noqa: ASYNC110
         await asyncio.sleep(_PAGE_POLL_SECONDS)
-    seen.offer, offered_at = find_offer(page), time.time()
+    await respond_to_offer(app, seen, page, find_offer(page), accept=not app.case.fault.coincidence)
+
+
+async def respond_to_offer(app: Application, seen: Record, page: Json, command: str, *, accept: bool) -> None:
+    """Run the command for the page's offer, confirm or decline its preview, and record the output."""
+    seen.offer, offered_at = command, time.time()
     for incident in await app.list_incidents():
         if incident["metadata"]["name"] == page["name"]:
             created = datetime.fromisoformat(incident["metadata"]["creationTimestamp"])
             seen.seconds_to_offer = round(offered_at - created.timestamp(), 1)
-    answer = "n" if app.case.fault.coincidence else "y"
+    answer = "y" if accept else "n"
     try:
         with suppress(*ERRORS):
             await app.run_script(f'cd "$SCRATCH"; echo {answer} > answer; exec {seen.offer} < answer > response 2>&1')

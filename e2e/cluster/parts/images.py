@@ -10,7 +10,7 @@ import shutil
 import subprocess
 import tarfile
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -72,6 +72,33 @@ def load(archive: Path) -> None:
 def tag(name: str, alias: str) -> None:
     """Give one of the node's images a second name."""
     _ctr("images", "tag", "--force", name, alias)
+
+
+def derive(base: str, name: str, files: Mapping[str, Path]) -> None:
+    """Add a layer with the files to one of the node's images. Unlike a build, this does not copy the other layers."""
+    digest = _ctr("images", "list", f"name=={base}").splitlines()[1].split()[2]
+    manifest = json.loads(_ctr("content", "get", digest))
+    config = json.loads(_ctr("content", "get", manifest["config"]["digest"]))
+    members = {"oci-layout": b'{"imageLayoutVersion": "1.0.0"}'}
+
+    def add_blob(data: bytes, media_type: str) -> dict[str, object]:
+        checksum = hashlib.sha256(data).hexdigest()
+        members[f"blobs/sha256/{checksum}"] = data
+        return {"mediaType": media_type, "digest": f"sha256:{checksum}", "size": len(data)}
+
+    layer = io.BytesIO()
+    with tarfile.open(fileobj=layer, mode="w") as tar:
+        for path, source in files.items():
+            _add(tar, path, source=source, mode=0o644)
+    manifest["layers"].append(add_blob(layer.getvalue(), "application/vnd.docker.image.rootfs.diff.tar"))
+    config["rootfs"]["diff_ids"].append(manifest["layers"][-1]["digest"])
+    config["history"].append({"created_by": "incident-commander e2e/cluster"})
+    manifest["config"] = add_blob(json.dumps(config).encode(), manifest["config"]["mediaType"])
+    entry = add_blob(json.dumps(manifest).encode(), manifest["mediaType"])
+    index = {"schemaVersion": 2, "manifests": [{**entry, "annotations": {"io.containerd.image.name": name}}]}
+    with tempfile.TemporaryDirectory() as scratch:
+        _write_tar(archive := Path(scratch) / "image.tar", {**members, "index.json": json.dumps(index).encode()})
+        load(archive)
 
 
 def build(context: Path, dockerfile: Path | None, name: str, arguments: Sequence[str] = ()) -> None:
@@ -142,12 +169,12 @@ def _write_archive(archive: Path, names: Sequence[str], layer: bytes, contents: 
     config_text = json.dumps(config).encode()
     config_name = f"{hashlib.sha256(config_text).hexdigest()}.json"
     manifest = [{"Config": config_name, "RepoTags": list(names), "Layers": [f"{digest}/layer.tar"]}]
+    members = {config_name: config_text, f"{digest}/layer.tar": layer, "manifest.json": json.dumps(manifest).encode()}
+    _write_tar(archive, members)
+
+
+def _write_tar(archive: Path, members: Mapping[str, bytes]) -> None:
     with tarfile.open(archive, "w") as tar:
-        members = {
-            config_name: config_text,
-            f"{digest}/layer.tar": layer,
-            "manifest.json": json.dumps(manifest).encode(),
-        }
         for path, data in members.items():
             member = tarfile.TarInfo(path)
             member.size = len(data)
