@@ -26,7 +26,7 @@ from e2e.reference.cases import Case
 from e2e.reference.judge import Observation
 from e2e.reference.stack import Stack
 
-_MESSAGES_PER_SECOND, _REQUESTS_PER_SECOND = 2, 3
+_REQUESTS_PER_SECOND = 2
 _CHRONIC_ERROR_RATIO = 0.012
 _SCANNED_PATHS = ("/.env", "/wp-login.php", "/.git/config", "/admin", "/phpmyadmin/index.php", "/backup.zip")
 
@@ -90,7 +90,7 @@ class GroupedApplication(Application):
 
     async def send_traffic(self) -> None:
         """Probe, and send the users' and the scanner's requests, until cancelled."""
-        rate = _MESSAGES_PER_SECOND if self.case.app.queued else _REQUESTS_PER_SECOND
+        rate = _REQUESTS_PER_SECOND
         async with asyncio.TaskGroup() as tasks:
             tasks.create_task(self._repeat(tasks, "traffic", rate, lambda: self._send_as_user(_CHRONIC_ERROR_RATIO)))
             tasks.create_task(self._repeat(tasks, "scan", 0, self._send_as_scanner))

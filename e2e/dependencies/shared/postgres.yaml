@@ -41,8 +41,7 @@ spec:
           ports: [{containerPort: 5432}]
           readinessProbe:
             tcpSocket: {port: 5432}
-            periodSeconds: 5
-            timeoutSeconds: 5
+            timeoutSeconds: 8
           volumeMounts: [{name: data, mountPath: /data}]
         - name: exporter
           image: docker.io/local/reference-platform:1

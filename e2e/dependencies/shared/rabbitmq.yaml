@@ -64,8 +64,7 @@ spec:
           ports: [{containerPort: 5672}]
           readinessProbe:
             tcpSocket: {port: 5672}
-            periodSeconds: 5
-            timeoutSeconds: 5
+            timeoutSeconds: 8
           volumeMounts: [{name: data, mountPath: /data}, {name: config, mountPath: /config}]
   volumeClaimTemplates:
     - metadata: {name: data}

@@ -40,8 +40,7 @@ spec:
           ports: [{containerPort: 8000}]
           readinessProbe:
             tcpSocket: {port: 8000}
-            periodSeconds: 5
-            timeoutSeconds: 5
+            timeoutSeconds: 8
           lifecycle:
             preStop:
               sleep: {seconds: 3}
@@ -99,8 +98,7 @@ spec:
           ports: [{containerPort: 8000}]
           readinessProbe:
             tcpSocket: {port: 8000}
-            periodSeconds: 5
-            timeoutSeconds: 5
+            timeoutSeconds: 8
           lifecycle:
             preStop:
               sleep: {seconds: 3}

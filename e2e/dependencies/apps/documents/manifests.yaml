@@ -40,8 +40,7 @@ spec:
           ports: [{containerPort: 6379}]
           readinessProbe:
             tcpSocket: {port: 6379}
-            periodSeconds: 5
-            timeoutSeconds: 5
+            timeoutSeconds: 8
 ---
 apiVersion: v1
 kind: Service
@@ -84,8 +83,7 @@ spec:
           ports: [{containerPort: 9808}]
           readinessProbe:
             tcpSocket: {port: 9808}
-            periodSeconds: 5
-            timeoutSeconds: 5
+            timeoutSeconds: 8
 ---
 apiVersion: v1
 kind: Service
@@ -128,8 +126,7 @@ spec:
           ports: [{containerPort: 8000}]
           readinessProbe:
             tcpSocket: {port: 8000}
-            periodSeconds: 5
-            timeoutSeconds: 5
+            timeoutSeconds: 8
           lifecycle:
             preStop:
               sleep: {seconds: 3}

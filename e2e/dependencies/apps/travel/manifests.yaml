@@ -40,8 +40,7 @@ spec:
           ports: [{containerPort: 8000}]
           readinessProbe:
             tcpSocket: {port: 8000}
-            periodSeconds: 5
-            timeoutSeconds: 5
+            timeoutSeconds: 8
           lifecycle:
             preStop:
               sleep: {seconds: 3}
@@ -100,8 +99,7 @@ spec:
           ports: [{containerPort: 8000}]
           readinessProbe:
             tcpSocket: {port: 8000}
-            periodSeconds: 5
-            timeoutSeconds: 5
+            timeoutSeconds: 8
           lifecycle:
             preStop:
               sleep: {seconds: 3}
@@ -159,8 +157,7 @@ spec:
           ports: [{containerPort: 8000}]
           readinessProbe:
             tcpSocket: {port: 8000}
-            periodSeconds: 5
-            timeoutSeconds: 5
+            timeoutSeconds: 8
           lifecycle:
             preStop:
               sleep: {seconds: 3}

@@ -1,10 +1,12 @@
 """Logging and outgoing requests, shared by all services."""
 
+import functools
 import http.client
 import logging
 import os
 import random
 import signal
+import socket
 import sys
 import threading
 import time
@@ -50,9 +52,15 @@ def start_noise(log: logging.Logger) -> None:
     threading.Thread(target=repeat, daemon=True).start()
 
 
+@functools.lru_cache(maxsize=16)
+def resolve(host: str, minute: int) -> str:
+    return socket.gethostbyname(host)
+
+
 def request(method: str, url: str, timeout: float | None = None) -> bytes:
     parts = urlsplit(url)
-    connection = http.client.HTTPConnection(parts.netloc, timeout=timeout)
+    address = resolve(parts.hostname, int(time.monotonic() / 60))
+    connection = http.client.HTTPConnection(address, parts.port, timeout=timeout)
     try:
         connection.request(method, parts.path)
         response = connection.getresponse()

@@ -4,7 +4,9 @@ import json
 import logging
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import Any
 from urllib.parse import parse_qsl
 
 from prometheus_client import Counter, Histogram, disable_created_metrics, start_http_server
@@ -21,6 +23,16 @@ class HttpError(Exception):
     def __init__(self, status: int, message: str) -> None:
         super().__init__(message)
         self.status = status
+
+
+class Server(ThreadingHTTPServer):
+    """Reuses its threads, because Celery's client is costly to set up in each."""
+
+    request_queue_size = 128
+    pool = ThreadPoolExecutor(48)
+
+    def process_request(self, request: Any, client_address: Any) -> None:
+        self.pool.submit(self.process_request_thread, request, client_address)
 
 
 def serve(log: logging.Logger, routes: dict[str, Callable[[Query], object]]) -> None:
@@ -57,5 +69,4 @@ def serve(log: logging.Logger, routes: dict[str, Callable[[Query], object]]) -> 
             self.do_GET()
 
     start_http_server(9100)
-    ThreadingHTTPServer.request_queue_size = 128
-    ThreadingHTTPServer(("", 8000), Handler).serve_forever(poll_interval=5)
+    Server(("", 8000), Handler).serve_forever(poll_interval=5)
