@@ -37,7 +37,7 @@ def _parse(arguments: list[str]) -> argparse.Namespace:
     add("--rules", type=Path, default=stock, metavar="DIR", help="stock alert rules (default: $STOCK_RULES)")
     add("--out", type=Path, default=out, metavar="DIR", help="results; finished cases are skipped")
     add("--baseline", type=float, default=240, metavar="SECONDS", help="time from deployment to fault (default: 240)")
-    add("--spacing", type=float, default=38, metavar="SECONDS", help="time between two faults (default: 38)")
+    add("--spacing", type=float, default=36, metavar="SECONDS", help="time between two faults (default: 36)")
     add("--deadline", type=float, default=300, metavar="SECONDS", help="time after a fault (default: 300)")
     add("--harmless", type=float, default=240, metavar="SECONDS", help="time after a harmless event (default: 240)")
     add("--port", type=int, default=31600, help="the host's port for the workers' webhooks (default: 31600)")
