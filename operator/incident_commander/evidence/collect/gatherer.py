@@ -90,7 +90,7 @@ async def gather(
     """
     gathering = _Gathering(cluster, metrics, clock, namespace, target, limits, alerts)
     await gathering.reader.read_objects(scope)
-    if scope.metrics and recording is None:
+    if scope.metrics and scope.cluster_context and recording is None:
         await gathering.reader.read_group()
     reads: list[Awaitable[None]] = [gathering.reader.read_custom()] if scope.custom else []
     if recording is not None:
