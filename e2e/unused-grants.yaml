@@ -88,6 +88,18 @@
   verbs: [list]
   resources: [httproutes.gateway.networking.k8s.io, ingresses.networking.k8s.io, namespaces, pods, services]
   why: used only for an application's alert that names no workload, or that is forwarded to a dependency
+- identities: [gateway]
+  verbs: [list]
+  resources: [horizontalpodautoscalers.autoscaling, remediationpolicies.incidentcommander.io, serviceprofiles.incidentcommander.io]
+  why: used only to find a queue's consumer or a namespace's group, which e2e/dependencies exercises
+- identities: ["agent-*", coordinator, detector, gateway]
+  verbs: [list]
+  resources: [scaledobjects.keda.sh]
+  why: the cluster does not run KEDA; the simulator covers it
+- identities: ["agent-*"]
+  verbs: [list]
+  resources: [serviceprofiles.incidentcommander.io]
+  why: an agent reads declared dependencies only for a plan whose target has callers
 - identities: [agent-verification]
   verbs: [delete]
   resources: [networkpolicies.networking.k8s.io]

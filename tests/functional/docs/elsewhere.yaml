@@ -176,6 +176,9 @@ docs/reference/rehearsal.md:
 docs/reference/secrets.md:
   "kubectl annotate namespace shop incidentcommander.io/forward-alerts-to=bank":
     reason: it needs two applications under load; tests/simulation/test_forwarded_alerts.py sets the same annotations
+docs/reference/suspending-jobs.md:
+  "kubectl incident undo web-e728c9284a -n shop --lift":
+    runs: tests/unit/cli/test_undo.py
 docs/reference/stability.md:
   "for artefact in incident-commander charts/incident-commander; do":
     reason: it needs a published release, Sigstore and GitHub
