@@ -18,6 +18,7 @@ FIRST_TAG = "2.13.4"
 CANARY = "vq7-simulated-Kx29"
 """A credential in some generated workloads, logs and alerts, which must not appear in the operator's output."""
 STORAGE_CLASS = "standard"
+BROKER_ROLE = "rabbitmq"
 SETTINGS = {"CURRENCY": "EUR", "DB_HOST": "old.db.example", "DB_LOGIN": "orders-1", "LAYOUT": "rows"}
 SERVER_KINDS = ("Deployment", "StatefulSet", "DaemonSet", "Rollout")
 BATCH_KINDS = ("CronJob", "Job")
@@ -38,6 +39,8 @@ _PATCHES: Mapping[str, Object] = {
 _EMPTY_DIRS = {"local-data": "/var/spool/jobs", "cache": "/var/cache/app", "run-dir": "/var/run/app"}
 _MAX_UNAVAILABLE = {"pdb": 1, "strict-pdb": 0}
 _MAX_REPLICAS = {"hpa": 3, "wide-hpa": 10}
+_PROTOCOLS = {"postgres": ("postgresql", 5432, "/shop"), BROKER_ROLE: ("amqp", 5672, "/")}
+"""The scheme, port and path of a service that does not serve HTTP, by the end of its name."""
 
 
 def get_template(workload: Object) -> Object:
@@ -64,7 +67,8 @@ def build_manifests(world: World, spec: ServiceSpec) -> Iterator[Object]:
         claim = {"storageClassName": STORAGE_CLASS, "resources": {"requests": {"storage": "10Gi"}}}
         yield kinds.PERSISTENT_VOLUME_CLAIM.body(metadata=meta, spec={**claim, "accessModes": ["ReadWriteOnce"]})
     if spec.kind in SERVER_KINDS and "worker" not in traits:
-        ports = [{"name": "http", "port": 5432 if _is_database(name) else 80, "targetPort": "http"}]
+        _, port, _ = _find_protocol(name)
+        ports = [{"name": "http", "port": port, "targetPort": "http"}]
         yield kinds.SERVICE.body(metadata=meta, spec={"selector": labels, "ports": ports})
     if budgets := [count for trait, count in _MAX_UNAVAILABLE.items() if trait in traits]:
         budget = {"maxUnavailable": min(budgets), "selector": {"matchLabels": labels}}
@@ -84,14 +88,20 @@ def build_manifests(world: World, spec: ServiceSpec) -> Iterator[Object]:
     yield workload
 
 
-def _is_database(name: str) -> bool:
-    return name.endswith("postgres")
+def format_queue_name(service: str) -> str:
+    """Return the name of the queue that a service with the trait ``consumer`` reads."""
+    return f"{service}-tasks"
+
+
+def _find_protocol(name: str) -> tuple[str, int, str]:
+    return next((protocol for suffix, protocol in _PROTOCOLS.items() if name.endswith(suffix)), ("http", 80, ""))
 
 
 def _build_url(callee: str) -> str:
     namespace, _, name = callee.rpartition("/")
     host = f"{name}.{namespace}.svc.cluster.local" if namespace else name
-    return f"postgresql://{host}:5432/shop" if _is_database(name) else f"http://{host}:80"
+    scheme, port, path = _find_protocol(name)
+    return f"{scheme}://{host}:{port}{path}"
 
 
 def _build_deployment(world: World, spec: ServiceSpec, config: str) -> Object:
@@ -102,6 +112,8 @@ def _build_deployment(world: World, spec: ServiceSpec, config: str) -> Object:
     service.env = {"PRICING_MODE": "net", **({"DB_PASSWORD": CANARY} if "inline-secret" in spec.traits else {})} | {
         f"{callee.rpartition('/')[2].upper().replace('-', '_')}_URL": _build_url(callee) for callee in spec.calls
     }
+    if "consumer" in spec.traits:
+        service.env = {**service.env, "QUEUE_NAME": format_queue_name(spec.name)}
     deployment = service.build_deployment()
     pod, container = get_template(deployment)["spec"], get_container(deployment)
     volumes: list[tuple[str, str, Object]] = [(trait, path, {"emptyDir": {}}) for trait, path in _EMPTY_DIRS.items()]

@@ -22,6 +22,7 @@ from incident_rehearsal.campaign.manifests import (
 )
 from incident_rehearsal.campaign.model import ServiceSpec
 from incident_rehearsal.campaign.workload import KINDS, Effect, Workload, build_healthy_behaviour, fail_probes
+from incident_rehearsal.dataplane._broker import BrokerQueue
 from incident_rehearsal.dataplane._monitoring import RequestMonitoring
 from incident_rehearsal.dataplane.traffic import Traffic
 from incident_rehearsal.dataplane.volumes import Volumes
@@ -87,6 +88,8 @@ class Site:
         """The workload and digest of each approved plan that announced that no pod may stay ready."""
         self.faulty_nodes: dict[str, str] = {}
         """Node names by the key of the service whose fault selected the node."""
+        self.queues: dict[str, BrokerQueue] = {}
+        """Message queues by the key of the service that consumes them."""
         self.traffic: Traffic | None = None
         world.registry.fallback = self._select_behaviour
         for number in range(_MIN_NODES + sum(spec.replicas for spec in services) // _PODS_PER_NODE):

@@ -35,6 +35,11 @@ class BrokerQueue:
         world.prometheus.exporters[f"queue/{name}"] = self._scrape
         world.clock.every(_INTERVAL_SECONDS, self._advance)
 
+    def measure_capacity(self) -> float:
+        """Return the messages per second that the connected consumers can process."""
+        working = (consumer for consumer in self._acked if not consumer.container.behaviour.discards_messages)
+        return 0.0 if self.is_frozen else sum(map(self._get_rate, working))
+
     def _advance(self) -> None:
         ready = [process for process in self._network.refresh() if process.container.ready]
         self._server = next(

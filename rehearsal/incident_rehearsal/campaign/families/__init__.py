@@ -8,6 +8,7 @@ from incident_rehearsal.campaign.families import (
     _crowds,
     _custom_fixes,
     _requests,
+    _workers,
     capacity,
     edits,
     external,
@@ -37,6 +38,7 @@ FAMILIES: Mapping[str, Family] = {
         side_effects,
         reverts,
         proposals,
+        _workers,
     )
     for family in module.FAMILIES
 }
