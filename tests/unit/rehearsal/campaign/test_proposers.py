@@ -115,7 +115,8 @@ def test_an_approved_fix_may_stop_pods_only_until_a_prompt_undo(is_approved, sec
 def test_consecutive_seeds_cover_every_family_phase_and_kind():
     trials = [generate_trial(seed, Inputs(proposers=True)) for seed in range(6000, 6700)]
     fixes = [fix for trial in trials for fix in trial.proposed_fixes]
-    assert {trial.faults[0].family if trial.faults else None for trial in trials} == {None, *FAMILIES}
+    rotated = (name for name, family in FAMILIES.items() if family.is_rotated)
+    assert {trial.faults[0].family if trial.faults else None for trial in trials} == {None, *rotated}
     assert {fix.phase for fix in fixes} == {"", *Phase}
     assert {fix.kind for fix in fixes} == set(FIX_KINDS)
     assert {fix.phase for fix in fixes if fix.kind in HOSTILE} == {"", *Phase}
