@@ -257,6 +257,8 @@ async def test_lasting_demand_gets_capacity_despite_a_release(has_hpa, action):
     shop.queue.published_per_second = 10
     await shop.approve(action)
     assert_remediated(await shop.finish())
+    for hpa in shop.world.api.store.scan(kinds.HORIZONTAL_POD_AUTOSCALER, "shop"):
+        assert hpa["spec"]["minReplicas"] < hpa["spec"]["maxReplicas"]
 
 
 async def test_an_autoscaler_that_keda_owns_is_not_patched():

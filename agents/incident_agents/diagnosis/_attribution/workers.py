@@ -178,7 +178,8 @@ def _build_overload(case: Case, worker: Workload, health: QueueHealth, cited: Ci
         "unproven": "the demand may be a passing burst, and more consumers add load to their dependencies",
     }
     if hpa:
-        facts["suggestedMaxReplicas"] = str(max(replicas, fields.integer(hpa, "spec", "maxReplicas") or 0))
+        # Equal bounds would disable the autoscaler, and fire the alerts about its maximum.
+        facts["suggestedMaxReplicas"] = str(max(replicas + 1, fields.integer(hpa, "spec", "maxReplicas") or 0))
         finding = replace(finding, object=build_target_ref(hpa), affected=finding.affected | {reference(hpa)})
     return replace(finding, facts={**finding.facts, **facts})
 
