@@ -90,7 +90,7 @@ def _iter_counted(intervals: Sequence[QueueInterval]) -> Iterator[Flow]:
         lost = arrived - consumed - growth
         if lost < max(_MIN_MESSAGES, _MIN_LOSS_RATIO * (consumed + lost)):
             lost = 0
-        rates = (count / seconds for count in (consumed, arrived, lost))
+        rates = consumed / seconds, arrived / seconds, lost / seconds
         yield Flow(interval.end, seconds, interval.backlog, growth, *rates, consumers=interval.consumers)
 
 
