@@ -31,7 +31,8 @@ async def read_queues(
     target, alerts = incident.spec.target_ref, incident.spec.alerts
     if metrics and target and target.kind in MEASURED_KINDS and (is_final or any(map(may_be_about_queue, alerts))):
         with suppress(MetricsUnavailable):
-            return await measure_queues(cluster, metrics, target, alerts, now, list_diagnosed_queues(incident))
+            known = list_diagnosed_queues(incident)
+            return await measure_queues(cluster, metrics, target, alerts, now, known, may_list_config_maps=False)
     return []
 
 

@@ -51,10 +51,10 @@ class QueueSurvey:
     gaps: Sequence[str] = ()
 
 
-async def read_queue_objects(cluster: Cluster, namespace: str) -> list[Object]:
+async def read_queue_objects(cluster: Cluster, namespace: str, *, with_config_maps: bool = True) -> list[Object]:
     """Read the objects that bind a namespace's workloads to queues, skipping absent and forbidden kinds."""
     objects: list[Object] = []
-    for kind in (*WORKLOAD_KINDS, *BINDING_KINDS):
+    for kind in (k for k in (*WORKLOAD_KINDS, *BINDING_KINDS) if with_config_maps or k != kinds.CONFIG_MAP):
         # A custom resource's broken conversion webhook must not hide the other sources.
         with suppress(Forbidden, NotFound, NotRecorded, *(() if kind in kinds.ALL else (ClusterError,))):
             listed = await cluster.list(kind, namespace) if await cluster.offers(kind) else []

@@ -92,6 +92,8 @@ async def measure_queues(
     alerts: Sequence[Alert],
     now: datetime,
     known: Iterable[str] = (),
+    *,
+    may_list_config_maps: bool = True,
 ) -> list[Symptom]:
     """Return a symptom for each queue and each alert about it, worst first. An unalerted queue has no fingerprint.
 
@@ -103,7 +105,8 @@ async def measure_queues(
     kind = kinds.find_kind_by_name(target.kind) or kinds.DEPLOYMENT
     with suppress(NotFound, QueryRefused):
         workload = kind.body(**await cluster.get(kind, target.namespace, target.name))
-        for source in await find_queues(cluster, metrics, workload, now, {*known, *detected} - {""}):
+        objects = await read_queue_objects(cluster, fields.namespace(workload), with_config_maps=may_list_config_maps)
+        for source in await find_queues(cluster, metrics, workload, now, {*known, *detected} - {""}, objects):
             if symptom := build_symptom(source, await read_queue(metrics, source, start, now), now):
                 fingerprints = [alert.fingerprint for alert in alerts if _is_about(alert, source)]
                 labels = {"namespace": fields.namespace(workload), "job": fields.name(workload)}
