@@ -56,7 +56,6 @@ from incident_commander.ports import Similar
 from incident_commander.ports.destination import Summary
 from incident_commander.verification.observation import ALERT_RESOLVED, CHANGE_IN_PLACE
 from incident_commander.views._summary import MAX_PART_LENGTH, summarise
-from incident_commander.views._suspect_path import build_path, describe_path
 from incident_commander.views.blockers import list_rejected_plans
 from incident_commander.views.insights import iter_knowledge
 from incident_commander.views.votes import build_votes_view
@@ -234,8 +233,11 @@ def _build_status_rows(incident: Incident, now: datetime, effects: Sequence[Inci
     alert = f"{spec.alerts[0].name} ({_alert_state(incident)})" if spec.alerts else spec.description.split("\n", 1)[0]
     more = f" and {alerts - 1} more" if alerts > 1 else ""
     yield "Alert", f"{alert or 'none'}{more}, target {spec.target_ref or 'not identified from the labels'}"
-    if len(path := build_path(incident)) > 1:
-        yield "Path", describe_path(path)
+    if any(h.explanation and len(h.explanation.path or ()) > 1 for h in incident.status.hypotheses):
+        from incident_commander.views._suspect_path import build_path, describe_path  # Slow to import.
+
+        if len(path := build_path(incident)) > 1:
+            yield "Path", describe_path(path)
     for regression in list(filter(is_regression, spec.alerts))[-1:]:
         yield "Queue" if is_backlog(regression) else "Release", regression.annotations.get("summary", "")
     yield from build_forecast_rows(incident)
