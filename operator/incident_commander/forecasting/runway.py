@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
 from datetime import datetime
+from typing import TYPE_CHECKING
 
 from incident_commander.api.quantity import humanize_bytes
 from incident_commander.api.statement import Forecast
 from incident_commander.forecasting.result import Prediction, Status
+
+if TYPE_CHECKING:
+    from incident_commander.forecasting._lifetimes import Lifetime
 
 RESIZE_COOLDOWN_SECONDS = 6 * 3600
 """The assumed time until a storage provider accepts another resize of a volume."""
@@ -30,6 +35,9 @@ class SeriesRunway:
     """The recent values at 15-second steps, oldest first. A longer scrape interval repeats them."""
     oom_killed: bool = False
     """True if this container was recently OOM-killed at this limit, in any pod of the target."""
+    labels: Mapping[str, str] = field(default_factory=dict, compare=False)
+    lifetimes: Sequence[Lifetime] = field(default=(), compare=False)
+    """The workload's containers, current and past, if the series was compared with them."""
 
     @property
     def headroom(self) -> float:
