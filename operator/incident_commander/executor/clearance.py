@@ -20,6 +20,7 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence._service.gather import read_state
 from incident_commander.evidence._service.pods import measure_state
 from incident_commander.executor import gather, record
+from incident_commander.executor._overtaken import require_current_evidence
 from incident_commander.executor._undo_check import find_workload
 from incident_commander.executor.check import Cleared, Reading, dry_run_step, evaluate_guards, read_step, verify_plan
 from incident_commander.executor.claims import Claims
@@ -115,6 +116,7 @@ class Clearance:
         def decide(inputs: tuple[Plan, list[Reading], WorkloadState | None]) -> tuple[Plan, Attempt, list[Cleared]]:
             """Evaluate the guards for every step, then create the attempt and reserve its targets."""
             plan, readings, before = inputs
+            require_current_evidence(incident, plan, self._ledger.history())
             cleared = [self._evaluate_guards(reading, incident, plan) for reading in readings]
             if before is not None and plan.fix_proposal:
                 before = choose_pods_before(
