@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from incident_commander.api.policy import Mode
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
+from incident_commander.planning._preventive_revert import APPROVAL_REASON, is_preventive_revert
 from incident_commander.planning.policy import get_mode, needs_approval
 from incident_commander.planning.prevention import allows_prevention, is_preventive
 
@@ -22,4 +23,6 @@ def check_prevention_enabled(inputs: GuardInput) -> GuardVerdict:
             return deny("PreventionDisabled", f"{name} does not allow acting on a forecast; set spec.prevention")
         if policy.spec.prevention is Mode.APPROVE and not needs_approval(get_mode(inputs.policy), inputs.plan):
             return deny("PreventionNeedsApproval", f"{name} requires an approval that the plan does not request")
+    if is_preventive_revert(inputs.plan) and not needs_approval(get_mode(inputs.policy), inputs.plan):
+        return deny("PreventionNeedsApproval", f"the plan requests no approval, and {APPROVAL_REASON}")
     return allow("PreventionEnabled")

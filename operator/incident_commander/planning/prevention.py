@@ -16,6 +16,7 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
 from incident_commander.forecasting.result import Status
 from incident_commander.forecasting.runway import RESIZE_COOLDOWN_SECONDS, Runway, SeriesRunway
+from incident_commander.planning._preventive_revert import APPROVAL_REASON, is_preventive_revert
 from incident_commander.ports import Object
 
 OBSTACLE = "obstacle"
@@ -124,6 +125,8 @@ def check_prevention(
             "PreventionDisabled",
             f"set spec.mode and spec.prevention to Approve or Auto in every matching policy to {plan.summary}",
         )
+    if is_preventive_revert(plan):
+        return APPROVAL_REASON
     if plan.risk is Risk.HIGH:
         return "the plan interrupts a workload that has not failed yet"
     changes = [step for step in plan.steps if step.action is not ActionName.ESCALATE]
@@ -133,6 +136,14 @@ def check_prevention(
     if any(step.target.kind != "Deployment" or step.target.uid not in restartable for step in changes):
         return "a healthy workload restarts automatically only if it is a replicated Deployment without volume claims"
     return "the policy requires approval to act on a forecast" if policy.spec.prevention is Mode.APPROVE else None
+
+
+def may_restart_automatically(policy: RemediationPolicy | None, workload: Object | None) -> bool:
+    """Return True unless the policy or the kind of workload rules out a preventive restart without approval."""
+    if policy is None or workload is None or ActionName.RESTART_ROLLOUT not in policy.spec.actions:
+        return False
+    is_auto = policy.spec.mode is Mode.AUTO and policy.spec.prevention is Mode.AUTO
+    return is_auto and fields.text(workload, "kind") == "Deployment" and _is_stateless_and_replicated(workload)
 
 
 def _is_stateless_and_replicated(workload: Object) -> bool:
