@@ -28,6 +28,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.statement import MIN_CONFIDENCE, Diagnosis, Hypothesis
 from incident_commander.errors import Unavailable
 from incident_commander.evidence._namespace_groups import read_group_namespaces
+from incident_commander.evidence._release_growth import read_release_growth
 from incident_commander.evidence._symptoms.regressions import measure_regressions
 from incident_commander.evidence._workers.gather import measure_queues
 from incident_commander.evidence.collect.gatherer import gather
@@ -235,7 +236,8 @@ class EvidenceSource:
                 diagnosis = name_uninspected_services(evidence, diagnosis)
             runway = await read_runway(self._cluster, self._metrics, self._clock, incident, self._operator_namespace)
             if runway is not None:
-                diagnosis = apply_forecast(diagnosis, incident, runway)
+                growth = await read_release_growth(self._cluster, self._metrics, self._clock, incident, runway)
+                diagnosis = apply_forecast(diagnosis, incident, runway, growth, evidence)
             snapshot.diagnosed = (incident.spec, diagnosis)
         return snapshot.evidence, snapshot.diagnosed[1]
 

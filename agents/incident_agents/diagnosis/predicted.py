@@ -2,10 +2,16 @@
 
 from __future__ import annotations
 
+from contextlib import closing
+
+from incident_agents.diagnosis._growing_release import name_release
 from incident_agents.diagnosis.confidence import Basis, estimate
+from incident_agents.diagnosis.engine import build_case
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import AlertStatus, Incident
 from incident_commander.api.statement import Citation, CitationKind, Diagnosis, Hypothesis
+from incident_commander.evidence._release_growth import ReleaseGrowth, build_forecast, is_release_suspected
+from incident_commander.evidence.evidence import Evidence
 from incident_commander.forecasting.result import Reason, Status
 from incident_commander.forecasting.runway import Runway
 from incident_commander.intake.early_warning import parse_early_warning
@@ -25,9 +31,18 @@ _NEXT_STEPS = {
 }
 
 
-def apply_forecast(diagnosis: Diagnosis, incident: Incident, runway: Runway) -> Diagnosis:
-    """Replace the diagnosis with the forecast, unless alerts report a failure that has already begun."""
-    series, forecast, target = runway.at_risk, runway.to_forecast(), incident.spec.target_ref
+def apply_forecast(
+    diagnosis: Diagnosis,
+    incident: Incident,
+    runway: Runway,
+    growth: ReleaseGrowth | None = None,
+    evidence: Evidence | None = None,
+) -> Diagnosis:
+    """Replace the diagnosis with the forecast, unless alerts report a failure that has already begun.
+
+    A release that ``growth`` suspects is looked up in ``evidence``.
+    """
+    series, forecast, target = runway.at_risk, build_forecast(runway, growth), incident.spec.target_ref
     # Further growth must not turn a forecast into an ordinary cause, whose fix would bypass spec.prevention.
     was_forecast = any(top.cause in _FOLLOWED_CAUSES for top in incident.status.hypotheses[:1])
     has_cause = not was_forecast and any(
@@ -55,9 +70,12 @@ def apply_forecast(diagnosis: Diagnosis, incident: Incident, runway: Runway) -> 
         evidence=[Citation(kind=CitationKind.METRIC, ref=forecast.series, value=forecast.current or forecast.message)],
         facts={
             "resource": runway.resource,
-            "forecast": forecast.message[:256],
+            "forecast": runway.to_forecast().message[:256],
             "nextStep": _NEXT_STEPS.get("certificate" if is_expiry else runway.resource, _DEFAULT_NEXT_STEP),
             **size_prevention(runway),
         },
     )
+    if growth is not None and evidence is not None and is_release_suspected(growth):
+        with closing(build_case(evidence, incident, runway.at)) as case:
+            hypothesis = name_release(case, hypothesis, growth)
     return Diagnosis(hypotheses=[hypothesis], gaps=gaps)

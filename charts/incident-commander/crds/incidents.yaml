@@ -1872,6 +1872,67 @@ spec:
                       description: Limit minus usage as a plain number. Verification compares against it.
                       type: string
                       maxLength: 256
+                    slopePerSecond:
+                      description: The growth as a plain number. Verification of a revert compares against it.
+                      type: string
+                      maxLength: 256
+                    restartGainSeconds:
+                      description: Estimated seconds until restarted containers are back at the current value.
+                      type: integer
+                    revisions:
+                      description: Usage by container age. Set for a rising series of a workload's container.
+                      type: object
+                      x-kubernetes-map-type: atomic
+                      required: [curves]
+                      properties:
+                        curves:
+                          description: The first curve is the container that is forecast to run out.
+                          type: array
+                          maxItems: 3
+                          x-kubernetes-list-type: atomic
+                          items:
+                            type: object
+                            x-kubernetes-map-type: atomic
+                            required: [ageSeconds, permille, pod, revision]
+                            properties:
+                              revision:
+                                description: The number of the workload's revision.
+                                type: integer
+                              pod: {type: string, maxLength: 256}
+                              isPrevious:
+                                description: True for the revision before the current release.
+                                type: boolean
+                              hasCrashed:
+                                description: True if the container exited after the last sample.
+                                type: boolean
+                              isAgeUnknown:
+                                description: >-
+                                  True if the container is older than the history. The curve then shows its last samples.
+                                type: boolean
+                              ageSeconds:
+                                description: The container's age at each sample.
+                                type: array
+                                maxItems: 40
+                                x-kubernetes-list-type: atomic
+                                items: {type: integer}
+                              permille:
+                                description: The usage at each sample, in thousandths of the current limit.
+                                type: array
+                                maxItems: 40
+                                x-kubernetes-list-type: atomic
+                                items: {type: integer}
+                        exhaustionPermille:
+                          description: >-
+                            The usage at which it runs out. Below 1000 if earlier containers crashed before the limit.
+                          type: integer
+                        isReleaseSuspected:
+                          description: >-
+                            True if the current release grows and the previous revision did not, under similar load.
+                          type: boolean
+                        message:
+                          description: The result of the comparison. Empty if the workload has no previous revision.
+                          type: string
+                          maxLength: 256
                     at:
                       description: Time from which the seconds are counted. Set for the series in spec.prediction.
                       type: string

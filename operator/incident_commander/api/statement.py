@@ -9,6 +9,7 @@ from typing import Annotated, Literal, NamedTuple
 from pydantic import Field
 
 from incident_commander.api._cited_fields import CitedField
+from incident_commander.api._revision_curves import RevisionComparison
 from incident_commander.api._suspect_path import MAX_PATH_NODES, PathNode
 from incident_commander.api.causes import Cause
 from incident_commander.api.hypothesis_check import HypothesisCheck
@@ -261,6 +262,12 @@ class Forecast(Model):
     """Upper end of the interval, in seconds."""
     headroom: ShortText | None = None
     """Limit minus usage as a plain number. Verification compares against it."""
+    slope_per_second: ShortText | None = None
+    """The growth as a plain number. Verification of a revert compares against it."""
+    restart_gain_seconds: int | None = None
+    """Estimated seconds until restarted containers are back at the current value."""
+    revisions: RevisionComparison | None = None
+    """Usage by container age. Set for a rising series of a workload's container."""
     at: Timestamp | None = None
     """Time from which the seconds are counted. Set for the series in spec.prediction."""
     message: Message = ""

@@ -17,6 +17,8 @@ from incident_commander.guards.attempt_record import can_be_looked_up, is_releva
 from incident_commander.guards.guard import PastAttempt
 from incident_commander.intake._restored import is_restored
 from incident_commander.intake.known import summarise_incident
+from incident_commander.intake.predictions import find_risk_end
+from incident_commander.planning._preventive_revert import GROWING_RELEASE
 from incident_commander.ports import Cluster, Object, PatchType
 from incident_commander.verification._symptom import SYMPTOM_RECOVERED
 
@@ -113,6 +115,8 @@ def _is_idle(incident: Object, now: datetime) -> bool:
     applied = bool(attempts) and fields.text(attempts[-1], "outcome") == StepOutcome.APPLIED
     if applied and fields.mapping(incident, "spec", "undo"):
         return False
+    if not applied and _may_restart_later(incident):
+        return now - finished_at >= _MAX_LINGERING_TIME
     alerts, checks = (
         fields.items(incident, "spec", "alerts"),
         fields.items(incident, "status", "verification", "checks"),
@@ -122,6 +126,12 @@ def _is_idle(incident: Object, now: datetime) -> bool:
         return now - finished_at >= _MAX_LINGERING_TIME
     resolved = (fields.moment(alert, "endsAt") for alert in alerts)
     return now - max([finished_at, *(end for end in resolved if end is not None)]) >= ARCHIVE_DELAY
+
+
+def _may_restart_later(incident: Object) -> bool:
+    """Return True if a growing release was not reverted. An archived Incident would miss the time for its restart."""
+    is_named = GROWING_RELEASE in fields.mapping(incident, "status", "hypotheses", 0, "facts")
+    return is_named and find_risk_end(incident) is None
 
 
 async def apply_label_change(cluster: Cluster, label_change: Change) -> None:

@@ -32,7 +32,7 @@ from incident_commander.coordinator._resumption.interruption import add_interrup
 from incident_commander.coordinator._snapshot.reads import Read
 from incident_commander.coordinator.phases import again, claim, diagnosis, execution, gitops, verification, vote
 from incident_commander.coordinator.phases.outcome import has_pending_request
-from incident_commander.coordinator.phases.prediction import follow_forecast
+from incident_commander.coordinator.phases.prediction import await_preventive_approval, follow_forecast
 from incident_commander.coordinator.phases.recovery import describe_healthy_target, has_symptom_cleared
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import TargetState, View
@@ -44,7 +44,7 @@ _PHASE_HANDLERS = {
     Phase.DIAGNOSING: diagnosis.diagnose,
     Phase.PLANNING: diagnosis.plan_again,
     Phase.VOTING: vote.count,
-    Phase.AWAITING_APPROVAL: vote.await_approval,
+    Phase.AWAITING_APPROVAL: await_preventive_approval,
     Phase.EXECUTING: execution.follow,
     Phase.AWAITING_MERGE: gitops.await_merge,
     Phase.VERIFYING: verification.verify,

@@ -32,12 +32,13 @@ from incident_commander.coordinator._relations.topology import Topologies
 from incident_commander.coordinator.measurement import observe, observe_undo
 from incident_commander.coordinator.phases.execution import current_attempt
 from incident_commander.coordinator.phases.gitops import RESUME_CHECKS, find_unverified_resume, follow_escalation
-from incident_commander.coordinator.phases.prediction import is_forecast_followed
+from incident_commander.coordinator.phases.prediction import is_forecast_followed, needs_release_growth
 from incident_commander.coordinator.phases.recovery import are_alerts_resolved, is_manual_incident, may_heal
 from incident_commander.coordinator.phases.vote import get_votes, is_undecidable
 from incident_commander.coordinator.prediction_results import find_early_warning
 from incident_commander.coordinator.view import CoordinatorSettings, TargetState, View
 from incident_commander.errors import ClusterError, Forbidden, InvalidStatement, NotFound, Refusal
+from incident_commander.evidence._release_growth import read_release_growth
 from incident_commander.evidence._service.gather import read_state
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.runway import read_runway
@@ -96,6 +97,9 @@ async def gather_view(
         view = replace(view, target=state, policy=await read_policy(context.cluster, incident, obj))
     namespace = context.settings.operator_namespace
     runway = await read_runway(context.cluster, context.metrics, context.clock, incident, namespace)
+    if needs_release_growth(incident, runway):
+        growth = await read_release_growth(context.cluster, context.metrics, context.clock, incident, runway)
+        view = replace(view, release_growth=growth)
     return replace(view, runway=runway, superseded_by=await find_early_warning(context.cluster, incident))
 
 

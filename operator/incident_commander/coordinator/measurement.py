@@ -44,10 +44,13 @@ from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import Objects, find, list_pods
 from incident_commander.evidence.lookback import measure_alert_lookback, measure_lookback
 from incident_commander.evidence.runway import read_runway
+from incident_commander.forecasting.runway import Runway
 from incident_commander.history.words.plans import describe_manual_undo
 from incident_commander.history.words.text import format_count
+from incident_commander.planning._preventive_revert import is_preventive_revert
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics, Object
+from incident_commander.verification._growth_stopped import check_growth_stopped
 from incident_commander.verification._new_outage import find_relapse, has_lasting_outage
 from incident_commander.verification._outage.signals import Signal, read_checks
 from incident_commander.verification._service.jobs import has_completed_run, is_earlier_job_failure
@@ -129,7 +132,7 @@ async def observe(
         checks += await check_worker_failure(cluster, metrics, incident, clock.now()) if attempt is None else []
         if attempt is not None and incident.status.plan is not None and is_preventive(incident, incident.status.plan):
             runway = await read_runway(cluster, metrics, clock, incident)
-            checks.insert(0, check_runway(incident.status.forecast, runway, attempt.started_at))
+            checks.insert(0, _check_prevention(incident, runway, attempt))
         observation = replace(observation, checks=tuple(checks), alert_lookback=measure_alert_lookback(alerts))
         observation = replace(observation, untested_readers=await _observe_readers(cluster, incident, attempt, since))
     elif not observation.failed_permanently:
@@ -142,6 +145,12 @@ async def observe(
         state = await read_state(cluster, attempt.before.workload, clock.now(), attempt.started_at)
         observation = replace(observation, state=state)
     return observation
+
+
+def _check_prevention(incident: Incident, runway: Runway | None, attempt: Attempt) -> Check:
+    if is_preventive_revert(incident.status.plan):
+        return check_growth_stopped(incident.status.forecast, runway)
+    return check_runway(incident.status.forecast, runway, attempt.started_at)
 
 
 async def _add_measurements(

@@ -11,7 +11,7 @@ from pydantic import ValidationError
 
 from incident_commander.api import kinds
 from incident_commander.api.detection import is_detected
-from incident_commander.api.incident import AlertStatus, Check, Incident
+from incident_commander.api.incident import AlertStatus, Check, Incident, Phase
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.paging import Problem
@@ -148,7 +148,8 @@ class ProblemMonitor:
         self, incident: Incident, problem: Problem, states: Mapping[str, bool] | None
     ) -> Recovery | None:
         """Return the evidence that the problem is gone, or None."""
-        if incident.spec.is_forecast_only and not is_forecast_followed(incident):
+        is_closed = incident.status.phase is Phase.CLOSED
+        if incident.spec.is_forecast_only and (is_closed or not is_forecast_followed(incident)):
             runway = await read_runway(self._cluster, self._metrics, self._clock, incident, self._operator_namespace)
             if runway is not None and runway.has_passed:
                 return Recovery("The resource is no longer expected to run out.", may_flap=False)

@@ -19,6 +19,7 @@ from incident_commander.coordinator._attention.facts import OutageReading
 from incident_commander.coordinator._failure.identity import Symptoms
 from incident_commander.coordinator._relations.hold import Hold
 from incident_commander.coordinator._resumption.facts import Readiness
+from incident_commander.evidence._release_growth import ReleaseGrowth
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.kube.owners import Objects
 from incident_commander.forecasting.runway import Runway
@@ -90,6 +91,8 @@ class View:
     observation: Observation | None = None
     runway: Runway | None = None
     """The coordinator's own forecast for a predicted Incident."""
+    release_growth: ReleaseGrowth | None = None
+    """Its comparison with the previous release, while the result is still needed."""
     superseded_by: str = ""
     """The Incident that an early-warning alert opened for the resource of this scanner prediction."""
     is_final_check: bool = False

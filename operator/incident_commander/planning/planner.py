@@ -51,6 +51,7 @@ from incident_commander.planning._failed_reverts import is_refuted, require_untr
 from incident_commander.planning._fix_proposals.provenance import require_reversible, require_volumes_kept
 from incident_commander.planning._fix_proposals.steps import ProposedFix
 from incident_commander.planning._offer.ranking import insert_offer, mention_offer
+from incident_commander.planning._preventive_revert import lacks_release, prefer_due_restart, reverts_forecast_change
 from incident_commander.planning._symptoms import build_verification, needs_symptom
 from incident_commander.planning._verifiable import require_backends_kept, require_verifiable
 from incident_commander.planning.data import require_data_kept
@@ -186,6 +187,7 @@ def derive_candidates(
     offered, plans = [p for p in plans if p[0] is offer], [p for p in plans if p[0] is not offer]
     _prefer_keeping_edits(plans, situations)
     _prefer_keeping_pods_ready(plans)
+    prefer_due_restart(plans, incident, policy)
     _demote_failed_fixes(plans, incident.status.doubts)
     _promote_symptom_fixes(plans)
     chosen: list[Plan] = []
@@ -302,6 +304,7 @@ def _runbook_matches(incident: Incident, hypothesis: Hypothesis, runbook: Runboo
         and not explain_mismatch(incident, hypothesis, runbook)
         and not needs_symptom(runbook)
         and fits_change(runbook.spec.steps, hypothesis)
+        and not lacks_release(runbook.spec.steps, hypothesis)
     )
 
 
@@ -344,7 +347,8 @@ def derive(
     symptom = template.get_symptom(hypothesis)
     verification = build_verification(runbook, symptom, incident.spec.target_ref)
     if any(step.action is not ActionName.ESCALATE for step in runbook.spec.steps):
-        require_no_obstacle(hypothesis)
+        if not reverts_forecast_change(runbook.spec.steps, hypothesis):  # An obstacle concerns buying time.
+            require_no_obstacle(hypothesis)
         _require_checks_fit(verification, policy)
     for precondition in runbook.spec.preconditions:
         require(precondition, hypothesis, _require_situation(situations, subject))

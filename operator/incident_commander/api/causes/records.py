@@ -1599,10 +1599,15 @@ class Cause(enum.StrEnum):
         "ExhaustionPredicted",
         "A resource is forecast to reach its limit or to expire.",
         object="the target",
-        facts="resource forecast nextStep obstacle suggestedPercent suggestedMaxReplicas",
+        facts=(
+            "resource forecast nextStep obstacle suggestedPercent suggestedMaxReplicas growingRelease suspectedChange "
+            "changedBy editedObjects releasedWorkloads restartedWorkloads inexactRevert revertCommand revertEffects "
+            "remedy"
+        ),
         values={
             "forecast": "the metric, the estimated time until exhaustion, and the range of that estimate",
-            "obstacle": "why no preventive change is appropriate now",
+            "obstacle": "why no preventive change is appropriate now, apart from reverting `growingRelease`",
+            "growingRelease": "the comparison with the previous revision, if only the current release grows",
         },
         without_alert="found by forecasting",
         advice=Advice(

@@ -21,6 +21,7 @@ from incident_commander.intake.correlate import AFTERMATH, RECURRENCE_WINDOW
 from incident_commander.intake.known import NOT_IN_EFFECT, REOPENABLE_OUTCOMES
 from incident_commander.intake.revision import revision_digest
 from incident_commander.intake.severity import get_highest_severity, get_severity
+from incident_commander.planning._preventive_revert import GROWING_RELEASE, is_preventive_revert
 from incident_commander.planning.prevention import OBSTACLE
 
 _REOPENED_MESSAGE = "the alert is firing again; checking whether the cause is the same"
@@ -127,8 +128,13 @@ def restore_previous_outcome(view: View, draft: Draft, best: Hypothesis) -> Tran
     if still_fires and (not same_cause or has_new_policy or _may_have_new_fix(view)):
         return None
     if best.cause is Cause.EXHAUSTION_PREDICTED and same_cause:
-        if still_fires and OBSTACLE in previous.facts and OBSTACLE not in best.facts:
+        was_withheld = OBSTACLE in previous.facts or is_preventive_revert(status.plan)
+        if still_fires and was_withheld and OBSTACLE not in best.facts:
             return None  # The change is due now, so report what blocks it.
+        if still_fires and GROWING_RELEASE in best.facts.keys() - previous.facts.keys():
+            return None
+        if GROWING_RELEASE in previous.facts:  # The release was reported, and must not be reported as new again.
+            best = best.model_copy(update={"facts": {GROWING_RELEASE: previous.facts[GROWING_RELEASE], **best.facts}})
         draft.set(hypotheses=[best])  # Its facts decide whether the forecast reopens the Incident again.
     draft.set(phase=end.phase, outcome=end.outcome, message=end.message, finished_at=view.now, deadline=None)
     draft.set(handled_alerts=len(view.incident.spec.alerts))

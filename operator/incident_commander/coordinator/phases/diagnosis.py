@@ -41,6 +41,7 @@ from incident_commander.coordinator.phases.proposer import (
 from incident_commander.coordinator.phases.vote import open_round
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import TargetState, View
+from incident_commander.evidence._release_growth import build_forecast
 from incident_commander.evidence.structured import truncate_middle
 from incident_commander.history.words.text import format_count
 from incident_commander.planning._change_steps import NEXT_REMEDY
@@ -121,7 +122,8 @@ def diagnose(view: View) -> Transition:
             return replaced
         if proposal is None and remaining > 0:
             return draft.build(remaining)
-    forecast = view.runway.to_forecast() if view.runway is not None else view.get_statement(Role.PREDICTION, Forecast)
+    reported = view.get_statement(Role.PREDICTION, Forecast)
+    forecast = build_forecast(view.runway, view.release_growth) if view.runway is not None else reported
     draft.set(
         assessment=assessment,
         hypotheses=add_refuted(view.incident, diagnosis.hypotheses),

@@ -29,6 +29,7 @@ from incident_commander.coordinator.phases.hold import find_overdue_hold, finish
 from incident_commander.coordinator.phases.outcome import continue_after_failed_fix, escalate, replan_or_escalate
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import TargetState, View
+from incident_commander.forecasting.runway import format_runway
 from incident_commander.guards.past_attempts import may_have_written
 from incident_commander.guards.undone_by_person import describe_external_revert
 from incident_commander.planning.prevention import is_preventive
@@ -197,7 +198,7 @@ def finish_verified(view: View, draft: Draft, message: str) -> Transition:
     if plan is not None and rolled_back is not None and not plan.is_proposed_fix:
         cause = next((h.summary for h in view.incident.status.hypotheses if h.cause is plan.cause), plan.cause.value)
         message = f"{message}. Fix the cause before {rolled_back.short_ref} is released again: {cause}"
-    message = append_leftovers(message, view.incident)
+    message = append_leftovers(_add_restart_gain(view.incident, message), view.incident)
     is_declared = view.incident.spec.predicted and view.incident.spec.prediction is None
     is_prevented = is_declared or (plan is not None and is_preventive(view.incident, plan))
     verification = draft.fields.get("verification", view.incident.status.verification) or Verification()
@@ -205,6 +206,16 @@ def finish_verified(view: View, draft: Draft, message: str) -> Transition:
         return draft.end(Phase.RESOLVED, Outcome.NO_HARM, Reason.NO_HARM, message, resolved=True).build()
     outcome = Outcome.PREVENTED if is_prevented else Outcome.REMEDIATED
     return draft.end(Phase.RESOLVED, outcome, Reason.REMEDIATED, message, resolved=True).build()
+
+
+def _add_restart_gain(incident: Incident, message: str) -> str:
+    """State first that a preventive restart only postpones the exhaustion, and for how long."""
+    plan, forecast = incident.status.plan, incident.status.forecast
+    if plan is None or forecast is None or not forecast.restart_gain_seconds or not is_preventive(incident, plan):
+        return message
+    if any(step.action is not ActionName.RESTART_ROLLOUT for step in plan.steps):
+        return message
+    return f"the restart buys about {format_runway(forecast.restart_gain_seconds)}; {message}"
 
 
 def _add_partial_reverts(view: View, message: str) -> str:

@@ -5,7 +5,14 @@ from __future__ import annotations
 from datetime import datetime, timedelta
 
 from incident_commander.api.conditions import ConditionType, find_condition
-from incident_commander.api.gitops import FORGE_UNAVAILABLE, HEALTH_CHECK_RUNNING, ForgeOutage, Pause, PullRequestState
+from incident_commander.api.gitops import (
+    FORGE_UNAVAILABLE,
+    HEALTH_CHECK_RUNNING,
+    Delivery,
+    ForgeOutage,
+    Pause,
+    PullRequestState,
+)
 from incident_commander.api.incident import (
     AlertStatus,
     Attempt,
@@ -26,6 +33,8 @@ from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.gitops._wording import describe_git_task, get_change
 from incident_commander.gitops.plans import attach_change, convert_to_proposal
+from incident_commander.planning._preventive_revert import is_preventive_revert
+from incident_commander.planning.prevention import may_restart_automatically
 
 PREPARATION_SECONDS = 120
 RESUME_CHECKS = VerificationPlan(window_seconds=600, alert_resolved=False)
@@ -45,6 +54,10 @@ def recommend_proposal(draft: Draft, plan: Plan) -> Transition:
 
 def await_change(view: View, draft: Draft, plan: Plan) -> Transition:
     """Open the vote once the executor has computed the repository change, or fall back to a proposal."""
+    is_unmerged_revert = plan.delivery is Delivery.PULL_REQUEST and is_preventive_revert(plan)
+    if is_unmerged_revert and may_restart_automatically(view.policy, view.target_object):
+        reason = "make the change in git, because an open pull request would block the automatic restart"
+        return recommend_proposal(draft, convert_to_proposal(plan, reason))
     status = view.incident.status
     prepared, waiting = status.execution.preparation, find_condition(status.conditions, ConditionType.CONSENSUS_REACHED)
     if prepared is not None and prepared.plan_digest == plan.digest:

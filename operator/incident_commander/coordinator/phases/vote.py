@@ -295,6 +295,12 @@ def _join_reasons(reasons: Iterable[str]) -> str:
     return "; ".join(reason[: 1024 // len(distinct) - 2] for reason in distinct)
 
 
+def close_certified_round(view: View, decision: RoundDecision, message: str) -> Consensus:
+    """Close a round whose plan the agents approved, but which is not executed."""
+    decisions = [vote.decision for vote in view.incident.status.consensus.votes]
+    return _close_round(view, decision, message, decisions.count(Decision.APPROVE), decisions.count(Decision.REJECT))
+
+
 def _close_round(view: View, decision: RoundDecision, message: str, approvals: int, rejections: int) -> Consensus:
     """Close a round whose plan will not be executed, and append it to the history."""
     status = view.incident.status
@@ -352,9 +358,7 @@ def await_approval(view: View) -> Transition:
 
 def discard_round(view: View, message: str, unmet_confidence: int | None = None) -> Consensus:
     """Close the round as Outdated and drop its certificate, without treating the plan as rejected."""
-    decisions = [vote.decision for vote in view.incident.status.consensus.votes]
-    approvals, rejections = decisions.count(Decision.APPROVE), decisions.count(Decision.REJECT)
-    closed = _close_round(view, RoundDecision.OUTDATED, message, approvals, rejections)
+    closed = close_certified_round(view, RoundDecision.OUTDATED, message)
     history = [*closed.history[:-1], closed.history[-1].model_copy(update={"unmet_confidence": unmet_confidence})]
     return closed.model_copy(update={"certificate": None, "certified_plan": None, "history": history})
 

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from datetime import timedelta
 
 from incident_commander.api.incident import Incident
+from incident_commander.forecasting.runway import format_runway
 
 
 def build_forecast_rows(incident: Incident) -> Iterator[tuple[str, str]]:
@@ -15,6 +16,10 @@ def build_forecast_rows(incident: Incident) -> Iterator[tuple[str, str]]:
         offsets = (forecast.exhaustion_seconds, forecast.exhaustion_low_seconds, forecast.exhaustion_high_seconds)
         expected, low, high = (f"{forecast.at + timedelta(seconds=offset or 0):%Y-%m-%d %H:%M}" for offset in offsets)
         yield "Forecast", f"runs out at {expected} UTC" + (f" (80% interval: {low} to {high})" if low < high else "")
+    if forecast is not None and forecast.revisions is not None and forecast.revisions.message:
+        yield "Release", forecast.revisions.message
+    if forecast is not None and forecast.restart_gain_seconds:
+        yield "Restart", f"buys about {format_runway(forecast.restart_gain_seconds)}"
     if rate := incident.status.hit_rate:
         yield "Hit rate", f"an alert followed {rate} of such predictions in this namespace"
     if outage := incident.status.outage:
