@@ -2,11 +2,12 @@ import { Link } from "wouter";
 import type { Schemas } from "../api/client";
 import { Card } from "../design/Card";
 import { Facts } from "../design/Facts";
-import { formatDateTime, formatDuration } from "../design/format";
+import { capitalize, formatDateTime, formatDuration } from "../design/format";
+import { RevisionPlot } from "./RevisionPlot";
 
 const AXIS_MARGIN = 1.15;
 
-/** The predicted exhaustion and its interval, on an axis that starts at the time of the forecast. */
+/** The predicted exhaustion and its interval, by container age or on an axis that starts at the forecast. */
 export function ForecastCard({
   incident: { forecast, hitRate, outage, summary },
 }: {
@@ -21,7 +22,10 @@ export function ForecastCard({
   const formatOffset = (seconds: number) => formatDateTime(new Date(start + seconds * 1000).toISOString());
   return (
     <Card title={summary.outcome === "Prevented" ? "Forecast before the fix" : "Forecast"}>
-      {high > 0 && (
+      {forecast.revisions && (
+        <RevisionPlot comparison={forecast.revisions} limit={forecast.limit} secondsLeft={[low, expected, high]} />
+      )}
+      {!forecast.revisions && high > 0 && (
         <svg
           className="forecast small"
           role="img"
@@ -50,6 +54,8 @@ export function ForecastCard({
           "80% interval": low < high && `${formatOffset(low)} to ${formatOffset(high)}`,
           Usage: forecast.limit && `${forecast.current} of ${forecast.limit}`,
           Growth: forecast.slopePerHour && `${forecast.slopePerHour} per hour`,
+          Release: capitalize(forecast.revisions?.message ?? ""),
+          Restart: forecast.restartGainSeconds && `Buys about ${formatDuration(forecast.restartGainSeconds)}`,
           "Hit rate": hitRate && `An alert followed ${hitRate} of such predictions in this namespace`,
           Outage: outage && <Link href={`/incidents/${summary.namespace}/${outage}`}>{outage}</Link>,
         }}
