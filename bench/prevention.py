@@ -193,7 +193,7 @@ class Trial:
         self.system = RehearsedSystem(world, policies=[build_policy(**defaults | spec)])
         self.subject = {**FAILURES, **CONTROLS}[case](world, self.seconds, noise)
         gateway = PredictionReceiver(world.cluster(), world.clock, GatewaySettings())
-        self._scanner = Scanner(world.metrics(), world.clock, gateway.receive, ScannerConfig())
+        self._scanner = Scanner(world.metrics(), world.clock, gateway.receive, ScannerConfig(), gateway.read_limits)
         target, series = build_target_ref(self.subject.target), PredictedSeries(resource=self.subject.resource)
         self.warning = Incident(
             metadata=ObjectMeta(name="predicted", namespace=target.namespace),

@@ -17,6 +17,9 @@ _FOLLOWED_CAUSES = (Cause.EXHAUSTION_PREDICTED, Cause.UNKNOWN)
 _DEFAULT_NEXT_STEP = "Reduce the usage or raise the limit"
 _NEXT_STEPS = {
     "memory": "Look for a memory leak; a restart only buys time",
+    "jvm-heap": "Find the leak in a heap dump, or raise -Xmx. More container memory does not enlarge a fixed heap",
+    "node-heap": "Find the leak in a heap snapshot, or raise --max-old-space-size. More container memory does not help",
+    "file-descriptors": "Look for sockets or files that are never closed; a restart only buys time",
     "volume": "Free space or expand the claim",
     "inodes": "Delete small files or expand the claim",
     "hpa": "Raise maxReplicas or reduce the load",

@@ -35,7 +35,7 @@ from incident_commander.coordinator.phases.gitops import RESUME_CHECKS, find_unv
 from incident_commander.coordinator.phases.prediction import is_forecast_followed
 from incident_commander.coordinator.phases.recovery import are_alerts_resolved, is_manual_incident, may_heal
 from incident_commander.coordinator.phases.vote import get_votes, is_undecidable
-from incident_commander.coordinator.prediction_results import find_early_warning
+from incident_commander.coordinator.prediction_results import find_earlier_limit, find_early_warning
 from incident_commander.coordinator.view import CoordinatorSettings, TargetState, View
 from incident_commander.errors import ClusterError, Forbidden, InvalidStatement, NotFound, Refusal
 from incident_commander.evidence._service.gather import read_state
@@ -96,6 +96,7 @@ async def gather_view(
         view = replace(view, target=state, policy=await read_policy(context.cluster, incident, obj))
     namespace = context.settings.operator_namespace
     runway = await read_runway(context.cluster, context.metrics, context.clock, incident, namespace)
+    view = replace(view, overtaken_by=await find_earlier_limit(context.cluster, incident))
     return replace(view, runway=runway, superseded_by=await find_early_warning(context.cluster, incident))
 
 

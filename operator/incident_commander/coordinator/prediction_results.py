@@ -10,7 +10,13 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.errors import NotFound
 from incident_commander.evidence.kube import fields
-from incident_commander.intake.predictions import classify_prediction, find_risk_end, is_current, is_same_resource
+from incident_commander.intake.predictions import (
+    classify_prediction,
+    find_risk_end,
+    is_current,
+    is_rival_limit,
+    is_same_resource,
+)
 from incident_commander.ports import Clock, Cluster, Object
 from incident_commander.ports._status import write_status
 from incident_commander.ports.cluster import iter_pages
@@ -48,6 +54,22 @@ async def find_early_warning(cluster: Cluster, incident: Incident) -> str:
     others = await cluster.list(INCIDENT, incident.metadata.namespace, labels=names.LABEL_PREDICTED_TARGET)
     ongoing = (other for other in others if fields.items(other, "spec", "alerts") and find_risk_end(other) is None)
     return next((fields.name(other) for other in ongoing if is_same_resource(other, series, target)), "")
+
+
+async def find_earlier_limit(cluster: Cluster, incident: Incident) -> str:
+    """Return the name of an ongoing Incident for a limit that the container of a scanner Incident reaches earlier.
+
+    The scanner reports only the limit that comes first, so its later Incident replaces the former.
+    """
+    series, target = incident.spec.prediction, incident.metadata.labels.get(names.LABEL_PREDICTED_TARGET)
+    created = incident.metadata.creation_timestamp
+    if series is None or not target or created is None or incident.spec.alerts:
+        return ""
+    others = await cluster.list(
+        INCIDENT, incident.metadata.namespace, labels=f"{names.LABEL_PREDICTED_TARGET}={target}"
+    )
+    later = (other for other in others if (fields.moment(other, "metadata", "creationTimestamp") or created) > created)
+    return next((fields.name(o) for o in later if find_risk_end(o) is None and is_rival_limit(o, series)), "")
 
 
 async def _link_outage(cluster: Cluster, prediction: Object) -> bool:

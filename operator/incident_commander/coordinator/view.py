@@ -122,6 +122,8 @@ class View:
     """Read only once the page deadline has passed."""
     readiness: Readiness = Readiness.UNREAD
     """Read only while the Incident waits for a component of the operator."""
+    overtaken_by: str = ""
+    """The scanner's Incident for a limit that the container of this prediction reaches earlier."""
 
     @property
     def mode(self) -> Mode:

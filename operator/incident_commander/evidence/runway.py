@@ -5,32 +5,27 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from datetime import UTC, datetime, timedelta
-from typing import TYPE_CHECKING
+from datetime import datetime, timedelta
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.prediction import PredictedSeries
 from incident_commander.errors import MetricsUnavailable
+from incident_commander.evidence._pod_limits import find_pod_limit
 from incident_commander.evidence.collect.gatherer import poll_target
 from incident_commander.evidence.health import assess_workload_health
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.mounts import get_sources
 from incident_commander.evidence.kube.owners import Objects, find, list_pods
 from incident_commander.evidence.promql import inject_label_matchers
-from incident_commander.forecasting._workloads import belongs_to_containers, build_pattern
-from incident_commander.forecasting.catalogue import Resource, load_catalogue
+from incident_commander.forecasting._workloads import belongs_to_containers, build_pattern, narrow_to_workloads
+from incident_commander.forecasting.catalogue import Resource, find_resource, load_catalogue
 from incident_commander.forecasting.result import Reason
 from incident_commander.forecasting.runway import RESIZE_COOLDOWN_SECONDS, Runway, SeriesRunway
 from incident_commander.ports import Clock, Cluster, Metrics, Object
 
-if TYPE_CHECKING:
-    from incident_commander.forecasting.usage import Usage
-
-_HISTORY_SAMPLES = 864
 _HISTORY_HORIZONS = 12
 _MIN_HISTORY_STEP_SECONDS, _MAX_HISTORY_STEP_SECONDS = 60, 1400
-_RECENT_SAMPLES, _RECENT_STEP_SECONDS = 240, 15
 _HORIZON_MARGIN = 1.5
 """Confirms a warning that the sender raised right at the horizon, from slightly different samples."""
 
@@ -74,7 +69,7 @@ async def read_runway(
     try:
         if spec.usage is not None and incident.metadata.namespace != operator_namespace:
             resource = _confine_queries(resource, incident.metadata.namespace or namespace)
-        series = await _forecast_series(metrics, resource, selector, runway)
+        series = await _forecast_series(metrics, resource, selector, runway, members)
     except MetricsUnavailable as error:
         return replace(runway, gap=f"Prometheus could not be queried: {error}")
     missing = sorted(set(names) - {entry.name.partition("/")[0] for entry in series})
@@ -121,7 +116,7 @@ async def _is_certificate_renewed(metrics: Metrics, members: Sequence[Object], r
 
 def _resolve_resource(spec: PredictedSeries) -> Resource | None:
     if spec.usage is None:
-        return next((resource for resource in load_catalogue() if resource.name == spec.resource), None)
+        return find_resource(spec.resource)
     try:
         return Resource(spec.resource, spec.usage, float(spec.limit or ""))
     except ValueError:
@@ -148,11 +143,9 @@ def _inspect_target(incident: Incident, resource: Resource, objects: Objects) ->
 
 
 def _narrow_queries(resource: Resource, selector: Mapping[str, Sequence[str]]) -> Resource:
-    """Restrict the catalogue's queries to the namespace and objects. The namespace matcher must come first."""
+    """Restrict the catalogue's queries to the namespace and objects."""
     keys = [key for key in ("namespace", resource.labels[0]) if key in selector]
-    scope = ",".join(f"{key}=~{json.dumps(build_pattern(selector[key]))}" for key in keys)
-    limit = resource.limit.replace("$scope", scope) if isinstance(resource.limit, str) else resource.limit
-    return replace(resource, usage=resource.usage.replace("$scope", scope), limit=limit)
+    return resource.narrow(",".join(f"{key}=~{json.dumps(build_pattern(selector[key]))}" for key in keys))
 
 
 def _confine_queries(resource: Resource, namespace: str) -> Resource:
@@ -169,28 +162,43 @@ def _confine_queries(resource: Resource, namespace: str) -> Resource:
 
 
 async def _forecast_series(
-    metrics: Metrics, resource: Resource, selector: Mapping[str, Sequence[str]], runway: Runway
+    metrics: Metrics,
+    resource: Resource,
+    selector: Mapping[str, Sequence[str]],
+    runway: Runway,
+    members: Sequence[Object] = (),
 ) -> tuple[SeriesRunway, ...]:
-    """Forecast the selected series. A built-in resource's queries are narrowed to them."""
-    from incident_commander.evidence._workload_history import read_workload_history
-    from incident_commander.forecasting._comparison import compare_with_workload, needs_comparison
-    from incident_commander.forecasting.usage import forecast_resource
+    """Forecast the selected series. A built-in resource's queries are narrowed to them, or to their whole workload.
 
-    narrowed = _narrow_queries(resource, selector) if resource.labels else resource
+    ``members`` are the target's pods.
+    """
+    from incident_commander.evidence._workload_history import LAST_DAYS, LAST_HOUR, query_usages, read_workload_history
+    from incident_commander.forecasting._comparison import compare_with_workload, needs_comparison
+    from incident_commander.forecasting.usage import apply_limit, forecast_resource
+
     now, horizon = runway.at.timestamp(), runway.horizon_seconds
-    step = int(horizon * _HISTORY_HORIZONS / _HISTORY_SAMPLES)
-    step = min(max(step, _MIN_HISTORY_STEP_SECONDS), _MAX_HISTORY_STEP_SECONDS)
-    histories = {usage.name: usage for usage in await _query_usage(metrics, narrowed, now, step, _HISTORY_SAMPLES)}
-    recents = await _query_usage(metrics, narrowed, now, _RECENT_STEP_SECONDS, _RECENT_SAMPLES)
+    by_name = {fields.name(pod): pod for pod in members}
+    narrowed, min_step = _narrow_queries(resource, selector) if resource.labels else resource, _MIN_HISTORY_STEP_SECONDS
+    if reads_workload := bool(members) and belongs_to_containers(resource):
+        labels = ({"namespace": fields.namespace(pod), "pod": name} for name, pod in by_name.items())
+        narrowed, min_step = narrow_to_workloads(resource, labels), LAST_DAYS.step_seconds
+    step = min(max(int(horizon * _HISTORY_HORIZONS / LAST_DAYS.steps), min_step), _MAX_HISTORY_STEP_SECONDS)
+    coarse = await query_usages(metrics, narrowed, now, LAST_DAYS._replace(step_seconds=step))
+    recents = await query_usages(metrics, narrowed, now, LAST_HOUR)
+    histories, known = {usage.name: usage for usage in coarse}, [*coarse, *recents] if reads_workload else []
     recents = [u for u in recents if all(u.labels.get(key, "") in values for key, values in selector.items())]
     horizon, series, workloads = horizon * _HORIZON_MARGIN, [], None
+    if resource.limit_option:
+        specs = ((u, by_name.get(u.labels.get("pod", ""), {})) for u in recents)
+        recents = [apply_limit(u, find_pod_limit(resource, pod, u.labels.get("container", ""))) for u, pod in specs]
     for recent in recents:
         history = recent if resource.deadline else histories.get(recent.name, recent)
         limits = history.limits[history.points[:, 0] >= now - RESIZE_COOLDOWN_SECONDS]
         history = replace(history, limits=recent.limits[-1:].repeat(len(history.limits)))
         prediction = forecast_resource(history, now=now, horizon_seconds=horizon, recent=recent)
         if belongs_to_containers(resource) and needs_comparison(prediction):
-            workloads = workloads or await read_workload_history(metrics, resource, [u.labels for u in recents], now)
+            selected = [usage.labels for usage in recents]
+            workloads = workloads or await read_workload_history(metrics, resource, selected, now, known)
             prediction = compare_with_workload(prediction, history, recent, workloads, now=now, horizon_seconds=horizon)
         if prediction.reason not in (Reason.STALE, Reason.NO_LIMIT):
             lowest = float(min(history.points[:, 1].min(), recent.points[:, 1].min()))
@@ -199,14 +207,3 @@ async def _forecast_series(
             samples = tuple(recent.points[:, 1].tolist())
             series.append(SeriesRunway(name, prediction, recent.current, recent.limit, lowest, resized, samples))
     return tuple(series)
-
-
-async def _query_usage(metrics: Metrics, resource: Resource, now: float, step: int, samples: int) -> list[Usage]:
-    """Query at multiples of the step, so that voters see the same samples."""
-    from incident_commander.forecasting.usage import join_limits
-
-    end = datetime.fromtimestamp(now - now % step, UTC)
-    start, limit_query = end - timedelta(seconds=step * samples), resource.build_limit_query(None)
-    usages = await metrics.query_range(resource.build_usage_query(None), start, end, step)
-    limits = await metrics.query_range(limit_query, start, end, step) if limit_query else []
-    return join_limits(resource, ((s.labels, s.points) for s in usages), ((s.labels, s.points) for s in limits))

@@ -86,8 +86,10 @@ class WorkloadHistory:
         for usage in usages:
             self._usages[identify_workload(usage.resource, usage.labels)][usage.labels.get("pod", "")].append(usage)
         self._counters: dict[tuple[str, ...], dict[str, list[Floats]]] = defaultdict(lambda: defaultdict(list))
+        self._containers: dict[tuple[str, ...], set[str]] = defaultdict(set)
         for labels, points in restarts:
             self._counters[_identify_container(labels)][labels.get("uid", "")].append(clean_points(points))
+            self._containers[_identify_container(labels)[:2]].add(labels.get("container", ""))
         self._lifetimes: dict[tuple[tuple[str, ...], float], list[Lifetime]] = {}
 
     def list_lifetimes(self, usage: Usage, limit: float) -> Sequence[Lifetime]:
@@ -117,8 +119,15 @@ class WorkloadHistory:
             yield Lifetime(parts[0].labels.get("pod", ""), points, float(limits[stop - 1]), crashed_before[stop])
 
     def _iter_starts(self, labels: Mapping[str, str]) -> Iterator[tuple[float, float, bool]]:
-        """Yield the periods in which the container started, and whether that was a restart within the same pod."""
-        by_uid = self._counters[_identify_container(labels)]
+        """Yield the periods in which the container started, and whether that was a restart within the same pod.
+
+        A series without a container label may belong to any of the pod's containers.
+        """
+        namespace, pod, container = _identify_container(labels)
+        for name in [container] if container else sorted(self._containers[namespace, pod]):
+            yield from self._iter_counter_starts(self._counters[namespace, pod, name])
+
+    def _iter_counter_starts(self, by_uid: Mapping[str, Sequence[Floats]]) -> Iterator[tuple[float, float, bool]]:
         counters = (clean_points(np.concatenate(parts)) for parts in by_uid.values())
         pods = [counter for counter in (each[each[:, 0] <= self._now] for each in counters) if len(counter)]
         for old, new in pairwise(sorted(pods, key=lambda counter: counter[0, 0])):

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
-from dataclasses import replace
 
 from incident_commander.forecasting.catalogue import Resource
 
@@ -24,6 +23,28 @@ def identify_workload(resource: Resource, labels: Mapping[str, str]) -> tuple[st
     return resource.name, *(values.get(label, "") for label in resource.labels)
 
 
+def identify_pod_owner(labels: Mapping[str, str]) -> tuple[str, str]:
+    """Return the namespace and the workload's name, as far as the pod's name shows it."""
+    return labels.get("namespace", ""), _strip_suffix(labels.get("pod", ""))
+
+
+def identify_template(labels: Mapping[str, str]) -> tuple[str, ...]:
+    """Return the key that a container shares with those of the same ReplicaSet or DaemonSet."""
+    prefix = re.sub(f"-{_GENERATED}{{5}}$", "", labels.get("pod", ""))
+    return labels.get("namespace", ""), prefix, labels.get("container", "")
+
+
+def are_rival_limits(
+    resource: Resource, labels: Mapping[str, str], other: Resource, other_labels: Mapping[str, str]
+) -> bool:
+    """Return True if two series of one workload are different limits of a container that one restart frees.
+
+    A series without a container label may belong to any container.
+    """
+    containers = {labels.get("container"), other_labels.get("container")} - {None, ""}
+    return bool(resource.restart and other.restart) and resource.name != other.name and len(containers) <= 1
+
+
 def build_restarts_resource(resource: Resource) -> Resource:
     """Return the restart counters of the resource's containers. The UID tells apart pods that had the same name."""
     labels = (*(label for label in resource.labels if label in ("pod", "container", "namespace")), "uid")
@@ -35,9 +56,7 @@ def narrow_to_workloads(resource: Resource, pods: Iterable[Mapping[str, str]]) -
     members = list(pods)
     namespaces = build_pattern(labels.get("namespace", "") for labels in members)
     workloads = build_pattern(_strip_suffix(labels.get("pod", "")) for labels in members)
-    scope = f'namespace=~"{namespaces}",pod=~"({workloads}){_POD_SUFFIX}?"'
-    limit = resource.limit.replace("$scope", scope) if isinstance(resource.limit, str) else resource.limit
-    return replace(resource, usage=resource.usage.replace("$scope", scope), limit=limit)
+    return resource.narrow(f'namespace=~"{namespaces}",pod=~"({workloads}){_POD_SUFFIX}?"')
 
 
 def _strip_suffix(pod: str) -> str:

@@ -4,11 +4,22 @@ from __future__ import annotations
 
 import json
 import tomllib
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache
 from importlib.resources import files
+from typing import Any
 
 from incident_commander.ports import Query
+
+
+@dataclass(frozen=True, slots=True)
+class _RestartRule:
+    """When a rolling restart is justified to free a resource. catalogue.toml describes the fields."""
+
+    usage_ratio: float
+    lead_seconds: float
+    automatic: bool = False
+    floor: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,11 +34,20 @@ class Resource:
     labels: tuple[str, ...] = ()
     deadline: bool = False
     min_horizon_seconds: float = 0
+    limit_option: str = ""
+    lag_seconds: float = 0
+    optional: bool = False
+    restart: _RestartRule | None = None
 
     @property
     def runs_out_at_zero(self) -> bool:
         """Whether the series measures what is left, such as free bytes."""
         return self.limit == 0
+
+    def narrow(self, scope: str) -> Resource:
+        """Return the resource with these label matchers in place of ``$scope``. The namespace's must come first."""
+        limit = self.limit.replace("$scope", scope) if isinstance(self.limit, str) else self.limit
+        return replace(self, usage=self.usage.replace("$scope", scope), limit=limit)
 
     def build_usage_query(self, namespace: str | None) -> Query:
         """Build the usage query for a namespace, or for all namespaces if it is None."""
@@ -50,4 +70,14 @@ class Resource:
 def load_catalogue() -> tuple[Resource, ...]:
     """Return the built-in resources."""
     entries = tomllib.loads(files("incident_commander.forecasting").joinpath("catalogue.toml").read_text("utf-8"))
-    return tuple(Resource(name, **entry | {"labels": tuple(entry["labels"])}) for name, entry in entries.items())
+    return tuple(_parse_resource(name, entry) for name, entry in entries.items())
+
+
+def find_resource(name: str) -> Resource | None:
+    """Return the built-in resource of this name, or None."""
+    return next((resource for resource in load_catalogue() if resource.name == name), None)
+
+
+def _parse_resource(name: str, entry: dict[str, Any]) -> Resource:
+    restart = _RestartRule(**entry["restart"]) if "restart" in entry else None
+    return Resource(name, **entry | {"labels": tuple(entry["labels"]), "restart": restart})

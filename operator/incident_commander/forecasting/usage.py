@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import astuple, dataclass, replace
 
 import numpy as np
 
 from incident_commander.forecasting.catalogue import Resource
 from incident_commander.forecasting.forecaster import forecast_deadline, forecast_usage
 from incident_commander.forecasting.history import Floats, Points, clean_points
-from incident_commander.forecasting.result import Prediction, Reason, Status
+from incident_commander.forecasting.result import Exhaustion, Prediction, Reason, Status
 
 LabelledPoints = tuple[Mapping[str, str], Points]
 _MAX_DEADLINE_AGE_SECONDS = 1800
@@ -83,6 +83,11 @@ def _distinguish(usages: Sequence[Usage]) -> list[Usage]:
     return [replace(usage, distinguishing=differing.get(usage.labels.get("id", ""), ())) for usage in usages]
 
 
+def apply_limit(usage: Usage, limit: float) -> Usage:
+    """Return the series with the same limit at every point."""
+    return replace(usage, limits=np.full(len(usage.points), limit))
+
+
 def convert_remainder(remainder: Usage, capacity: float | Floats) -> Usage:
     """Return how much of ``capacity`` is used, given a series of what is left."""
     times, values = remainder.points.T
@@ -104,11 +109,20 @@ def forecast_resource(usage: Usage, *, now: float, horizon_seconds: float, recen
     if usage.resource.runs_out_at_zero:
         capacity = max(float(part.points[:, 1].max()) for part in (usage, recent or usage))
         usage, recent = convert_remainder(usage, capacity), recent and convert_remainder(recent, capacity)
-    long_term = forecast_usage(usage.points, usage.limit, now=now, horizon_seconds=horizon)
+    long_term = _forecast_window(usage, now, horizon)
     if recent is None:
         return long_term
-    short_term = forecast_usage(recent.points, recent.limit, now=now, horizon_seconds=horizon)
+    short_term = _forecast_window(recent, now, horizon)
     if long_term.reason in (Reason.TOO_FEW_SAMPLES, Reason.RECENT_RESET) or short_term.reason is Reason.STALE:
         return short_term
     earlier_peak = usage.points[usage.points[:, 0] < recent.points[0, 0], 1].max(initial=-np.inf)
     return short_term if short_term.status is Status.WARNING and recent.current > earlier_peak else long_term
+
+
+def _forecast_window(usage: Usage, now: float, horizon_seconds: float) -> Prediction:
+    """Forecast from one range query's samples, allowing for the lag of the resource's query."""
+    prediction = forecast_usage(usage.points, usage.limit, now=now, horizon_seconds=horizon_seconds)
+    if prediction.exhaustion is None:
+        return prediction
+    times = (max(now, at - usage.resource.lag_seconds) for at in astuple(prediction.exhaustion))
+    return replace(prediction, exhaustion=Exhaustion(*times))

@@ -20,6 +20,7 @@ from starlette.types import Receive, Scope, Send
 
 from incident_commander import errors
 from incident_commander.adapters.kubernetes.readiness import Readiness
+from incident_commander.api._limit_lookup import LimitLookup
 from incident_commander.api.incident import Alert
 from incident_commander.api.prediction import PredictedSeries
 from incident_commander.gateway.alerts._poller import Poller, ReadAlerts
@@ -31,7 +32,7 @@ from incident_commander.gateway.authentication import ClusterReviewer, User
 from incident_commander.gateway.http_error import HttpRefusal
 from incident_commander.gateway.metrics import GatewayMetrics
 from incident_commander.gateway.openapi import ALERTS_PATH, describe
-from incident_commander.gateway.predictions import PREDICTIONS_PATH, PredictionReceiver
+from incident_commander.gateway.predictions import LIMITS_PATH, PREDICTIONS_PATH, PredictionReceiver
 from incident_commander.gateway.settings import Authentication, GatewaySettings
 from incident_commander.intake.payload import Notification, parse_notification
 from incident_commander.ports import Clock, Cluster
@@ -90,6 +91,21 @@ class Gateway:
 
     async def predictions(self, request: Request) -> Response:
         """Receive a prediction. Only the scanner may send one, because agents run its PromQL."""
+
+        async def store(body: bytes) -> dict[str, Any]:
+            return {"incident": await self._predictions.receive(PredictedSeries.model_validate_json(body))}
+
+        return await self._serve_scanner(request, store)
+
+    async def limits(self, request: Request) -> Response:
+        """Return limits from pod specs to the scanner, which may not read pods."""
+
+        async def look_up(body: bytes) -> dict[str, Any]:
+            return {"limits": await self._predictions.read_limits(LimitLookup.model_validate_json(body))}
+
+        return await self._serve_scanner(request, look_up)
+
+    async def _serve_scanner(self, request: Request, handle: Callable[[bytes], Awaitable[dict[str, Any]]]) -> Response:
         scanner = f"system:serviceaccount:{self._settings.operator_namespace}:scanner"
         try:
             with self._admission.enter() as hold:
@@ -102,8 +118,7 @@ class Gateway:
                     body = await read_body(
                         request, hold, limit=_MAX_PREDICTION_BYTES, seconds=self._settings.body_seconds
                     )
-                    incident = await self._predictions.receive(PredictedSeries.model_validate_json(body.data))
-                    return _build_json_response({"incident": incident}, 200, {})
+                    return _build_json_response(await handle(body.data), 200, {})
         except ValidationError as error:
             first = error.errors()[0]
             return self._build_error_response(HttpRefusal(400, first["msg"], field=".".join(map(str, first["loc"]))))
@@ -251,6 +266,7 @@ def create_app(
     # POST bypasses the router; this route gives other methods a 405.
     app.add_route(ALERTS_PATH, gateway.alerts, methods=["POST"])
     app.add_route(PREDICTIONS_PATH, gateway.predictions, methods=["POST"])
+    app.add_route(LIMITS_PATH, gateway.limits, methods=["POST"])
     for path, endpoint in (("/healthz", gateway.healthz), ("/readyz", gateway.readyz), ("/metrics", gateway.metrics)):
         app.add_api_route(path, endpoint, description=endpoint.__doc__, response_class=PlainTextResponse)
     app.add_exception_handler(HTTPException, gateway.reject_unknown_route)

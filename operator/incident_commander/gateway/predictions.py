@@ -10,11 +10,14 @@ from dataclasses import replace
 import structlog
 
 from incident_commander.adapters.telemetry.tracing import IncidentRef, trace_incident
+from incident_commander.api._limit_lookup import LimitLookup
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.names import FIELD_MANAGER_GATEWAY, LABEL_PREDICTED_TARGET
 from incident_commander.api.prediction import PredictedSeries
 from incident_commander.errors import AlreadyExists
+from incident_commander.evidence._pod_limits import read_pod_limits
 from incident_commander.evidence.kube import fields
+from incident_commander.forecasting.catalogue import find_resource
 from incident_commander.gateway.alerts.targets import TargetFinder
 from incident_commander.gateway.http_error import HttpRefusal
 from incident_commander.gateway.settings import GatewaySettings
@@ -29,6 +32,7 @@ from incident_commander.intake.target import get_candidates
 from incident_commander.ports import Clock, Cluster
 
 PREDICTIONS_PATH = "/api/v1/predictions"
+LIMITS_PATH = f"{PREDICTIONS_PATH}/limits"
 
 _log = structlog.get_logger("incident_commander.gateway.predictions")
 
@@ -40,6 +44,13 @@ class PredictionReceiver:
         self._cluster = cluster
         self._clock = clock
         self._targets = TargetFinder(cluster, clock, StormControl(settings.storm), asyncio.Semaphore(1), settings)
+
+    async def read_limits(self, lookup: LimitLookup) -> list[float | None]:
+        """Return the limits that the pods' specs set. Raises ``ClusterError`` or ``HttpRefusal``."""
+        resource = find_resource(lookup.resource)
+        if resource is None or not resource.limit_option:
+            raise HttpRefusal(400, "not a built-in resource whose limit is in the pod's spec", field="resource")
+        return await read_pod_limits(self._cluster, resource, lookup.series)
 
     async def receive(self, series: PredictedSeries) -> str:
         """Return the resource's Incident as ``namespace/name``, creating it if needed.

@@ -5,7 +5,7 @@ from __future__ import annotations
 from incident_commander.api.policy import Mode
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander.planning.policy import get_mode, needs_approval
-from incident_commander.planning.prevention import allows_prevention, is_preventive
+from incident_commander.planning.prevention import allows_prevention, is_preventive, may_be_automatic
 
 
 def check_prevention_enabled(inputs: GuardInput) -> GuardVerdict:
@@ -20,6 +20,7 @@ def check_prevention_enabled(inputs: GuardInput) -> GuardVerdict:
         name = f"RemediationPolicy {policy.metadata.name}" if policy else "the default policy"
         if policy is None or not allows_prevention(policy):
             return deny("PreventionDisabled", f"{name} does not allow acting on a forecast; set spec.prevention")
-        if policy.spec.prevention is Mode.APPROVE and not needs_approval(get_mode(inputs.policy), inputs.plan):
+        requires_approval = policy.spec.prevention is Mode.APPROVE or not may_be_automatic(inputs.incident)
+        if requires_approval and not needs_approval(get_mode(inputs.policy), inputs.plan):
             return deny("PreventionNeedsApproval", f"{name} requires an approval that the plan does not request")
     return allow("PreventionEnabled")

@@ -11,6 +11,8 @@ from incident_commander.api.incident import IncidentSpec, Outcome, Phase
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.prediction import PredictedSeries
 from incident_commander.evidence.kube import fields
+from incident_commander.forecasting._workloads import are_rival_limits
+from incident_commander.forecasting.catalogue import find_resource
 from incident_commander.intake._restored import is_restored
 from incident_commander.intake.correlation_key import Lane
 from incident_commander.intake.naming import incident_names, labels_hash
@@ -69,6 +71,20 @@ def is_same_resource(incident: Object, series: PredictedSeries, target_hash: str
     same_target = fields.text(incident, "metadata", "labels", names.LABEL_PREDICTED_TARGET) == target_hash
     shared = (labels.keys() & series.labels.keys()) - ({"pod"} if same_target else set())
     return (same_target or bool(shared - {"namespace"})) and all(labels[key] == series.labels[key] for key in shared)
+
+
+def is_rival_limit(incident: Object, series: PredictedSeries) -> bool:
+    """Return True if the scanner opened an Incident of the same target for another limit of the series' container."""
+    other = fields.mapping(incident, "spec", "prediction")
+    resource, other_resource = find_resource(series.resource), find_resource(fields.text(other, "resource"))
+    if (
+        not (resource and other_resource)
+        or series.usage
+        or "usage" in other
+        or fields.items(incident, "spec", "alerts")
+    ):
+        return False
+    return are_rival_limits(resource, series.labels, other_resource, fields.strings(other, "labels"))
 
 
 def hash_resource(series: PredictedSeries, lane: Lane) -> str:

@@ -344,7 +344,7 @@ def derive(
     symptom = template.get_symptom(hypothesis)
     verification = build_verification(runbook, symptom, incident.spec.target_ref)
     if any(step.action is not ActionName.ESCALATE for step in runbook.spec.steps):
-        require_no_obstacle(hypothesis)
+        require_no_obstacle(hypothesis, policy)
         _require_checks_fit(verification, policy)
     for precondition in runbook.spec.preconditions:
         require(precondition, hypothesis, _require_situation(situations, subject))

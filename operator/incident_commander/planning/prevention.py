@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from itertools import takewhile
 from statistics import fmean
 
@@ -14,17 +14,20 @@ from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
+from incident_commander.forecasting.catalogue import _RestartRule, find_resource
 from incident_commander.forecasting.result import Status
 from incident_commander.forecasting.runway import RESIZE_COOLDOWN_SECONDS, Runway, SeriesRunway
 from incident_commander.ports import Object
 
 OBSTACLE = "obstacle"
 """The fact that explains why no preventive change is appropriate now."""
+_SHORT_OF_TIME = "shortOfTime"
+"""The fact that lifts the obstacle under ``prevention: Approve``, because an approver needs time to decide."""
 _EXPANSION_PERCENTS = (25, 50, 100)
 _VOLUME_RUNWAY_SECONDS = 24 * 3600
 _MAX_FILESYSTEM_TO_CLAIM = 1.1
 _MAX_HPA_GROWTH = 1.5
-_MIN_RESTART_USAGE_RATIO, _MIN_RESTART_USAGE_RATIO_AFTER_OOM = 0.9, 0.8
+_MIN_RESTART_USAGE_RATIO_AFTER_OOM = 0.8
 """A healthy first rise looks like a leak. Only an earlier OOM kill shows that the growth does not level off."""
 _SUSTAINED_SAMPLES = 3
 _GROWTH_SAMPLES = 4
@@ -37,16 +40,15 @@ def size_prevention(runway: Runway) -> dict[str, str]:
 
     The result is empty for a restart, which needs none. If no change is justified, ``obstacle`` holds the reason.
     """
-    series = runway.at_risk
-    if not runway.measures_target or runway.resource not in ("memory", "volume", "hpa", "served-certificate"):
+    series, rule = runway.at_risk, _find_restart_rule(runway.resource)
+    if not runway.measures_target or not (rule or runway.resource in ("volume", "hpa", "served-certificate")):
         return {OBSTACLE: "there is no preventive action for this resource"}
     if not runway.healthy:
         return {OBSTACLE: "the target is not healthy"}
     if runway.resource == "served-certificate" and series and series.prediction.status is Status.WARNING:
         return {} if runway.renewed else {OBSTACLE: "no renewed certificate was found in the pods' Secrets"}
-    if runway.resource == "memory" and series:
-        obstacle = _find_restart_obstacle(series)
-        return {OBSTACLE: obstacle} if all(map(_find_restart_obstacle, runway.series)) else {}
+    if rule and series:
+        return _judge_restart(runway, series, rule)
     growth = series.prediction.growth_per_second if series else None
     if series is None or series.prediction.status is not Status.WARNING or not growth or not series.limit:
         return {OBSTACLE: _NO_STEADY_GROWTH}
@@ -56,17 +58,49 @@ def size_prevention(runway: Runway) -> dict[str, str]:
     return {"suggestedMaxReplicas": str(math.ceil(max(needed, series.limit + 1)))}
 
 
-def _find_restart_obstacle(series: SeriesRunway) -> str:
-    """Return why one container's memory does not justify a restart, or an empty string."""
+def _find_restart_rule(name: str) -> _RestartRule | None:
+    resource = find_resource(name)
+    return resource.restart if resource else None
+
+
+def _judge_restart(runway: Runway, most_urgent: SeriesRunway, rule: _RestartRule) -> dict[str, str]:
+    """Return no facts if any container justifies a restart, and otherwise the obstacle.
+
+    A short time left is enough only with approval. If the restart could be automatic, the policy decides that.
+    """
+    if not all(_find_restart_obstacle(series, rule) for series in runway.series):
+        return {}
+    facts = {OBSTACLE: _find_restart_obstacle(most_urgent, rule)}
+    if any(_is_short_of_time(series, rule, runway.at.timestamp()) for series in runway.series):
+        return facts | {_SHORT_OF_TIME: "true"} if rule.automatic else {}
+    return facts
+
+
+def _find_restart_obstacle(series: SeriesRunway, rule: _RestartRule) -> str:
+    """Return why one container's usage does not justify a restart, or an empty string."""
     if series.prediction.status is not Status.WARNING or not series.prediction.growth_per_second or not series.limit:
         return _NO_STEADY_GROWTH
     if series.current - series.lowest < series.headroom:
         return "a restart would not yet double the time left"
-    ratio = _MIN_RESTART_USAGE_RATIO_AFTER_OOM if series.oom_killed else _MIN_RESTART_USAGE_RATIO
-    if not _is_sustained(series.samples, ratio * series.limit):
+    ratio = min(rule.usage_ratio, _MIN_RESTART_USAGE_RATIO_AFTER_OOM) if series.oom_killed else rule.usage_ratio
+    threshold = ratio * series.limit
+    if not (series.current > threshold if rule.floor else _is_sustained(series.samples, threshold)):
         return f"usage has not stayed above {ratio:.0%} of the limit and may still level off"
+    return "" if _is_still_growing(series, rule) else "usage did not grow in the last minute"
+
+
+def _is_short_of_time(series: SeriesRunway, rule: _RestartRule, now: float) -> bool:
+    """Return True if the container is about to fail, and a restart would at least double the time left."""
+    growth, seconds_left = series.prediction.growth_per_second, series.exhausted_at - now
+    if series.prediction.status is not Status.WARNING or not growth or seconds_left > rule.lead_seconds:
+        return False
+    return series.current - series.lowest >= growth * seconds_left and _is_still_growing(series, rule)
+
+
+def _is_still_growing(series: SeriesRunway, rule: _RestartRule) -> bool:
+    """Return True if the last minute's average exceeds the one before. A floor stays level between collections."""
     earlier, latest = series.samples[-2 * _GROWTH_SAMPLES : -_GROWTH_SAMPLES], series.samples[-_GROWTH_SAMPLES:]
-    return "" if earlier and fmean(latest) > fmean(earlier) else "usage did not grow in the last minute"
+    return rule.floor or (bool(earlier) and fmean(latest) > fmean(earlier))
 
 
 def _is_sustained(samples: Sequence[float], threshold: float) -> bool:
@@ -110,6 +144,13 @@ def allows_prevention(policy: RemediationPolicy | None) -> bool:
     return policy is not None and Mode.OBSERVE not in (policy.spec.mode, policy.spec.prevention)
 
 
+def may_be_automatic(incident: Incident) -> bool:
+    """Return False if ``prevention: Auto`` does not cover a restart for the Incident's resource."""
+    series = incident.spec.prediction
+    rule = _find_restart_rule(series.resource) if series else None
+    return rule is None or rule.automatic
+
+
 def check_prevention(
     incident: Incident, plan: Plan, policy: RemediationPolicy | None, objects: Iterable[Object]
 ) -> str | None:
@@ -129,6 +170,8 @@ def check_prevention(
     changes = [step for step in plan.steps if step.action is not ActionName.ESCALATE]
     if any(step.action is not ActionName.RESTART_ROLLOUT for step in changes):
         return "the growth may be temporary or the limit deliberate, and the change would outlast it"
+    if not may_be_automatic(incident):
+        return "a restart to free a heap or file descriptors always needs approval"
     restartable = {fields.text(obj, "metadata", "uid") for obj in objects if _is_stateless_and_replicated(obj)}
     if any(step.target.kind != "Deployment" or step.target.uid not in restartable for step in changes):
         return "a healthy workload restarts automatically only if it is a replicated Deployment without volume claims"
@@ -141,7 +184,13 @@ def _is_stateless_and_replicated(workload: Object) -> bool:
     return replicas > 1 and not any("persistentVolumeClaim" in volume or "ephemeral" in volume for volume in volumes)
 
 
-def require_no_obstacle(hypothesis: Hypothesis) -> None:
+def find_obstacle(facts: Mapping[str, str], policy: RemediationPolicy | None) -> str | None:
+    """Return why the forecast does not justify a change under this policy, or None."""
+    is_lifted = _SHORT_OF_TIME in facts and policy is not None and policy.spec.prevention is Mode.APPROVE
+    return None if is_lifted else facts.get(OBSTACLE)
+
+
+def require_no_obstacle(hypothesis: Hypothesis, policy: RemediationPolicy | None = None) -> None:
     """Raise ``Refusal`` if the forecast does not justify a change."""
-    if OBSTACLE in hypothesis.facts:
-        raise Refusal("NotPreventable", hypothesis.facts[OBSTACLE])
+    if (obstacle := find_obstacle(hypothesis.facts, policy)) is not None:
+        raise Refusal("NotPreventable", obstacle)

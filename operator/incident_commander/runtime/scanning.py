@@ -7,15 +7,17 @@ from functools import partial
 
 import aiohttp
 import structlog
+from pydantic import ValidationError
 
 from incident_commander.adapters._sessions import open_session
 from incident_commander.adapters._trust import load_shared_tls
 from incident_commander.adapters.telemetry.predictions import ScannerMetrics
+from incident_commander.api._limit_lookup import LimitLookup, LimitLookupResult
 from incident_commander.api.prediction import PredictedSeries
 from incident_commander.bundles._encoding import read_text_file
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.gateway.health import HealthServer
-from incident_commander.gateway.predictions import PREDICTIONS_PATH
+from incident_commander.gateway.predictions import LIMITS_PATH, PREDICTIONS_PATH
 from incident_commander.runtime.process import Process
 from incident_commander.scanner.config import load_config
 from incident_commander.scanner.sampling import SCAN_SECONDS
@@ -32,7 +34,11 @@ def add_scanner(process: Process) -> None:
     if process.metrics is None or not settings.scanner_gateway_url:
         raise ConfigurationError(f"the scanner needs {PREFIX}PROMETHEUS_URL and {PREFIX}SCANNER_GATEWAY_URL; set both")
     scanner = Scanner(
-        process.metrics, process.clock, partial(submit_prediction, settings), load_config(settings.scanner_file)
+        process.metrics,
+        process.clock,
+        partial(submit_prediction, settings),
+        load_config(settings.scanner_file),
+        partial(_read_limits, settings),
     )
 
     async def check_readiness() -> str:
@@ -68,8 +74,20 @@ async def submit_prediction(settings: Settings, series: PredictedSeries) -> None
     await post_to_gateway(settings, PREDICTIONS_PATH, series.to_json())
 
 
+async def _read_limits(settings: Settings, lookup: LimitLookup) -> list[float | None]:
+    try:
+        return LimitLookupResult.model_validate_json(await _post(settings, LIMITS_PATH, lookup.to_json())).limits
+    except ValidationError as error:
+        raise NotDelivered("the gateway's response has no limits; check the scanner's gateway URL") from error
+
+
 async def post_to_gateway(settings: Settings, path: str, body: object) -> None:
-    """Post a JSON body, rereading the token and certificate because they rotate. Raises ``NotDelivered``."""
+    """Post a JSON body. Raises ``NotDelivered``."""
+    await _post(settings, path, body)
+
+
+async def _post(settings: Settings, path: str, body: object) -> bytes:
+    """Return the gateway's response, rereading the token and certificate because they rotate."""
     url, token = (settings.scanner_gateway_url or "").rstrip("/") + path, settings.scanner_token_file
     try:
         headers = {"Authorization": f"Bearer {read_text_file(token).strip()}"} if token else {}
@@ -80,5 +98,6 @@ async def post_to_gateway(settings: Settings, path: str, body: object) -> None:
             if response.status != 200:
                 detail = (await response.content.read(512)).decode(errors="replace")
                 raise NotDelivered(f"the gateway responded with {response.status}: {detail}")
+            return await response.read()
     except (aiohttp.ClientError, OSError) as error:
         raise NotDelivered(f"cannot submit to the gateway: {type(error).__name__}: {error}") from error

@@ -49,23 +49,25 @@ class ScannerConfig(Model):
     queries_per_minute: int = 60
 
     def list_resources(self) -> list[Resource]:
-        """Return the enabled built-in resources and the user-defined ones."""
+        """Return the enabled built-in resources and the user-defined ones, which replace those of the same name."""
         custom = (Resource(entry.name, entry.usage, entry.limit, labels=tuple(entry.labels)) for entry in self.series)
-        return [*(resource for resource in load_catalogue() if resource.name not in self.exclude), *custom]
+        skipped = {*self.exclude, *(entry.name for entry in self.series)}
+        return [*(resource for resource in load_catalogue() if resource.name not in skipped), *custom]
 
     @model_validator(mode="after")
     def _check_resources(self) -> Self:
         """Reject unknown exclusions, duplicate names, and a query budget too small to sample and forecast.
 
-        Sampling takes up to two queries per resource, and forecasting one batch takes two more.
+        Sampling takes up to two queries per resource, and forecasting one batch takes two more. Optional resources
+        take turns with the forecasts, so they need no budget of their own.
         """
         builtin = [resource.name for resource in load_catalogue()]
         if unknown := sorted({*self.exclude} - {*builtin}):
             raise ValueError(f"exclude names {', '.join(unknown)}; resources are {', '.join(builtin)}")
-        names = [*builtin, *(entry.name for entry in self.series)]
+        names = [*(each.name for each in load_catalogue() if not each.optional), *(each.name for each in self.series)]
         if duplicate := next((name for name in names if names.count(name) > 1), None):
             raise ValueError(f"series name {duplicate} is already in use; choose another")
-        if self.queries_per_minute < (needed := 2 * len(self.list_resources()) + 2):
+        if self.queries_per_minute < (needed := 2 * sum(not each.optional for each in self.list_resources()) + 2):
             raise ValueError(f"queriesPerMinute must be at least {needed} for these resources")
         return self
 

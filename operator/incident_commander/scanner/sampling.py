@@ -32,6 +32,8 @@ class TrackedSeries:
     status: Status | None = None
     exhaustion: Exhaustion | None = None
     is_reported: bool = False
+    was_first: bool = False
+    """True if the last scan chose this series among its container's limits."""
 
     def compute_urgency(self, now: float) -> float:
         """Return the forecast's age divided by its refresh interval. At 1 or more, a new forecast is due.
@@ -72,7 +74,7 @@ def build_batch_query(batch: Sequence[TrackedSeries]) -> Query:
     names, namespaces = (sorted({series.labels.get(key, "") for series in batch}) for key in (label, "namespace"))
     if "$scope" in resource.usage:
         scope = f'namespace=~"{build_pattern(namespaces)}",{label}=~"{build_pattern(names)}"'
-        return replace(resource, usage=resource.usage.replace("$scope", scope)).build_usage_query(None)
+        return resource.narrow(scope).build_usage_query(None)
     literals = (json.dumps(name.replace("$", "$$"), ensure_ascii=False) for name in names)
     wanted = " or ".join(f'label_replace(vector(1), "{label}", {literal}, "", "")' for literal in literals)
     query = resource.build_usage_query(None)

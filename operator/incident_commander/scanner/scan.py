@@ -6,7 +6,6 @@ import math
 from collections import Counter
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
-from datetime import UTC, datetime, timedelta
 from fnmatch import fnmatchcase
 
 import numpy as np
@@ -14,7 +13,14 @@ from pydantic import ValidationError
 
 from incident_commander.api.prediction import PredictedSeries
 from incident_commander.errors import MetricsUnavailable, NotDelivered
-from incident_commander.evidence._workload_history import HISTORY_QUERIES, read_workload_history
+from incident_commander.evidence._workload_history import (
+    HISTORY_QUERIES,
+    LAST_DAYS,
+    LAST_HOUR,
+    Window,
+    query_window,
+    read_workload_history,
+)
 from incident_commander.forecasting._comparison import compare_with_workload, needs_comparison
 from incident_commander.forecasting._workloads import belongs_to_containers
 from incident_commander.forecasting.catalogue import Resource, load_catalogue
@@ -23,12 +29,13 @@ from incident_commander.forecasting.history import clean_points
 from incident_commander.forecasting.result import Exhaustion, Status
 from incident_commander.forecasting.usage import Usage, forecast_resource
 from incident_commander.ports import Clock, Metrics
+from incident_commander.scanner._first_limit import select_first_limits
+from incident_commander.scanner._pod_limits import PodLimits, ReadLimits
 from incident_commander.scanner.config import ScannerConfig
 from incident_commander.scanner.sampling import TrackedSeries, build_batch_query, select_batches
 
-_HISTORY_STEP_SECONDS, _HISTORY_SAMPLES = 300, 864
-_RECENT_STEP_SECONDS, _RECENT_SAMPLES = 15, 240
-_BATCH_QUERIES = 2
+_SAMPLE_QUERIES, _BATCH_QUERIES = 2, 2
+_MAX_OPTIONAL_INTERVAL_SECONDS = 600
 _RESUBMIT_SECONDS = 300
 _SeriesKey = tuple[str, ...]
 
@@ -45,7 +52,10 @@ class ScanReport:
 
 
 class Scanner:
-    """The sampling state. It never withdraws a warning, so missing data cannot close an Incident."""
+    """The sampling state. It never withdraws a warning, so missing data cannot close an Incident.
+
+    Without ``read_limits``, resources whose limit is in the pod's spec are not forecast.
+    """
 
     def __init__(
         self,
@@ -53,24 +63,24 @@ class Scanner:
         clock: Clock,
         submit: Callable[[PredictedSeries], Awaitable[object]],
         config: ScannerConfig,
+        read_limits: ReadLimits | None = None,
     ) -> None:
         self._metrics = metrics
         self._clock = clock
         self._submit = submit
         self._config = config
         self._tracked: dict[str, dict[_SeriesKey, TrackedSeries]] = {}
+        self._sampled_at: dict[str, float] = {}
+        self._pod_limits = {
+            resource.name: PodLimits(resource, read_limits)
+            for resource in config.list_resources()
+            if resource.limit_option and read_limits
+        }
 
     async def scan(self) -> ScanReport:
         """Sample all resources, forecast the most urgent series within the query budget, and submit warnings."""
         report = ScanReport()
-        sampled: list[TrackedSeries] = []
-        for resource in self._config.list_resources():
-            try:
-                self._tracked[resource.name] = await self._sample(resource, report)
-                sampled += self._tracked[resource.name].values()
-            except MetricsUnavailable as error:
-                report.errors[resource.name] = str(error)
-                report.statuses[Status.NO_FORECAST] += len(self._tracked.get(resource.name, ()))
+        sampled = await self._sample_resources(report)
         if not sampled and not report.errors:
             report.errors["Prometheus"] = "no series has a limit; check scanner.namespaces and the scrape targets"
         growing = (series for series in sampled if not series.resource.deadline)
@@ -86,13 +96,35 @@ class Scanner:
         for series in sampled:
             if series.resource.deadline:
                 self._check_deadline(series)
-            if series.status is Status.WARNING and not series.is_reported:
-                await self._report_warning(series, report)
             if series.status is Status.WARNING and series.exhaustion:
                 soonest = report.soonest.get(series.resource.name, series.exhaustion)
                 report.soonest[series.resource.name] = min(soonest, series.exhaustion, key=lambda time: time.expected)
+        first_limits = select_first_limits(sampled, self._clock.now().timestamp())
+        for series in sampled:
+            series.was_first = False
+        for series in first_limits:
+            series.was_first = True
+            if not series.is_reported:
+                await self._report_warning(series, report)
         report.statuses.update(series.status or Status.NO_FORECAST for series in sampled)
         return report
+
+    async def _sample_resources(self, report: ScanReport) -> list[TrackedSeries]:
+        """Return the series of all resources. An optional resource keeps its last samples until it is its turn."""
+        now, sampled = self._clock.now().timestamp(), list[TrackedSeries]()
+        ages = {each.name: now - self._sampled_at.setdefault(each.name, now) for each in self._config.list_resources()}
+        for resource in sorted(self._config.list_resources(), key=lambda r: (r.optional, -ages[r.name] * r.optional)):
+            is_overdue = ages[resource.name] >= _MAX_OPTIONAL_INTERVAL_SECONDS
+            needed = _SAMPLE_QUERIES if is_overdue else _SAMPLE_QUERIES + _BATCH_QUERIES + HISTORY_QUERIES
+            try:
+                if not resource.optional or report.queries + needed <= self._config.queries_per_minute:
+                    self._sampled_at[resource.name] = now
+                    self._tracked[resource.name] = await self._sample(resource, report)
+                sampled += self._tracked.get(resource.name, {}).values()
+            except MetricsUnavailable as error:
+                report.errors[resource.name] = str(error)
+                report.statuses[Status.NO_FORECAST] += len(self._tracked.get(resource.name, ()))
+        return sampled
 
     async def _sample(self, resource: Resource, report: ScanReport) -> dict[_SeriesKey, TrackedSeries]:
         """Query a resource's current usage and limits, keeping the forecast state of series seen before.
@@ -107,6 +139,13 @@ class Scanner:
             results = await self._metrics.query(query, now)
             limits = {_identify(resource, result.labels): result.points[-1][1] for result in results if result.points}
         default = resource.limit if isinstance(resource.limit, int | float) else limits.get(_identify(resource, {}), 0)
+        if pod_limits := self._pod_limits.get(resource.name):
+            selected = [usage.labels for usage in usages if self._is_selected(usage.labels)]
+            try:
+                await pod_limits.refresh(selected, now.timestamp())
+            except NotDelivered as error:
+                report.errors["Gateway"] = str(error)
+            limits = {_identify(resource, labels): pod_limits.get(labels) for labels in selected}
         previous, tracked = self._tracked.get(resource.name, {}), {}
         for usage in usages:
             key = _identify(resource, usage.labels)
@@ -142,8 +181,8 @@ class Scanner:
             series.checked_at, series.baseline = now, series.current
             series.status, series.is_reported = Status.NO_FORECAST, False
         report.queries += _BATCH_QUERIES
-        histories = await self._query_range(batch, now, _HISTORY_STEP_SECONDS, _HISTORY_SAMPLES)
-        recents = await self._query_range(batch, now, _RECENT_STEP_SECONDS, _RECENT_SAMPLES)
+        histories = await self._query_range(batch, now, LAST_DAYS)
+        recents = await self._query_range(batch, now, LAST_HOUR)
         resource, horizon, rising = batch[0].resource, self._config.horizon_seconds, []
         for series, history, recent in zip(batch, histories, recents, strict=True):
             if recent is not None:
@@ -159,14 +198,10 @@ class Scanner:
                 prediction = compare_with_workload(own, history, recent, workloads, now=now, horizon_seconds=horizon)
                 series.status, series.exhaustion = prediction.status, prediction.exhaustion
 
-    async def _query_range(
-        self, batch: Sequence[TrackedSeries], now: float, step: int, samples: int
-    ) -> list[Usage | None]:
+    async def _query_range(self, batch: Sequence[TrackedSeries], now: float, window: Window) -> list[Usage | None]:
         """Fetch the batch's usage history in one query. The result is in batch order, with None for missing data."""
-        resource, end = batch[0].resource, datetime.fromtimestamp(now - now % step, UTC)
-        start = end - timedelta(seconds=step * samples)
-        results = await self._metrics.query_range(build_batch_query(batch), start, end, step)
-        by_key = {_identify(resource, result.labels): result.points for result in results}
+        resource, results = batch[0].resource, await query_window(self._metrics, build_batch_query(batch), now, window)
+        by_key = {_identify(resource, labels): points for labels, points in results}
         usages = []
         for series in batch:
             points = clean_points(by_key.get(_identify(resource, series.labels), []))

@@ -4,7 +4,7 @@ metadata:
   name: restart-before-exhaustion
 spec:
   description: >-
-    Restarts a workload whose memory is forecast to reach its limit, once a restart doubles the time left.
+    Restarts a workload whose memory, heap or file descriptors are forecast to run out, once a restart doubles the time left.
     Also restarts pods that serve an expiring certificate that was already renewed.
     Requires spec.prevention in the policy.
   match:

@@ -178,7 +178,7 @@ _MEMORY = Advice(
     Instruction.for_problem(
         "Container ${facts.container} of ${object.kind} ${object.name} runs out of memory (limit "
         "${facts.memoryLimit}).",
-        "Check for a memory leak; if there is none, raise the limit.",
+        "Check for a memory leak; if there is none, raise the limit that it reached.",
     ),
 )
 _NODE_COMPONENT = Advice(
@@ -1599,10 +1599,11 @@ class Cause(enum.StrEnum):
         "ExhaustionPredicted",
         "A resource is forecast to reach its limit or to expire.",
         object="the target",
-        facts="resource forecast nextStep obstacle suggestedPercent suggestedMaxReplicas",
+        facts="resource forecast nextStep obstacle shortOfTime suggestedPercent suggestedMaxReplicas",
         values={
             "forecast": "the metric, the estimated time until exhaustion, and the range of that estimate",
             "obstacle": "why no preventive change is appropriate now",
+            "shortOfTime": "set if time is so short that `prevention: Approve` offers a restart despite the obstacle",
         },
         without_alert="found by forecasting",
         advice=Advice(

@@ -9,6 +9,7 @@ import typer
 
 from incident_commander.cli.options import (
     AllNamespacesOption,
+    ConnectionOptions,
     ContextOption,
     KubeconfigOption,
     NamespaceOption,
@@ -64,13 +65,14 @@ def forecast(
 ) -> None:
     """List what will run out, and when (read-only).
 
-    Covers memory, volumes, inodes, quotas, HPA ceilings, connection pools, certificates and error budgets, and with -A
-    node disks. Needs only Prometheus.
+    Covers memory, JVM and Node.js heaps, file descriptors, volumes, inodes, quotas, HPA ceilings, connection pools,
+    certificates and error budgets, and with -A node disks. Needs only Prometheus, except for the limit of a Node.js
+    heap, which is read from the pod.
 
     Exits with 1 if a resource is exhausted or has a warning (except with --backtest), 3 if no series can be forecast,
     and 5 if a Prometheus query fails.
     """
-    from incident_commander.cli.forecast import arguments, sources, work
+    from incident_commander.cli.forecast import _pod_limits, arguments, sources, work
     from incident_commander.cli.work.gather import Addresses
     from incident_commander.cli.work.session import current_namespace, fail, get_session
     from incident_commander.errors import IncidentCommanderError
@@ -96,6 +98,7 @@ def forecast(
                 timeout_seconds=arguments.parse_seconds(timeout, "--timeout"),
                 with_recent=not backtest,
             )
+            _pod_limits.add_pod_limits(dataset, session, ConnectionOptions(kubeconfig=kubeconfig, context=context))
         code = (work.print_backtest if backtest else work.print_forecast)(dataset, horizon_seconds, output)
     except IncidentCommanderError as error:
         code = fail(error, "forecast", session.program)

@@ -21,7 +21,7 @@ from incident_commander.intake.correlate import AFTERMATH, RECURRENCE_WINDOW
 from incident_commander.intake.known import NOT_IN_EFFECT, REOPENABLE_OUTCOMES
 from incident_commander.intake.revision import revision_digest
 from incident_commander.intake.severity import get_highest_severity, get_severity
-from incident_commander.planning.prevention import OBSTACLE
+from incident_commander.planning.prevention import find_obstacle
 
 _REOPENED_MESSAGE = "the alert is firing again; checking whether the cause is the same"
 
@@ -127,7 +127,7 @@ def restore_previous_outcome(view: View, draft: Draft, best: Hypothesis) -> Tran
     if still_fires and (not same_cause or has_new_policy or _may_have_new_fix(view)):
         return None
     if best.cause is Cause.EXHAUSTION_PREDICTED and same_cause:
-        if still_fires and OBSTACLE in previous.facts and OBSTACLE not in best.facts:
+        if still_fires and find_obstacle(previous.facts, view.policy) and not find_obstacle(best.facts, view.policy):
             return None  # The change is due now, so report what blocks it.
         draft.set(hypotheses=[best])  # Its facts decide whether the forecast reopens the Incident again.
     draft.set(phase=end.phase, outcome=end.outcome, message=end.message, finished_at=view.now, deadline=None)

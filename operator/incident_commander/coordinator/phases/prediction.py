@@ -13,7 +13,7 @@ from incident_commander.coordinator.phases.again import reopen_incident
 from incident_commander.coordinator.phases.execution import nothing_written
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import TargetState, View
-from incident_commander.planning.prevention import OBSTACLE, allows_prevention, size_prevention
+from incident_commander.planning.prevention import allows_prevention, find_obstacle, size_prevention
 
 _MIN_POLL_SECONDS, _MAX_POLL_SECONDS = 30.0, 300.0
 _MIN_PREVENTION_POLL_SECONDS = 5.0
@@ -44,6 +44,9 @@ def follow_forecast(view: View, draft: Draft) -> Transition | None:
     if view.superseded_by and spec.claim is None and spec.approval is None:
         message = f"continued in Incident {view.superseded_by}, which an alert opened for the same resource"
         return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.SUPERSEDED, message, resolved=False).build()
+    if view.overtaken_by and spec.claim is None and spec.approval is None:
+        message = f"continued in Incident {view.overtaken_by}, because the container reaches another limit first"
+        return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.SUPERSEDED, message, resolved=False).build()
     forecast = runway.to_forecast()
     if spec.is_forecast_only and runway.has_passed:
         message = f"{forecast.message}; nothing was changed"
@@ -54,7 +57,7 @@ def follow_forecast(view: View, draft: Draft) -> Transition | None:
         message = "the target was deleted; nothing was changed"
         return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.TARGET_DELETED, message, resolved=False).build()
     has_new_samples = (view.now - (status.finished_at or view.now)).total_seconds() >= _MIN_REOPEN_SECONDS
-    if _may_plan_again(view) and has_new_samples and OBSTACLE not in size_prevention(runway):
+    if _may_plan_again(view) and has_new_samples and not find_obstacle(size_prevention(runway), view.policy):
         return reopen_incident(view, draft, "the forecast now justifies a preventive change")
     return draft.build(_compute_poll_seconds(view, forecast))
 
@@ -82,7 +85,9 @@ def _may_plan_again(view: View) -> bool:
     The policy must allow prevention, no user may have claimed the Incident, and the number of retries is limited.
     """
     status = view.incident.status
-    was_premature = any(OBSTACLE in top.facts or top.cause is Cause.UNKNOWN for top in status.hypotheses[:1])
+    was_premature = any(
+        find_obstacle(top.facts, view.policy) or top.cause is Cause.UNKNOWN for top in status.hypotheses[:1]
+    )
     return (
         was_premature
         and allows_prevention(view.policy)

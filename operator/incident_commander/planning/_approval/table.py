@@ -111,7 +111,8 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
     ),
     PlanRule(
         "Prevention",
-        "The plan acts on a forecast, unless it only restarts a stateless Deployment under `prevention: Auto`.",
+        "The plan acts on a forecast, unless it only restarts a stateless Deployment for its memory or certificate "
+        "under `prevention: Auto`.",
         lambda d: check_prevention(d.incident, d.plan, d.policy, (s.target for s in d.situations.values())),
     ),
     WriteRule(

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import re
+from collections.abc import Iterable, Iterator
 
+from incident_agents.diagnosis.analysers.running.memory_users import find_fixed_heap
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
@@ -25,6 +27,8 @@ QUESTION = Question(
 )
 
 _HEAP, _KILLED = get_phrases("HeapFull"), get_phrases("KilledForMemory")
+_HEAP_ERROR = re.compile("heap|GC overhead", re.IGNORECASE)
+"""Metaspace and direct buffers have limits of their own."""
 _RUNTIME_LIMIT_ADVICE = (
     "Raise the runtime's memory limit (Java -Xmx or MaxRAMPercentage, Node --max-old-space-size, PHP memory_limit) "
     "and keep the container's limit above it, or find out why usage grows."
@@ -72,7 +76,19 @@ def _build_gc_finding(workload: Workload, gc_time: Movement) -> Finding:
             f"collection{before}"
         ),
         evidence=[gc_time.citation],
+        facts=_advise_on_fixed_heap(each for pod in workload.active_pods for each in pods.containers(pod)),
     )
+
+
+def _advise_on_fixed_heap(containers: Iterable[pods.Container]) -> dict[str, str]:
+    """Return the facts that replace the advice to raise the container's limit, if an option fixes the heap's size."""
+    option = next(filter(None, map(find_fixed_heap, containers)), "")
+    if not option:
+        return {}
+    return {
+        "remedy": f"Find out why the heap fills up, or raise {option} within the container's limit.",
+        "avoid": f"a higher container limit alone: it does not enlarge the heap that {option} sets",
+    }
 
 
 def _build_log_finding(case: Case, workload: Workload, matches: list[tuple[Log, str]], *, heap_full: bool) -> Finding:
@@ -85,8 +101,11 @@ def _build_log_finding(case: Case, workload: Workload, matches: list[tuple[Log, 
     if container is not None and container.restarts:
         evidence.append(citing.cite_object(pod, f"{container.path}.restartCount"))
     limit = fields.text(container.spec, "resources", "limits", "memory") if container is not None else ""
-    problem = "one of its processes was OOM-killed"
+    problem, facts = "one of its processes was OOM-killed", {"memoryLimit": limit}
     if heap_full:
+        facts["remedy"] = _RUNTIME_LIMIT_ADVICE
+        if container is not None and _HEAP_ERROR.search(line):
+            facts |= _advise_on_fixed_heap([container])
         problem = "it reached the runtime's memory limit, not the container's"
     return build_workload_finding(
         Cause.MEMORY_LIMIT_TOO_LOW,
@@ -96,5 +115,5 @@ def _build_log_finding(case: Case, workload: Workload, matches: list[tuple[Log, 
         confidence=estimate(Basis.OBSERVED) if unhealthy else estimate(Basis.INTERPRETED, alternatives=1),
         summary=f"container {log.container} runs out of memory: {problem}: {get_message(line, 300)}",
         evidence=evidence,
-        facts={"memoryLimit": limit, "remedy": _RUNTIME_LIMIT_ADVICE if heap_full else ""},
+        facts=facts,
     )

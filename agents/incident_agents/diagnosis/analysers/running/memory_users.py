@@ -252,6 +252,12 @@ def _check_memory_setting(pod: Object, container: pods.Container, limit: int) ->
     return None
 
 
+def find_fixed_heap(container: pods.Container) -> str:
+    """Return the option that gives a JVM's or Node.js's heap an absolute size, or an empty string."""
+    matches = (match for _, text in _list_args_and_env(container) for match in _MEMORY_SETTING.finditer(text))
+    return next((match[0] for match in matches if match["java"] or match["node"]), "")
+
+
 def _parse_setting_bytes(match: re.Match[str], limit: int) -> int:
     if match["percent"]:
         return limit * int(match["percent"]) // 100
