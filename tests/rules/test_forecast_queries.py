@@ -2,12 +2,14 @@
 
 import json
 from datetime import UTC, datetime
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 from typer.testing import CliRunner
 
 from incident_commander.cli.commands.forecast import app
-from incident_commander.cli.work.session import Session
+from incident_commander.cli.work.session import Connection, Session
+from incident_commander.errors import Forbidden
 from incident_commander.forecasting.catalogue import load_catalogue
 from tests.rules import promtool
 
@@ -18,6 +20,7 @@ LEAK, SAWTOOTH = SHOP + 'pod="cart-6d5f7c9b8-x2k4q",container="app"', SHOP + 'po
 PVC, POD, HPA = SHOP + 'persistentvolumeclaim="data-db-0"', SHOP + 'pod="db-0"', SHOP + 'horizontalpodautoscaler="web"'
 DISK, QUOTA = 'instance="node-1",mountpoint="/",fstype="ext4"', SHOP + 'resourcequota="team",resource="pods"'
 SIDECAR = SHOP + 'pod="search-0",container="proxy"'
+NODE, JMX, OTEL = (SHOP + f'pod="{name}-0",container="app"' for name in ("node", "jmx", "otel"))
 # Functions receive the minutes relative to NOW.
 SERIES = [
     ("container_memory_working_set_bytes", LEAK, lambda m: GI * (0.7 + max(m, -20) / 100)),
@@ -26,6 +29,32 @@ SERIES = [
     ("kube_pod_init_container_resource_limits", SIDECAR + ',resource="memory"', GI),
     ("kube_pod_container_resource_limits", LEAK + ',resource="memory"', GI),
     ("container_spec_memory_limit_bytes", SAWTOOTH, GI),
+    ("jvm_gc_live_data_size_bytes", SAWTOOTH, 0.2 * GI),
+    ("jvm_gc_max_data_size_bytes", SAWTOOTH, 0.5 * GI),
+    ("jvm_memory_pool_collection_used_bytes", JMX + ',pool="G1 Old Gen"', 0.1 * GI),
+    ("jvm_memory_pool_collection_max_bytes", JMX + ',pool="G1 Old Gen"', 0.4 * GI),
+    ("jvm_memory_pool_collection_used_bytes", JMX + ',pool="G1 Survivor Space"', 0.3 * GI),
+    ("jvm_memory_pool_collection_max_bytes", JMX + ',pool="G1 Survivor Space"', -1),
+    ("jvm_memory_used_after_last_gc_bytes", OTEL + ',jvm_memory_pool_name="Tenured Gen"', 0.1 * GI),
+    ("jvm_memory_limit_bytes", OTEL + ',jvm_memory_pool_name="Tenured Gen"', 0.2 * GI),
+    ("jvm_memory_limit_bytes", OTEL + ',jvm_memory_pool_name="Metaspace"', GI),
+    ("nodejs_heap_size_used_bytes", NODE + ',job="a"', 0.9 * GI),
+    *(
+        ("nodejs_heap_space_size_used_bytes", NODE + f',job="{job}",space="{space}"', value)
+        for job in "ab"
+        for space, value in (("new", GI / 2), ("old", lambda m: GI * (1 + m % 2) / 8), ("large_object", GI / 8))
+    ),
+    ("v8js_memory_heap_used_bytes", OTEL + ',v8js_heap_space_name="old_space"', GI / 4),
+    ("process_open_fds", POD + ',instance="database"', 900),
+    ("process_max_fds", POD + ',instance="database"', 1024),
+    ("process_open_fds", POD + ',instance="exporter"', 1000),
+    ("process_max_fds", POD + ',instance="exporter"', 1048576),
+    ("process_files_open_files", SAWTOOTH, 50),
+    ("process_files_max_files", SAWTOOTH, 4096),
+    ("process_open_fds", NODE, 20),
+    ("process_max_fds", NODE, 1073741816),
+    ("hikaricp_active_connections", JMX + ',pool="main"', 3),
+    ("hikaricp_max_connections", JMX + ',pool="main"', 20),
     ("kubelet_volume_stats_capacity_bytes", PVC, 10 * GI),
     ("kubelet_volume_stats_available_bytes", PVC, lambda m: GI * (2 - m / 60)),
     ("kubelet_volume_stats_inodes_used", PVC, 900),
@@ -62,8 +91,12 @@ def prometheus_url(tmp_path):
 
 
 def test_every_resource_is_forecast(prometheus_url):
+    container = {"name": "app", "args": ["--max-old-space-size=512", "server.js"]}
+    list_pods = AsyncMock(return_value=[{"metadata": {"name": "node-0"}, "spec": {"containers": [container]}}])
+    connect = AsyncMock(return_value=Connection(Mock(list=list_pods), "shop", AsyncMock()))
+
     def run(options):
-        session = Session(now=lambda: datetime.fromtimestamp(NOW, UTC))
+        session = Session(connect, now=lambda: datetime.fromtimestamp(NOW, UTC))
         return CliRunner().invoke(
             app, [*options.split(), "--prometheus-url", prometheus_url], obj=session, catch_exceptions=False
         )
@@ -74,6 +107,22 @@ def test_every_resource_is_forecast(prometheus_url):
     assert warnings == pytest.approx(
         {"cart-6d5f7c9b8-x2k4q/app": 1800, "search-0/proxy": 1800, "data-db-0": 7200, "tls": 86400}, rel=0.1
     )
+    levels = {(row["resource"], row["series"]): (row["current"], row["limit"]) for row in forecasts}
+    expected = {
+        ("jvm-heap", "search-0/jvm"): (0.2 * GI, 0.5 * GI),
+        ("jvm-heap", "jmx-0/app"): (0.1 * GI, 0.4 * GI),
+        ("jvm-heap", "otel-0/app"): (0.1 * GI, 0.2 * GI),
+        ("node-heap", "node-0/app"): (GI / 4, GI / 2),
+        ("node-heap", "otel-0/app"): (GI / 4, None),
+        ("file-descriptors", "db-0"): (900, 1024),
+        ("file-descriptors", "search-0/jvm"): (50, 4096),
+        ("file-descriptors", "node-0/app"): (20, None),
+        ("hikari-pool", "jmx-0/main"): (3, 20),
+    }
+    assert {key: levels[key] for key in expected} == expected
+    list_pods.side_effect = Forbidden("pods is forbidden")
+    denied = run("-n shop --resource node-heap")
+    assert (denied.exit_code, "the pods could not be read" in denied.stderr) == (3, True)
     assert "1 Exhausted, 4 Warning, 1 Watch" in run("-n shop").stdout
     assert "1 still pending" in run("-n shop --resource volume --backtest").stdout
     assert run("-n pki").exit_code == 3

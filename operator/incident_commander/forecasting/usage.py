@@ -31,7 +31,8 @@ class Usage:
     def name(self) -> str:
         """The values of the resource's labels, else the ``id`` label, else the series in PromQL notation."""
         if self.resource.labels:
-            return "/".join(self.labels.get(label, "") for label in self.resource.labels if label != "namespace")
+            labels = (label for label in self.resource.labels if label != "namespace")
+            return "/".join(self.labels.get(key, "") for key in labels if key != "container" or key in self.labels)
         if self.distinguishing:
             pairs = ",".join(f'{key}="{self.labels.get(key, "")}"' for key in self.distinguishing)
             return f"{self.labels['id']}{{{pairs}}}"

@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from incident_commander.api.causes import Cause
+from incident_commander.api.prediction import PredictedSeries
 from incident_commander.errors import Refusal
 from incident_commander.guards.prevention import check_prevention_enabled
 from incident_commander.planning.prevention import check_prevention
@@ -29,6 +30,14 @@ def predict(rules, **plan):
 def test_the_guard_follows_the_policy(rules, approval_reason, allowed, reason):
     verdict = check_prevention_enabled(predict(rules, approval_reason=approval_reason))
     assert (verdict.allowed, verdict.reason) == (allowed, reason)
+
+
+@pytest.mark.parametrize(("resource", "allowed"), [("memory", True), ("jvm-heap", False), ("file-descriptors", False)])
+def test_the_guard_does_not_extend_auto_to_heaps_and_descriptors(resource, allowed):
+    given = predict(policy(prevention="Auto"))
+    spec = given.incident.spec.model_copy(update={"prediction": PredictedSeries(resource=resource)})
+    incident = given.incident.model_copy(update={"spec": spec})
+    assert check_prevention_enabled(replace(given, incident=incident)).allowed is allowed
 
 
 def test_the_planner_refuses_only_a_preventive_plan_without_the_opt_in():

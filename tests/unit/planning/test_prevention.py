@@ -80,6 +80,24 @@ def test_a_restart_waits_while_usage_may_level_off(latest: tuple[int, ...], oom_
     assert (OBSTACLE in size_prevention(build_memory(*latest, oom_killed=oom_killed))) is waits
 
 
+@pytest.mark.parametrize(
+    ("current", "per_hour", "lowest", "waits"),
+    [
+        pytest.param(81, 20, 10, False, id="nearly-full"),
+        pytest.param(70, 20, 10, True, id="may-level-off"),
+        pytest.param(70, 400, 10, False, id="short-of-time"),
+        pytest.param(70, 400, 60, True, id="little-to-gain"),
+    ],
+)
+def test_a_heap_is_restarted_when_it_is_nearly_full_or_time_is_short(
+    current: int, per_hour: int, lowest: int, waits: bool
+) -> None:
+    seconds = 3600 * (100 - current) / per_hour
+    prediction = Prediction(Status.WARNING, Reason.GROWTH, Exhaustion(seconds, seconds, seconds), per_hour / 3600)
+    runway = replace(build_volume(current=current, lowest=lowest, prediction=prediction), resource="jvm-heap")
+    assert (OBSTACLE in size_prevention(runway)) is waits
+
+
 @pytest.mark.parametrize(("other", "waits"), [((95, 96, 88), True), ((91, 92, 93), False)])
 def test_one_replicas_spike_neither_causes_nor_blocks_a_restart(other: tuple[int, ...], waits: bool) -> None:
     spike = build_memory(85, 86, 98)
