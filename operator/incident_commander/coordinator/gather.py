@@ -35,7 +35,7 @@ from incident_commander.coordinator.phases.gitops import RESUME_CHECKS, find_unv
 from incident_commander.coordinator.phases.prediction import is_forecast_followed, needs_release_growth
 from incident_commander.coordinator.phases.recovery import are_alerts_resolved, is_manual_incident, may_heal
 from incident_commander.coordinator.phases.vote import get_votes, is_undecidable
-from incident_commander.coordinator.prediction_results import find_early_warning
+from incident_commander.coordinator.prediction_results import find_earlier_limit, find_early_warning
 from incident_commander.coordinator.view import CoordinatorSettings, TargetState, View
 from incident_commander.errors import ClusterError, Forbidden, InvalidStatement, NotFound, Refusal
 from incident_commander.evidence._release_growth import read_release_growth
@@ -100,6 +100,7 @@ async def gather_view(
     if needs_release_growth(incident, runway):
         growth = await read_release_growth(context.cluster, context.metrics, context.clock, incident, runway)
         view = replace(view, release_growth=growth)
+    view = replace(view, overtaken_by=await find_earlier_limit(context.cluster, incident))
     return replace(view, runway=runway, superseded_by=await find_early_warning(context.cluster, incident))
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import NamedTuple
 
 import numpy as np
@@ -51,11 +52,17 @@ def get_age(lifetime: Lifetime) -> float:
     return lifetime.end - lifetime.start
 
 
-def doubt_release(subject: Lifetime, new: Sequence[Lifetime], previous: Sequence[Lifetime]) -> str:
+def doubt_release(
+    subject: Lifetime, new: Sequence[Lifetime], previous: Sequence[Lifetime], *, is_stepped: bool = False
+) -> str:
     """Return why the growth of ``subject``, one of the ``new`` containers, may not be due to its release.
 
-    The result is empty if only the new revision grows.
+    The result is empty if only the new revision grows. A series that ``is_stepped`` is measured only now and then,
+    like a heap after its collections.
     """
+    if is_stepped:
+        subject, *new = (_join_steps(each, keeps_tail=False) for each in (subject, *new))
+        previous = [_join_steps(each, keeps_tail=True) for each in previous]
     age = get_age(subject)
     late = measure_trend(subject, age / 2, age) if age >= MIN_AGE_SECONDS else None
     if late is None or late.slope <= 0:
@@ -66,6 +73,16 @@ def doubt_release(subject: Lifetime, new: Sequence[Lifetime], previous: Sequence
         or _doubt_siblings(new, age, late.slope)
         or _doubt_previous(subject, previous, late.slope)
     )
+
+
+def _join_steps(lifetime: Lifetime, *, keeps_tail: bool) -> Lifetime:
+    """Interpolate between the samples at which a new value appeared. Zero means that nothing was measured yet."""
+    times, values = lifetime.points.T
+    steps = lifetime.points[(np.diff(values, prepend=0) != 0) & (values > 0)]
+    if len(steps) < 2:
+        return lifetime
+    times = times if keeps_tail else times[times <= steps[-1, 0]]
+    return replace(lifetime, points=np.column_stack([times, np.interp(times, *steps.T)]))
 
 
 def _select_longest(lifetimes: Sequence[Lifetime], min_age: float) -> list[Lifetime]:

@@ -60,6 +60,17 @@ def test_one_growing_pod_does_not_implicate_the_release() -> None:
     assert "other containers" in doubt_release(subject, [subject, live(flat, 10)], [live(flat, 12)])
 
 
+@pytest.mark.parametrize("minutes", range(12, 20))
+def test_a_heap_that_is_measured_only_after_collections_is_compared_by_its_steps(minutes: int) -> None:
+    def collect(curve: Curve, offset: float = 0) -> Curve:
+        return lambda minute: curve(last) if (last := (minute - offset) // 2.5 * 2.5 + offset) > 0 else 0
+
+    new = live(collect(leak), minutes)
+    assert not doubt_release(new, [new], [live(collect(lambda _: 30), 12)], is_stepped=True)
+    for offset in (0, 1, 2):
+        assert doubt_release(new, [new], [live(collect(leak, offset), 12)], is_stepped=True)
+
+
 def count_attributions(new: Curve, previous: Curve) -> int:
     count = 0
     for seed in range(200):

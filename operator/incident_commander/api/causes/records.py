@@ -178,7 +178,7 @@ _MEMORY = Advice(
     Instruction.for_problem(
         "Container ${facts.container} of ${object.kind} ${object.name} runs out of memory (limit "
         "${facts.memoryLimit}).",
-        "Check for a memory leak; if there is none, raise the limit.",
+        "Check for a memory leak; if there is none, raise the limit that it reached.",
     ),
 )
 _NODE_COMPONENT = Advice(
@@ -1602,11 +1602,12 @@ class Cause(enum.StrEnum):
         facts=(
             "resource forecast nextStep obstacle suggestedPercent suggestedMaxReplicas growingRelease suspectedChange "
             "changedBy editedObjects releasedWorkloads restartedWorkloads inexactRevert revertCommand revertEffects "
-            "remedy"
+            "remedy shortOfTime"
         ),
         values={
             "forecast": "the metric, the estimated time until exhaustion, and the range of that estimate",
             "obstacle": "why no preventive change is appropriate now, apart from reverting `growingRelease`",
+            "shortOfTime": "set if time is so short that `prevention: Approve` offers a restart despite the obstacle",
             "growingRelease": "the comparison with the previous revision, if only the current release grows",
         },
         without_alert="found by forecasting",

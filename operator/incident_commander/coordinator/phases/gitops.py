@@ -55,7 +55,7 @@ def recommend_proposal(draft: Draft, plan: Plan) -> Transition:
 def await_change(view: View, draft: Draft, plan: Plan) -> Transition:
     """Open the vote once the executor has computed the repository change, or fall back to a proposal."""
     is_unmerged_revert = plan.delivery is Delivery.PULL_REQUEST and is_preventive_revert(plan)
-    if is_unmerged_revert and may_restart_automatically(view.policy, view.target_object):
+    if is_unmerged_revert and may_restart_automatically(view.incident, view.policy, view.target_object):
         reason = "make the change in git, because an open pull request would block the automatic restart"
         return recommend_proposal(draft, convert_to_proposal(plan, reason))
     status = view.incident.status

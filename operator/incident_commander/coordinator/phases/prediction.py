@@ -20,8 +20,8 @@ from incident_commander.forecasting.result import Status
 from incident_commander.forecasting.runway import Runway
 from incident_commander.planning._preventive_revert import GROWING_RELEASE, is_preventive_revert
 from incident_commander.planning.prevention import (
-    OBSTACLE,
     allows_prevention,
+    find_obstacle,
     may_restart_automatically,
     size_prevention,
 )
@@ -69,6 +69,9 @@ def follow_forecast(view: View, draft: Draft) -> Transition | None:
     if view.superseded_by and spec.claim is None and spec.approval is None:
         message = f"continued in Incident {view.superseded_by}, which an alert opened for the same resource"
         return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.SUPERSEDED, message, resolved=False).build()
+    if view.overtaken_by and spec.claim is None and spec.approval is None:
+        message = f"continued in Incident {view.overtaken_by}, because the container reaches another limit first"
+        return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.SUPERSEDED, message, resolved=False).build()
     forecast = runway.to_forecast()
     if spec.is_forecast_only and runway.has_passed:
         message = f"{forecast.message}; nothing was changed"
@@ -85,10 +88,10 @@ def await_preventive_approval(view: View) -> Transition:
     """Wait for a user's decision, but withdraw an undecided revert when an automatic restart becomes due."""
     incident, runway, step = view.incident, view.runway, await_approval(view)
     is_undecided = step.status.phase is Phase.AWAITING_APPROVAL and is_preventive_revert(incident.status.plan)
-    may_restart = is_undecided and _may_plan_again(view) and may_restart_automatically(view.policy, view.target_object)
-    if runway is None or not may_restart:
+    may_restart = may_restart_automatically(incident, view.policy, view.target_object)
+    if runway is None or not (is_undecided and may_restart and _may_plan_again(view)):
         return step
-    if OBSTACLE in size_prevention(runway):
+    if find_obstacle(size_prevention(runway), view.policy):
         return step.requeue_within(_compute_poll_seconds(view, runway.to_forecast()))
     message = "the revert was not approved before a restart became due"
     draft = Draft(incident, view.now).set(consensus=discard_round(view, message), approval=None)
@@ -100,7 +103,7 @@ def _follow_finished(view: View, draft: Draft, runway: Runway) -> Transition:
     """Reopen the Incident if a change has become due or a release can now be named. Otherwise poll again."""
     status = view.incident.status
     has_new_samples = (view.now - (status.finished_at or view.now)).total_seconds() >= _MIN_REOPEN_SECONDS
-    if _may_plan_again(view) and has_new_samples and OBSTACLE not in size_prevention(runway):
+    if _may_plan_again(view) and has_new_samples and not find_obstacle(size_prevention(runway), view.policy):
         if (
             _is_revert_declined(view.incident)
             and status.outcome
@@ -152,7 +155,9 @@ def _may_plan_again(view: View) -> bool:
     The policy must allow prevention, no user may have claimed the Incident, and the number of retries is limited.
     """
     status = view.incident.status
-    was_premature = any(OBSTACLE in top.facts or top.cause is Cause.UNKNOWN for top in status.hypotheses[:1])
+    was_premature = any(
+        find_obstacle(top.facts, view.policy) or top.cause is Cause.UNKNOWN for top in status.hypotheses[:1]
+    )
     return (
         (was_premature or _is_revert_declined(view.incident))
         and allows_prevention(view.policy)

@@ -18,7 +18,7 @@ from incident_commander.evidence.collect.gatherer import poll_target
 from incident_commander.forecasting._lifetimes import Lifetime
 from incident_commander.forecasting._revision_growth import doubt_release, get_age
 from incident_commander.forecasting._workloads import identify_workload, narrow_to_workloads
-from incident_commander.forecasting.catalogue import load_catalogue
+from incident_commander.forecasting.catalogue import Resource, find_resource
 from incident_commander.forecasting.history import clean_points
 from incident_commander.forecasting.result import Precedent, Status
 from incident_commander.forecasting.runway import Runway, SeriesRunway
@@ -37,12 +37,13 @@ async def compare_with_previous(
     kind = kinds.find_kind(target.api_version, target.kind)
     workload = evidence.find(kind, target.namespace, target.name) if kind else None
     history = RevisionHistory(workload or {}, evidence.objects)
-    if not history.releases or not series.limit:
+    resource = find_resource(runway.resource)
+    if resource is None or not history.releases or not series.limit:
         return None
     now, pod = runway.at.timestamp(), series.labels.get("pod", "")
     lifetimes = series.lifetimes
     if split_by_release(lifetimes, history).previous and history.released_at:
-        lifetimes = await _refine(metrics, runway, series, history.released_at.timestamp())
+        lifetimes = await _refine(metrics, resource, series, history.released_at.timestamp(), now)
     releases = split_by_release(lifetimes, history)
     own = [lifetime for lifetime in releases.new if lifetime.pod == pod]
     if not own:
@@ -57,7 +58,9 @@ async def compare_with_previous(
         curves.append(
             build_curve(max(releases.previous, key=get_age), previous, series.limit, now, previous_until=until)
         )
-        is_suspected, finding = await _judge_release(metrics, target, runway, series, subject, releases)
+        doubt = doubt_release(subject, *releases, is_stepped=bool(resource.restart and resource.restart.floor))
+        doubt = doubt or _doubt_urgency(runway, series)
+        is_suspected, finding = (False, doubt) if doubt else await _judge_load(metrics, target, subject, releases)
         message = (
             f"revision {number} grows and revision {previous} did not; {finding}"
             if is_suspected
@@ -70,19 +73,17 @@ async def compare_with_previous(
         is_release_suspected=is_suspected,
         message=message[:256],
     )
-    return ReleaseGrowth(comparison, _estimate_restart_gain(series, current), previous)
+    return ReleaseGrowth(comparison, _estimate_restart_gain(series, current) if resource.restart else None, previous)
 
 
-async def _judge_release(
-    metrics: Metrics, target: TargetRef, runway: Runway, series: SeriesRunway, subject: Lifetime, releases: Releases
-) -> tuple[bool, str]:
-    """Return whether the release causes the growth, and the deciding observation. The load is queried last."""
-    if doubt := doubt_release(subject, *releases):
-        return False, doubt
+def _doubt_urgency(runway: Runway, series: SeriesRunway) -> str:
     if series.prediction.status is not Status.WARNING:
-        return False, "the forecast is not a warning"
-    if not runway.healthy:
-        return False, "the target is not healthy"
+        return "the forecast is not a warning"
+    return "" if runway.healthy else "the target is not healthy"
+
+
+async def _judge_load(metrics: Metrics, target: TargetRef, subject: Lifetime, releases: Releases) -> tuple[bool, str]:
+    """Return whether the load was similar while one revision was flat and the other grew, and the evidence."""
     longest = max(releases.previous, key=get_age)
     before = Period(longest.end - min(get_age(longest), get_age(subject)) / 2, longest.end, releases.previous)
     after = Period(subject.end - get_age(subject) / 2, subject.end, releases.new)
@@ -92,12 +93,12 @@ async def _judge_release(
         return False, "the load could not be queried"
 
 
-async def _refine(metrics: Metrics, runway: Runway, series: SeriesRunway, released_at: float) -> Sequence[Lifetime]:
+async def _refine(
+    metrics: Metrics, resource: Resource, series: SeriesRunway, released_at: float, now: float
+) -> Sequence[Lifetime]:
     """Add fine samples from around an older release. A short-lived revision has too few coarse ones."""
-    now = runway.at.timestamp()
     if now - released_at < _REFINED_AFTER_SECONDS:
         return series.lifetimes
-    resource = next(entry for entry in load_catalogue() if entry.name == runway.resource)
     query = narrow_to_workloads(resource, [series.labels]).build_usage_query(None)
     span = (released_at - _FINE_SECONDS, min(now, released_at + _FINE_SECONDS))
     start, end = (datetime.fromtimestamp(at - at % _FINE_STEP_SECONDS, UTC) for at in span)
