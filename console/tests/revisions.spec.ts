@@ -5,6 +5,9 @@ function buildCurve(revision: number, minutes: number, usage: (minute: number) =
   const ages = Array.from({ length: 40 }, (_, index) => (index * minutes) / 39);
   return {
     revision,
+    isPrevious: false,
+    hasCrashed: false,
+    isAgeUnknown: false,
     pod: `web-${revision}`,
     ageSeconds: ages.map((minute) => Math.round(60 * minute)),
     permille: ages.map((minute) => Math.round(usage(minute) + 6 * Math.sin(5 * minute))),
@@ -31,6 +34,7 @@ test("a growing release is plotted beside the previous revision", async ({ page 
         { ...buildCurve(7, 25, (minute) => warmUp(minute) + 28 * minute), hasCrashed: true },
         { ...buildCurve(6, 28, warmUp), isPrevious: true },
       ],
+      exhaustionPermille: 1000,
       isReleaseSuspected: true,
       message: "revision 7 grows and revision 6 did not; the load is similar",
     },
@@ -43,7 +47,9 @@ test("a growing release is plotted beside the previous revision", async ({ page 
   await page.locator('a[href^="/incidents/"]').first().click();
   const card = page.getByRole("region", { name: "Forecast" });
   const plot = card.getByRole("img", { name: "Usage by container age" });
-  await expect(plot).toHaveAccessibleName(/7 \(current\): from 15% to 60% of the limit in 12m.*6 \(previous\).*out 16m/);
+  await expect(plot).toHaveAccessibleName(
+    /7 \(current\): from 15% to 60% of the limit in 12m.*6 \(previous\).*out 16m/,
+  );
   await expect(plot).toContainText("Limit 256Mi");
   await expect(card).toContainText(/Revision 7 \(crashed\).*Revision 7 grows.*Buys about 12m/);
   const getTop = async (line: string) => (await plot.locator(`.revision-${line}`).boundingBox())?.y ?? NaN;

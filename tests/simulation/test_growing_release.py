@@ -17,6 +17,7 @@ from incident_commander.history.words.forecast import build_forecast_rows
 from incident_commander.scanner.config import ScannerConfig
 from incident_commander.scanner.sampling import SCAN_SECONDS
 from incident_commander.scanner.scan import Scanner
+from incident_commander.views._summary import summarise
 from incident_rehearsal.behaviour import MIB, Behaviour, Image
 from incident_rehearsal.campaign.invariants import InvariantMonitor
 from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
@@ -156,7 +157,11 @@ async def test_a_chronic_leak_gets_a_restart_with_the_time_that_it_buys() -> Non
     assert status.plan
     assert status.forecast
     assert status.forecast.revisions
-    assert status.forecast.restart_gain_seconds == pytest.approx(18.5 * 60, abs=60)
+    lifetime = (status.forecast.restart_gain_seconds or 0) + (status.forecast.exhaustion_seconds or 0)
+    assert lifetime == pytest.approx(1200, abs=60)
+    summary = summarise(release.incident)
+    assert "A restart buys about 1" in summary.cause
+    assert "pods fail" not in summary.problem
     assert "a restart buys about 1" in status.plan.summary
     assert "the previous revision grew too" in status.forecast.revisions.message
 
@@ -270,6 +275,34 @@ async def test_the_restart_follows_a_rejection_that_is_over_an_hour_old() -> Non
     assert (release.status.phase, release.status.action) == (Phase.AWAITING_APPROVAL, ActionName.RESTART_ROLLOUT)
 
 
+async def test_a_config_map_of_the_same_upgrade_is_reverted_with_the_release() -> None:
+    release = Release()
+    service, world = release.service, release.world
+    service.config = "settings"
+    world.apply(kinds.CONFIG_MAP, service.namespace, {"metadata": {"name": "settings"}, "data": {"FORMAT": "old"}})
+    service.deploy()
+    await release.system.engine.run(seconds=720)
+    edited = {"data": {"FORMAT": "new"}}
+    world.api.change(kinds.CONFIG_MAP, service.namespace, "settings", lambda old: old | edited, manager="helm")
+    service.roll_out(tag=service.tags[1])
+    await release.wait_for(Phase.AWAITING_APPROVAL, minutes=8)
+    release.decide("Approve")
+    await release.wait_for(Phase.VERIFYING, minutes=2)
+    assert release.actions == [ActionName.REVERT_CHANGE, ActionName.ROLLBACK_ROLLOUT]
+    assert world.api.get(kinds.CONFIG_MAP, service.namespace, "settings")["data"] == {"FORMAT": "old"}
+
+
+async def test_a_rollback_whose_pods_cannot_start_is_undone() -> None:
+    release = await Release().start()
+    await release.wait_for(Phase.AWAITING_APPROVAL)
+    release.old = replace(FLAT, exit_after=1)
+    release.decide("Approve")
+    assert await release.run(12, lambda status: status.phase.terminal), release.story
+    assert release.status.outcome is Outcome.ROLLED_BACK, release.story
+    await release.run(1)
+    assert release.service.stage(None, "").healthy()
+
+
 async def test_a_later_release_withdraws_the_offer() -> None:
     release = await Release().start()
     offer = await release.wait_for(Phase.AWAITING_APPROVAL)
@@ -283,18 +316,19 @@ async def test_a_later_release_withdraws_the_offer() -> None:
     assert not list_foreign_writes(release.system)
 
 
+@pytest.mark.parametrize("kind", [kinds.STATEFUL_SET, kinds.DAEMON_SET], ids=lambda kind: kind.kind)
 @pytest.mark.parametrize(("old", "is_offered"), [(FLAT, True), (LEAK, False)], ids=["new", "chronic"])
-async def test_the_revisions_of_a_stateful_set_are_told_apart(old: Behaviour, is_offered: bool) -> None:
+async def test_revisions_are_told_apart_by_time(kind: kinds.Kind, old: Behaviour, is_offered: bool) -> None:
     release = Release(old=old)
     service, world = release.service, release.world
     world.registry.publish(Image(service.repository, frozenset(service.tags), service.program))
     body = service.build_deployment()
     del body["spec"]["strategy"]
-    world.apply(kinds.STATEFUL_SET, service.namespace, body)
+    world.apply(kind, service.namespace, body)
     await release.system.engine.run(seconds=720)
-    spec = deepcopy(world.api.get(kinds.STATEFUL_SET, service.namespace, service.name)["spec"])
+    spec = deepcopy(world.api.get(kind, service.namespace, service.name)["spec"])
     spec["template"]["spec"]["containers"][0]["image"] = f"{service.repository}:{service.tags[1]}"
-    world.edit(kinds.STATEFUL_SET, service.namespace, service.name, spec=spec)
+    world.edit(kind, service.namespace, service.name, spec=spec)
     assert await release.run(13, lambda status: status.phase is Phase.AWAITING_APPROVAL) is is_offered, release.story
     if is_offered:
         release.decide("Approve")

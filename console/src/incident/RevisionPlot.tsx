@@ -37,7 +37,7 @@ interface Props {
 }
 
 /** The usage of each revision by container age. The lines stretch with the card, and the text keeps its size. */
-export function RevisionPlot({ comparison: { curves, exhaustionPermille = LIMIT }, limit, secondsLeft }: Props) {
+export function RevisionPlot({ comparison: { curves, exhaustionPermille }, limit, secondsLeft }: Props) {
   const [current] = curves;
   if (!current) return null;
   const age = last(current.ageSeconds);

@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from incident_commander.api.causes import Cause
+from incident_commander.api.plan import ActionName
 from incident_commander.api.prediction import PredictedSeries
 from incident_commander.errors import Refusal
 from incident_commander.guards.prevention import check_prevention_enabled
@@ -38,6 +39,13 @@ def test_the_guard_does_not_extend_auto_to_heaps_and_descriptors(resource, allow
     spec = given.incident.spec.model_copy(update={"prediction": PredictedSeries(resource=resource)})
     incident = given.incident.model_copy(update={"spec": spec})
     assert check_prevention_enabled(replace(given, incident=incident)).allowed is allowed
+
+
+@pytest.mark.parametrize("approval_reason", [None, "it reverts a release"])
+def test_the_guard_never_lets_a_rollback_run_without_approval(approval_reason):
+    step = scene().step.model_copy(update={"action": ActionName.ROLLBACK_ROLLOUT})
+    given = predict(policy(prevention="Auto"), steps=[step], approval_reason=approval_reason)
+    assert check_prevention_enabled(given).allowed is bool(approval_reason)
 
 
 def test_the_planner_refuses_only_a_preventive_plan_without_the_opt_in():

@@ -108,8 +108,9 @@ def _describe_impact(incident: Incident, *, is_measured: bool) -> str:
     is_flapping = status.failure is not None and status.failure.identity.mode is OutageMode.DOWN
     if source and is_counted and not is_flapping:
         return _describe_ready_workload(source, f"{ready} of {desired} ready")
-    if is_workload:
-        return _OUTAGES.get(status.failure.identity.mode, "") if status.failure else ""
+    if is_workload:  # A forecast that opened during a rollout has recorded its starting pods as a failure.
+        failure = None if incident.spec.is_forecast_only else status.failure
+        return _OUTAGES.get(failure.identity.mode, "") if failure else ""
     if target.kind == "Node":
         return "workloads with pods on this node may lose capacity, or be down if they have no other replica"
     return "the effect on users is not known"
