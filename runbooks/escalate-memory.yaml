@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Container ${facts.container} of ${object.kind} ${object.name} runs out of memory (limit ${facts.memoryLimit}). Check for a memory leak; if there is none, raise the limit.
+          Container ${facts.container} of ${object.kind} ${object.name} runs out of memory (limit ${facts.memoryLimit}). Check for a memory leak; if there is none, raise the limit that it reached.
