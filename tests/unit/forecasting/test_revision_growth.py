@@ -8,6 +8,7 @@ import pytest
 
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence._release_growth.curves import build_curve
+from incident_commander.evidence._release_growth.lifetimes import add_samples
 from incident_commander.evidence._release_growth.load import measure_load
 from incident_commander.forecasting._lifetimes import Lifetime
 from incident_commander.forecasting._revision_growth import doubt_release
@@ -53,6 +54,13 @@ def test_only_growth_that_came_with_the_release_is_attributed(new: Lifetime, pre
     result = doubt_release(new, [new], [previous])
     assert doubt in result
     assert bool(result) is bool(doubt)
+
+
+def test_a_revision_that_is_older_than_the_history_is_judged_by_its_last_hour() -> None:
+    coarse, fine = live(lambda _: 35, 3 * DAY, step=300), live(lambda _: 35, 60)
+    (previous,) = add_samples([coarse], {coarse.pod: fine.points + np.array([coarse.end - fine.end, 0])})
+    new = live(leak, 10)
+    assert doubt_release(new, [new], [previous]) == ""
 
 
 def test_one_growing_pod_does_not_implicate_the_release() -> None:
