@@ -50,7 +50,7 @@ test("a growing release is plotted beside the previous revision", async ({ page 
   await expect(plot).toHaveAccessibleName(
     /7 \(current\): from 15% to 60% of the limit in 12m.*6 \(previous\).*out 16m/,
   );
-  await expect(plot).toContainText("Limit 256Mi");
+  await expect(plot).toContainText(/In 16m.*Limit 256Mi/);
   await expect(card).toContainText(/Revision 7 \(crashed\).*Revision 7 grows.*Buys about 12m/);
   const getTop = async (line: string) => (await plot.locator(`.revision-${line}`).boundingBox())?.y ?? NaN;
   expect(await getTop("current")).toBeLessThan(await getTop("previous"));

@@ -6,6 +6,8 @@ type Curve = Schemas["RevisionCurve"];
 const LIMIT = 1000;
 const TICK_STEPS = [60, 120, 300, 600, 900, 1800, 3600, 7200, 14400, 21600, 43200, 86400, 172800];
 const MAX_TICKS = 4;
+/** Further left, the label of the exhaustion would cover that of the limit on a phone. */
+const MIN_END_LABEL_PERCENT = 70;
 
 const last = (values: number[]) => values.at(-1) ?? 0;
 const formatUsage = (permille: number) => `${Math.round(permille / 10)}%`;
@@ -50,6 +52,7 @@ export function RevisionPlot({ comparison: { curves, exhaustionPermille }, limit
   const toPoint = (seconds: number, permille: number) => `${toX(seconds)},${toY(permille)}`;
   const start = toPoint(age, last(current.permille));
   const toEnd = (seconds: number) => toPoint(age + seconds, exhaustionPermille);
+  const endX = toX(age + expected);
   const step = TICK_STEPS.find((seconds) => maxAge / seconds <= MAX_TICKS) ?? maxAge / MAX_TICKS;
   const ticks = Array.from({ length: Math.floor((0.95 * maxAge) / step) + 1 }, (_, index) => index * step);
   const summary = [...curves.map(describe), `Runs out ${formatDuration(expected)} after the forecast`].join(". ");
@@ -72,6 +75,18 @@ export function RevisionPlot({ comparison: { curves, exhaustionPermille }, limit
             ))}
           </svg>
           <circle cx={`${toX(age)}%`} cy={`${toY(last(current.permille))}%`} r={4} />
+          <circle className="revision-end" cx={`${endX}%`} cy={`${toY(exhaustionPermille)}%`} r={4} />
+          {endX >= MIN_END_LABEL_PERCENT && (
+            <text
+              className="revision-end-label"
+              x={`${endX}%`}
+              y={`${toY(exhaustionPermille)}%`}
+              dy={-8}
+              textAnchor="end"
+            >
+              In {formatDuration(expected)}
+            </text>
+          )}
           <text className="revision-limit-label" x={4} y={`${toY(LIMIT)}%`} dy={-6}>
             Limit {limit}
           </text>
