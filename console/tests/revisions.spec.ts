@@ -17,7 +17,7 @@ function buildCurve(revision: number, minutes: number, usage: (minute: number) =
 const warmUp = (minute: number) => 300 - 150 * Math.exp(-minute);
 
 test("a growing release is plotted beside the previous revision", async ({ page }, testInfo) => {
-  const forecast: Schemas["Forecast"] = {
+  const forecast: Partial<Schemas["Forecast"]> = {
     abstained: false,
     at: "2026-01-31T12:00:00Z",
     series: "memory of web-7/app",
