@@ -205,5 +205,6 @@ async def _forecast_series(
             resized = bool((limits < 0.99 * (recent.limit or 0)).any())
             name = recent.name if resource.labels else "/".join(values[0] for values in selector.values())
             samples = tuple(recent.points[:, 1].tolist())
-            series.append(SeriesRunway(name, prediction, recent.current, recent.limit, lowest, resized, samples))
+            entry = SeriesRunway(name, prediction, recent.current, recent.limit, lowest, resized, samples)
+            series.append(replace(entry, is_collected=resource.collected))
     return tuple(series)

@@ -17,6 +17,8 @@ _CRASH_SPREAD = 0.15
 """Crashes whose levels differ by less than this fraction had the same cause."""
 _MANIFEST_SHARE = 0.95
 """A crash above this fraction of the declared limit was caused by that limit."""
+_GARBAGE_TOLERANCE = 0.1
+"""The same live data leaves heaps that differ by up to this fraction of the limit, depending on the last collection."""
 _IMMINENT = 1.02
 _SECONDS_TO_ACT, _AGE_SHARE_TO_ACT = 600.0, 0.25
 _MIN_COMPARED_AGE_SECONDS = 60.0
@@ -57,13 +59,16 @@ def compare_with_workload(
     # What was safe before the last crash may no longer be.
     safe = (each.settled_level for each in others if not crashes or each.start > crashes[-1].end)
     settled = max(filter(None, safe), default=None)
-    if settled and recent.current <= settled + LEVEL_TOLERANCE * limit:
+    tolerance = _GARBAGE_TOLERANCE if recent.resource.collected else LEVEL_TOLERANCE
+    if settled and recent.current <= settled + tolerance * limit:
         return Prediction(Status.STABLE, Reason.LEVELS_OFF, precedent=Precedent.LEVELLED_OFF, level=settled)
     if level:
         return replace(prediction, precedent=Precedent.CRASHED, level=level)
     if settled:
         return replace(prediction, precedent=Precedent.PASSED, level=settled)
-    return prediction if crashes or current.settled_level else _judge_first_rise(prediction, now - current.start, now)
+    if crashes or current.settled_level:
+        return prediction
+    return _judge_first_rise(prediction, recent, now - current.start, now)
 
 
 def _find_crash_level(crashes: Sequence[Lifetime], lifetimes: Sequence[Lifetime]) -> float | None:
@@ -105,8 +110,11 @@ def _is_overtaken(prediction: Prediction, repeat: Prediction) -> bool:
     return repeat.exhaustion.latest < prediction.exhaustion.earliest
 
 
-def _judge_first_rise(prediction: Prediction, age_seconds: float, now: float) -> Prediction:
+def _judge_first_rise(prediction: Prediction, usage: Usage, age_seconds: float, now: float) -> Prediction:
     """Withhold the warning for a rise that may be a warm-up, for as long as there is time to act."""
     seconds_to_act = max(_SECONDS_TO_ACT, _AGE_SHARE_TO_ACT * age_seconds)
     can_wait = prediction.exhaustion is not None and prediction.exhaustion.earliest - now > seconds_to_act
+    rule, warm_up_level = usage.resource.restart, usage.resource.warm_up_ratio * (usage.limit or 0)
+    if rule and prediction.exhaustion and usage.current < warm_up_level:
+        can_wait = can_wait or prediction.exhaustion.expected - now > rule.lead_seconds
     return replace(prediction, status=Status.WATCH if can_wait else prediction.status, precedent=Precedent.NONE)

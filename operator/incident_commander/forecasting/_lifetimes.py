@@ -21,6 +21,8 @@ _MIN_FATAL_RISE = 0.1
 _MAX_SAFE_LEVEL = 0.95
 """Usage also stays level when a resource has run out."""
 _MIN_HOLD_SECONDS, _MIN_HOLD_SHARE = 120.0, 0.25
+_MAX_STEP_SECONDS = 300.0
+"""A heap also stays level between two collections, so a level that it passed this soon was not a plateau."""
 _SCRAPE_LAG_SECONDS = 150.0
 """How far a pod's exporters may disagree about time, and how long a dead container's last sample is repeated."""
 
@@ -33,6 +35,7 @@ class Lifetime:
     points: Floats
     limit: float
     has_crashed: bool = False
+    is_collected: bool = False
 
     @property
     def start(self) -> float:
@@ -59,6 +62,8 @@ class Lifetime:
         passed = np.searchsorted(peaks, peaks + LEVEL_TOLERANCE * self.limit, side="right")
         held_seconds = times[passed - 1] - times
         is_held = held_seconds >= max(_MIN_HOLD_SECONDS, _MIN_HOLD_SHARE * (self.end - self.start))
+        if self.is_collected:
+            is_held &= (passed == len(times)) | (held_seconds > _MAX_STEP_SECONDS)
         levels = peaks[passed - 1][is_held]
         levels = levels[levels < _MAX_SAFE_LEVEL * self.limit]
         return float(levels.max()) if len(levels) else None
@@ -116,7 +121,8 @@ class WorkloadHistory:
             points = rows[first:stop, :2]
             if stop < len(rows) or points[-1, 0] < self._now - _SCRAPE_LAG_SECONDS / 2:
                 points = _trim_repeats(points)
-            yield Lifetime(parts[0].labels.get("pod", ""), points, float(limits[stop - 1]), crashed_before[stop])
+            pod, limit = parts[0].labels.get("pod", ""), float(limits[stop - 1])
+            yield Lifetime(pod, points, limit, crashed_before[stop], parts[0].resource.collected)
 
     def _iter_starts(self, labels: Mapping[str, str]) -> Iterator[tuple[float, float, bool]]:
         """Yield the periods in which the container started, and whether that was a restart within the same pod.

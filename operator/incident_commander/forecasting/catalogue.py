@@ -19,7 +19,6 @@ class _RestartRule:
     usage_ratio: float
     lead_seconds: float
     automatic: bool = False
-    floor: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,7 +34,9 @@ class Resource:
     deadline: bool = False
     min_horizon_seconds: float = 0
     limit_option: str = ""
+    collected: bool = False
     lag_seconds: float = 0
+    warm_up_ratio: float = 0
     optional: bool = False
     restart: _RestartRule | None = None
 

@@ -30,6 +30,8 @@ class SeriesRunway:
     """The recent values at 15-second steps, oldest first. A longer scrape interval repeats them."""
     oom_killed: bool = False
     """True if this container was recently OOM-killed at this limit, in any pod of the target."""
+    is_collected: bool = False
+    """True for a heap's size after garbage collection, which has no spikes and rises in steps."""
 
     @property
     def headroom(self) -> float:

@@ -14,6 +14,8 @@ from incident_commander.forecasting.result import Exhaustion, Prediction, Reason
 
 LabelledPoints = tuple[Mapping[str, str], Points]
 _MAX_DEADLINE_AGE_SECONDS = 1800
+_FULL_HEAP_RATIO = 0.98
+"""A heap that stops growing this close to its limit is full: its last few bytes are never used."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -124,6 +126,9 @@ def _forecast_window(usage: Usage, now: float, horizon_seconds: float) -> Predic
     """Forecast from one range query's samples, allowing for the lag of the resource's query."""
     prediction = forecast_usage(usage.points, usage.limit, now=now, horizon_seconds=horizon_seconds)
     if prediction.exhaustion is None:
+        is_full = usage.resource.collected and usage.limit and usage.current >= _FULL_HEAP_RATIO * usage.limit
+        if is_full and prediction.reason is not Reason.STALE:
+            return Prediction(Status.EXHAUSTED, Reason.AT_LIMIT, Exhaustion(now, now, now))
         return prediction
     times = (max(now, at - usage.resource.lag_seconds) for at in astuple(prediction.exhaustion))
     return replace(prediction, exhaustion=Exhaustion(*times))

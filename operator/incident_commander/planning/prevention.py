@@ -84,9 +84,9 @@ def _find_restart_obstacle(series: SeriesRunway, rule: _RestartRule) -> str:
         return "a restart would not yet double the time left"
     ratio = min(rule.usage_ratio, _MIN_RESTART_USAGE_RATIO_AFTER_OOM) if series.oom_killed else rule.usage_ratio
     threshold = ratio * series.limit
-    if not (series.current > threshold if rule.floor else _is_sustained(series.samples, threshold)):
+    if not (series.current > threshold if series.is_collected else _is_sustained(series.samples, threshold)):
         return f"usage has not stayed above {ratio:.0%} of the limit and may still level off"
-    return "" if _is_still_growing(series, rule) else "usage did not grow in the last minute"
+    return "" if _is_still_growing(series) else "usage did not grow in the last minute"
 
 
 def _is_short_of_time(series: SeriesRunway, rule: _RestartRule, now: float) -> bool:
@@ -94,13 +94,13 @@ def _is_short_of_time(series: SeriesRunway, rule: _RestartRule, now: float) -> b
     growth, seconds_left = series.prediction.growth_per_second, series.exhausted_at - now
     if series.prediction.status is not Status.WARNING or not growth or seconds_left > rule.lead_seconds:
         return False
-    return series.current - series.lowest >= growth * seconds_left and _is_still_growing(series, rule)
+    return series.current - series.lowest >= growth * seconds_left and _is_still_growing(series)
 
 
-def _is_still_growing(series: SeriesRunway, rule: _RestartRule) -> bool:
-    """Return True if the last minute's average exceeds the one before. A floor stays level between collections."""
+def _is_still_growing(series: SeriesRunway) -> bool:
+    """Return True if the last minute's average exceeds the one before. A heap stays level between collections."""
     earlier, latest = series.samples[-2 * _GROWTH_SAMPLES : -_GROWTH_SAMPLES], series.samples[-_GROWTH_SAMPLES:]
-    return rule.floor or (bool(earlier) and fmean(latest) > fmean(earlier))
+    return series.is_collected or (bool(earlier) and fmean(latest) > fmean(earlier))
 
 
 def _is_sustained(samples: Sequence[float], threshold: float) -> bool:

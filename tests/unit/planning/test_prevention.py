@@ -94,7 +94,8 @@ def test_a_heap_is_restarted_when_it_is_nearly_full_or_time_is_short(
 ) -> None:
     seconds = 3600 * (100 - current) / per_hour
     prediction = Prediction(Status.WARNING, Reason.GROWTH, Exhaustion(seconds, seconds, seconds), per_hour / 3600)
-    runway = replace(build_volume(current=current, lowest=lowest, prediction=prediction), resource="jvm-heap")
+    heap = build_volume(current=current, lowest=lowest, prediction=prediction, is_collected=True)
+    runway = replace(heap, resource="jvm-heap")
     assert (OBSTACLE in size_prevention(runway)) is waits
 
 
