@@ -71,3 +71,9 @@ async def test_only_an_approver_is_offered_a_memory_restart_before_90_percent(pr
     await trial.run(lifetimes=0.75)
     assert read_status(trial).phase is phase
     assert not list_foreign_writes(trial.system)
+
+
+async def test_an_early_memory_restart_is_verified() -> None:
+    trial = Trial("leak", 1, 600, prevention=Mode.APPROVE)
+    assert not await trial.run(approve=True, lifetimes=1.4)
+    assert read_status(trial).outcome is Outcome.PREVENTED

@@ -24,7 +24,9 @@ def check_runway(before: Forecast | None, after: Runway | None, changed_at: date
     if before is None or not before.exhaustion_seconds:
         return _build_check(False, "the time left before the change was not measured")
     elapsed = (after.at - changed_at).total_seconds()
-    for series in after.series:
+    # The series of a container is named POD/CONTAINER. A sidecar's headroom says nothing about the one at risk.
+    container = before.series.partition("/")[2]
+    for series in [each for each in after.series if each.name.partition("/")[2] == container] or after.series:
         headroom = series.headroom + (series.prediction.growth_per_second or 0) * elapsed
         if series.limit is not None and headroom < _MIN_GAIN * float(before.headroom or 0):
             return _build_check(False, f"the change did not increase the headroom of {series.name}")

@@ -59,6 +59,14 @@ def test_the_measured_runway_must_have_grown(after: Runway, result: CheckResult)
     assert check_runway(build_volume().to_forecast(), after, after.at).result is result
 
 
+def test_a_small_sidecar_does_not_hide_the_headroom_that_a_restart_gave() -> None:
+    before, stable = build_volume(name="old/app", current=75), Prediction(Status.STABLE, Reason.NO_GROWTH)
+    after = replace(
+        before, series=(SeriesRunway("new/app", stable, 20, 100, 20), SeriesRunway("new/proxy", stable, 5, 20, 5))
+    )
+    assert check_runway(before.to_forecast(), after, after.at).result is CheckResult.PASS
+
+
 def build_memory(*latest: float, **changes: Any) -> Runway:
     samples = (70, 71, 72, 73, 74, *latest)
     return replace(build_volume(200, current=latest[-1], samples=samples, **changes), resource="memory")
