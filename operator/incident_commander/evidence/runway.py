@@ -207,5 +207,5 @@ async def _forecast_series(
             samples = tuple(recent.points[:, 1].tolist())
             entry = SeriesRunway(name, prediction, recent.current, recent.limit, lowest, resized, samples)
             lifetimes = workloads.list_lifetimes(recent, recent.limit) if workloads and recent.limit else ()
-            series.append(replace(entry, labels=recent.labels, lifetimes=lifetimes))
+            series.append(replace(entry, is_collected=resource.collected, labels=recent.labels, lifetimes=lifetimes))
     return tuple(series)

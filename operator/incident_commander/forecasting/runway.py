@@ -35,6 +35,8 @@ class SeriesRunway:
     """The recent values at 15-second steps, oldest first. A longer scrape interval repeats them."""
     oom_killed: bool = False
     """True if this container was recently OOM-killed at this limit, in any pod of the target."""
+    is_collected: bool = False
+    """True for a heap's size after garbage collection, which has no spikes and rises in steps."""
     labels: Mapping[str, str] = field(default_factory=dict, compare=False)
     lifetimes: Sequence[Lifetime] = field(default=(), compare=False)
     """The workload's containers, current and past, if the series was compared with them."""

@@ -43,6 +43,8 @@ def _is_growing(series: SeriesRunway, tolerated: float) -> bool:
     values = series.samples[-_SAMPLES:]
     if (series.prediction.growth_per_second or 0) > tolerated or len(values) < _SAMPLES:
         return True
+    if series.is_collected:
+        return False  # A single collection makes a step in these few samples.
     times = range(0, _SAMPLES * _STEP_SECONDS, _STEP_SECONDS)
     slope = linear_regression(times, values).slope
     noise = pstdev(value - slope * time for time, value in zip(times, values, strict=True))

@@ -58,7 +58,7 @@ async def compare_with_previous(
         curves.append(
             build_curve(max(releases.previous, key=get_age), previous, series.limit, now, previous_until=until)
         )
-        doubt = doubt_release(subject, *releases, is_stepped=bool(resource.restart and resource.restart.floor))
+        doubt = doubt_release(subject, *releases, is_stepped=resource.collected)
         doubt = doubt or _doubt_urgency(runway, series)
         is_suspected, finding = (False, doubt) if doubt else await _judge_load(metrics, target, subject, releases)
         message = (
