@@ -1898,7 +1898,10 @@ spec:
                               revision:
                                 description: The number of the workload's revision.
                                 type: integer
-                              pod: {type: string, maxLength: 256}
+                              pod:
+                                description: The name of the container's pod.
+                                type: string
+                                maxLength: 256
                               isPrevious:
                                 description: True for the revision before the current release.
                                 type: boolean

@@ -17,6 +17,7 @@ class RevisionCurve(Model):
     revision: int
     """The number of the workload's revision."""
     pod: ShortText
+    """The name of the container's pod."""
     is_previous: bool = False
     """True for the revision before the current release."""
     has_crashed: bool = False
