@@ -21,6 +21,8 @@ _MIN_FATAL_RISE = 0.1
 _MAX_SAFE_LEVEL = 0.95
 """Usage also stays level when a resource has run out."""
 _MIN_HOLD_SECONDS, _MIN_HOLD_SHARE = 120.0, 0.25
+_MAX_STEP_SECONDS = 300.0
+"""A heap also stays level between two collections, so a level that it passed this soon was not a plateau."""
 _SCRAPE_LAG_SECONDS = 150.0
 """How far a pod's exporters may disagree about time, and how long a dead container's last sample is repeated."""
 
@@ -33,6 +35,7 @@ class Lifetime:
     points: Floats
     limit: float
     has_crashed: bool = False
+    is_collected: bool = False
 
     @property
     def start(self) -> float:
@@ -59,6 +62,8 @@ class Lifetime:
         passed = np.searchsorted(peaks, peaks + LEVEL_TOLERANCE * self.limit, side="right")
         held_seconds = times[passed - 1] - times
         is_held = held_seconds >= max(_MIN_HOLD_SECONDS, _MIN_HOLD_SHARE * (self.end - self.start))
+        if self.is_collected:
+            is_held &= (passed == len(times)) | (held_seconds > _MAX_STEP_SECONDS)
         levels = peaks[passed - 1][is_held]
         levels = levels[levels < _MAX_SAFE_LEVEL * self.limit]
         return float(levels.max()) if len(levels) else None
@@ -86,8 +91,10 @@ class WorkloadHistory:
         for usage in usages:
             self._usages[identify_workload(usage.resource, usage.labels)][usage.labels.get("pod", "")].append(usage)
         self._counters: dict[tuple[str, ...], dict[str, list[Floats]]] = defaultdict(lambda: defaultdict(list))
+        self._containers: dict[tuple[str, ...], set[str]] = defaultdict(set)
         for labels, points in restarts:
             self._counters[_identify_container(labels)][labels.get("uid", "")].append(clean_points(points))
+            self._containers[_identify_container(labels)[:2]].add(labels.get("container", ""))
         self._lifetimes: dict[tuple[tuple[str, ...], float], list[Lifetime]] = {}
 
     def list_lifetimes(self, usage: Usage, limit: float) -> Sequence[Lifetime]:
@@ -114,11 +121,19 @@ class WorkloadHistory:
             points = rows[first:stop, :2]
             if stop < len(rows) or points[-1, 0] < self._now - _SCRAPE_LAG_SECONDS / 2:
                 points = _trim_repeats(points)
-            yield Lifetime(parts[0].labels.get("pod", ""), points, float(limits[stop - 1]), crashed_before[stop])
+            pod, limit = parts[0].labels.get("pod", ""), float(limits[stop - 1])
+            yield Lifetime(pod, points, limit, crashed_before[stop], parts[0].resource.collected)
 
     def _iter_starts(self, labels: Mapping[str, str]) -> Iterator[tuple[float, float, bool]]:
-        """Yield the periods in which the container started, and whether that was a restart within the same pod."""
-        by_uid = self._counters[_identify_container(labels)]
+        """Yield the periods in which the container started, and whether that was a restart within the same pod.
+
+        A series without a container label may belong to any of the pod's containers.
+        """
+        namespace, pod, container = _identify_container(labels)
+        for name in [container] if container else sorted(self._containers[namespace, pod]):
+            yield from self._iter_counter_starts(self._counters[namespace, pod, name])
+
+    def _iter_counter_starts(self, by_uid: Mapping[str, Sequence[Floats]]) -> Iterator[tuple[float, float, bool]]:
         counters = (clean_points(np.concatenate(parts)) for parts in by_uid.values())
         pods = [counter for counter in (each[each[:, 0] <= self._now] for each in counters) if len(counter)]
         for old, new in pairwise(sorted(pods, key=lambda counter: counter[0, 0])):
