@@ -18,14 +18,13 @@ from incident_commander.guards.guard import PastAttempt
 from incident_commander.intake._restored import is_restored
 from incident_commander.intake.known import summarise_incident
 from incident_commander.intake.predictions import find_risk_end
-from incident_commander.planning._preventive_revert import GROWING_RELEASE
 from incident_commander.ports import Cluster, Object, PatchType
 from incident_commander.verification._symptom import SYMPTOM_RECOVERED
 
 ARCHIVE_DELAY = timedelta(hours=1)
 """Time between the end of an Incident and its alerts, and its archiving."""
 _MAX_LINGERING_TIME = timedelta(hours=24)
-"""How long an alert that still fires after a verdict keeps its Incident measured. Its resolution may never arrive."""
+"""How long a forecast, or an alert that still fires after a verdict, keeps its Incident measured."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,7 +114,7 @@ def _is_idle(incident: Object, now: datetime) -> bool:
     applied = bool(attempts) and fields.text(attempts[-1], "outcome") == StepOutcome.APPLIED
     if applied and fields.mapping(incident, "spec", "undo"):
         return False
-    if not applied and _may_restart_later(incident):
+    if not applied and _is_open_prediction(incident):
         return now - finished_at >= _MAX_LINGERING_TIME
     alerts, checks = (
         fields.items(incident, "spec", "alerts"),
@@ -128,10 +127,9 @@ def _is_idle(incident: Object, now: datetime) -> bool:
     return now - max([finished_at, *(end for end in resolved if end is not None)]) >= ARCHIVE_DELAY
 
 
-def _may_restart_later(incident: Object) -> bool:
-    """Return True if a growing release was not reverted. An archived Incident would miss the time for its restart."""
-    is_named = GROWING_RELEASE in fields.mapping(incident, "status", "hypotheses", 0, "facts")
-    return is_named and find_risk_end(incident) is None
+def _is_open_prediction(incident: Object) -> bool:
+    """Return True if a forecast still applies. An archived Incident would miss the time for its preventive change."""
+    return bool(fields.mapping(incident, "spec", "prediction")) and find_risk_end(incident) is None
 
 
 async def apply_label_change(cluster: Cluster, label_change: Change) -> None:

@@ -98,6 +98,20 @@ def test_what_guards_ask_of_it_is_stored_apart_first() -> None:
     assert archived(acted("Applied"), set()) is None
 
 
+@pytest.mark.parametrize(
+    ("status", "hours", "expected"),
+    [
+        ({"phase": "Escalated"}, 3, None),
+        ({"phase": "Closed", "outcome": "Rejected"}, 3, None),
+        ({"phase": "Escalated"}, 25, True),
+        ({"phase": "Closed", "outcome": "SelfHealed"}, 3, True),
+    ],
+)
+def test_a_prediction_is_watched_for_a_day_because_its_change_may_become_due(status, hours, expected) -> None:
+    spec = {"alerts": [], "predicted": True, "prediction": {"resource": "memory", "labels": {"pod": "web-0"}}}
+    assert archived(incident(age=hours * HOUR, status=status, spec=spec)) is expected
+
+
 def filed(incident: Object, target: TargetRef) -> Object:
     incident["metadata"]["labels"] = {LABEL_TARGET_HASH: target_hash(target)}
     return incident
