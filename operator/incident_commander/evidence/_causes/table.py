@@ -23,7 +23,7 @@ from incident_commander.evidence._causes.facts import (
 class Rule(Enum):
     """Each row's reason."""
 
-    REVERT_VERIFIED = "Reverting the change ended the failure."
+    REVERT_VERIFIED = "Reverting the change ended the problem."
     REVERT_USELESS = "The change was reverted and the failure continued, so it is not the sole cause."
     LASTING_DAMAGE = "Reverting the change did not help, but it may have left lasting damage."
     ENDED = "The evidence is out of date."
