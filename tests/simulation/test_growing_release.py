@@ -74,6 +74,13 @@ class Release:
         meta, spec = self.incident.metadata, self.incident.spec.to_json() | {"approval": approval}
         self.world.edit(kinds.INCIDENT, meta.namespace, meta.name, spec=spec)
 
+    def restart(self) -> None:
+        namespace, name = self.service.namespace, self.service.name
+        spec = self.world.api.get(kinds.DEPLOYMENT, namespace, name)["spec"]
+        annotations = {"kubectl.kubernetes.io/restartedAt": self.world.clock.now().isoformat()}
+        template = spec["template"] | {"metadata": spec["template"]["metadata"] | {"annotations": annotations}}
+        self.world.edit(kinds.DEPLOYMENT, namespace, name, spec=spec | {"template": template})
+
     @property
     def incident(self) -> Incident:
         return self.system.incidents()[0]
@@ -245,10 +252,7 @@ async def test_a_restart_is_not_a_release(has_release: bool) -> None:
         service.deploy()
         await release.system.engine.run(seconds=720)
         release.old = LEAK
-    spec = release.world.api.get(kinds.DEPLOYMENT, service.namespace, service.name)["spec"]
-    metadata = spec["template"]["metadata"] | {"annotations": {"kubectl.kubernetes.io/restartedAt": "2026-01-01"}}
-    spec = spec | {"template": spec["template"] | {"metadata": metadata}}
-    release.world.edit(kinds.DEPLOYMENT, service.namespace, service.name, spec=spec)
+    release.restart()
     assert await release.run(10, lambda status: status.phase is Phase.AWAITING_APPROVAL) is has_release, release.story
     if has_release:
         assert release.status.plan
@@ -334,3 +338,14 @@ async def test_revisions_are_told_apart_by_time(kind: kinds.Kind, old: Behaviour
         release.decide("Approve")
         assert (await release.wait_for(Phase.RESOLVED)).outcome is Outcome.PREVENTED
         assert release.actions == [ActionName.ROLLBACK_ROLLOUT]
+
+
+async def test_growth_that_began_long_after_the_release_is_not_attributed_to_it_after_restarts() -> None:
+    release = await Release(new=FLAT).start()
+    await release.system.engine.run(seconds=1200)
+    release.new = LEAK
+    release.restart()
+    await release.system.engine.run(seconds=500)
+    release.restart()
+    assert not await release.run(10, lambda status: any("growingRelease" in top.facts for top in status.hypotheses))
+    assert release.status.cause == "ExhaustionPredicted"

@@ -25,6 +25,7 @@ _MAX_PREVIOUS_USAGE = 0.95
 """Above this fraction of its limit, a container may be flat only because it cannot grow."""
 _MAX_GROWING_SHARE = 0.2
 _MAX_LIFETIMES = 12
+_LATE_ONSET = "the new revision ran without growth at first"
 
 
 class Trend(NamedTuple):
@@ -71,6 +72,7 @@ def doubt_release(
     return (
         _doubt_shape(subject, late.slope)
         or _doubt_siblings(new, age, late.slope)
+        or _doubt_onset(new, age, late.slope)
         or _doubt_previous(subject, previous, late.slope)
     )
 
@@ -97,7 +99,7 @@ def _doubt_shape(subject: Lifetime, rate: float) -> str:
     if early is None or middle is None or last is None:
         return "the new revision has too few samples of its growth"
     if early.slope < _MIN_EARLY_SHARE * rate:
-        return "the new revision ran without growth at first"
+        return _LATE_ONSET
     return "the growth is slowing down" if last.slope < _MIN_SUSTAINED_SHARE * middle.slope else ""
 
 
@@ -107,6 +109,18 @@ def _doubt_siblings(new: Sequence[Lifetime], age: float, rate: float) -> str:
     trends = [trend for each in peers if (trend := measure_trend(each, get_age(each) / 2, get_age(each)))]
     growing = sum(trend.slope > _MAX_FLAT_SHARE * rate for trend in trends)
     return "" if growing > len(trends) / 2 else "other containers of the new revision do not grow"
+
+
+def _doubt_onset(new: Sequence[Lifetime], age: float, rate: float) -> str:
+    """Object if a container of the new revision was flat after its warm-up, before any that grew had started.
+
+    Once pods are replaced, growth that began long after the release looks as if it had always been there.
+    """
+    until = 2 * age / 3
+    peers = (each for each in new if get_age(each) >= until)
+    trends = [(each.start, trend.slope) for each in peers if (trend := measure_trend(each, age / 3, until))]
+    onset = min((start for start, slope in trends if slope > _MAX_FLAT_SHARE * rate), default=np.inf)
+    return _LATE_ONSET if any(start + until <= onset for start, _ in trends) else ""
 
 
 def _doubt_previous(subject: Lifetime, previous: Sequence[Lifetime], rate: float) -> str:

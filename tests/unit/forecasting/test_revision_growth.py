@@ -2,6 +2,7 @@
 
 import math
 from collections.abc import Callable
+from dataclasses import replace
 
 import numpy as np
 import pytest
@@ -66,6 +67,25 @@ def test_a_revision_that_is_older_than_the_history_is_judged_by_its_last_hour() 
 def test_one_growing_pod_does_not_implicate_the_release() -> None:
     subject = live(leak, 10)
     assert "other containers" in doubt_release(subject, [subject, live(flat, 10)], [live(flat, 12)])
+
+
+@pytest.mark.parametrize(
+    ("first", "doubt"),
+    [
+        (live(flat, 20), "the new revision ran without growth at first"),
+        (live(lambda m: flat(m) + 2 * max(0, m - 8), 20), "the new revision ran without growth at first"),
+        (live(leak, 20), ""),
+    ],
+    ids=["flat", "late", "leak"],
+)
+def test_restarts_do_not_hide_that_the_release_began_without_growth(first: Lifetime, doubt: str) -> None:
+    later = [replace(each := live(leak, 10), points=each.points + np.array([start, 0])) for start in (1200, 1800)]
+    assert doubt_release(later[-1], [first, *later], [live(flat, 12)]) == doubt
+
+
+def test_a_standby_that_does_not_grow_does_not_clear_the_release() -> None:
+    new = [live(flat, 10), live(leak, 10), live(leak, 10)]
+    assert doubt_release(new[1], new, [live(flat, 12)]) == ""
 
 
 @pytest.mark.parametrize("minutes", range(12, 20))
