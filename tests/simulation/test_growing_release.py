@@ -349,3 +349,22 @@ async def test_growth_that_began_long_after_the_release_is_not_attributed_to_it_
     release.restart()
     assert not await release.run(10, lambda status: any("growingRelease" in top.facts for top in status.hypotheses))
     assert release.status.cause == "ExhaustionPredicted"
+
+
+async def test_a_release_that_ended_a_crash_loop_is_named_but_not_reverted() -> None:
+    release = await Release(old=replace(FLAT, exit_after=220)).start()
+    assert await release.run(9, lambda status: any("growingRelease" in top.facts for top in status.hypotheses))
+    status = await release.wait_for(Phase.ESCALATED, minutes=1)
+    assert "revision 1 failed when it last ran" in status.message
+    assert "kubectl" not in status.message
+    await release.wait_for(Phase.VERIFYING)
+    assert release.actions == [ActionName.RESTART_ROLLOUT]
+
+
+async def test_a_rollback_by_a_user_is_not_reverted() -> None:
+    release = await Release(old=LEAK, new=FLAT).start()
+    await release.system.engine.run(seconds=720)
+    release.service.roll_out(tag=release.service.tags[0])
+    assert await release.run(14, lambda status: any("growingRelease" in top.facts for top in status.hypotheses))
+    status = await release.wait_for(Phase.ESCALATED, minutes=1)
+    assert "revision 2 was rolled back" in status.message

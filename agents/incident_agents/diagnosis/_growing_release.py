@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from datetime import timedelta
+from datetime import datetime, timedelta
 
 from incident_agents.diagnosis._attribution.findings import build_change_finding
 from incident_agents.diagnosis.case import Case
@@ -11,6 +11,7 @@ from incident_agents.diagnosis.engine import build_hypothesis
 from incident_commander.api.statement import Hypothesis
 from incident_commander.evidence._release_growth import ReleaseGrowth
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, list_changes
+from incident_commander.evidence._workloads.revisions import RevisionHistory
 from incident_commander.planning._change_steps import FACT_BY_ACTION, REVERT_EFFECTS, SUSPECTED_CHANGE
 from incident_commander.planning._preventive_revert import GROWING_RELEASE
 from incident_commander.planning.replacement.downgrades import MIGRATION_FACTS
@@ -47,10 +48,22 @@ def name_release(case: Case, hypothesis: Hypothesis, growth: ReleaseGrowth) -> H
         workload=case.by_ref[workload],
     )
     named = build_hypothesis(finding)
-    facts |= {"remedy": named.facts["remedy"], "nextStep": "Find what the new revision accumulates"}
-    if str(named.object) == workload:  # Otherwise an operator owns the workload, and would undo the revert.
+    objection = _object_to_revision(case.by_ref[workload].history, growth.previous_revision, case.now)
+    facts |= {"remedy": objection or named.facts["remedy"], "nextStep": "Find what the new revision accumulates"}
+    if not objection and str(named.object) == workload:
+        # If the objects differ, an operator owns the workload and would undo the revert.
         facts |= {name: value for name, value in named.facts.items() if name.startswith(_REVERT_FACTS)}
     return hypothesis.model_copy(update={"summary": named.summary, "evidence": named.evidence, "facts": facts})
+
+
+def _object_to_revision(history: RevisionHistory, number: int, now: datetime) -> str:
+    """Return the advice to roll forward if a healthy workload should not return to this revision."""
+    for template in (revision.template for revision in history.revisions if revision.number == number):
+        if history.has_failed(template, now):
+            return f"Roll forward with a fix, because revision {number} failed when it last ran."
+        if history.was_rolled_back(template):
+            return f"Roll forward with a fix, because revision {number} was rolled back."
+    return ""
 
 
 def _iter_releases(case: Case, workload: str, previous_revision: int) -> Iterator[Change]:
