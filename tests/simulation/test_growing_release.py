@@ -11,6 +11,7 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, IncidentStatus, Outcome, Phase
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import ApprovalPolicy, Mode
+from incident_commander.coordinator.problem_monitor import ProblemMonitor, problem_interest
 from incident_commander.gateway.predictions import PredictionReceiver
 from incident_commander.gateway.settings import GatewaySettings
 from incident_commander.history.words.forecast import build_forecast_rows
@@ -368,3 +369,30 @@ async def test_a_rollback_by_a_user_is_not_reverted() -> None:
     assert await release.run(14, lambda status: any("growingRelease" in top.facts for top in status.hypotheses))
     status = await release.wait_for(Phase.ESCALATED, minutes=1)
     assert "revision 2 was rolled back" in status.message
+
+
+async def test_a_rejection_stands_if_no_restart_is_allowed() -> None:
+    release = await Release(prevention=Mode.APPROVE, actions=[ActionName.ROLLBACK_ROLLOUT]).start()
+    await release.wait_for(Phase.AWAITING_APPROVAL)
+    release.decide("Reject")
+    await release.wait_for(Phase.CLOSED)
+    assert not await release.run(14, lambda status: status.outcome is not Outcome.REJECTED), release.story
+
+
+async def test_a_rejected_incident_stays_closed_once_its_risk_has_passed() -> None:
+    release = await Release(prevention=Mode.APPROVE).start()
+    monitor = ProblemMonitor(release.world.cluster(), release.world.metrics(), release.world.clock)
+    release.system.engine.add("problem-monitor", lambda: monitor, interest=problem_interest)
+    await release.wait_for(Phase.AWAITING_APPROVAL)
+    release.decide("Reject")
+    await release.wait_for(Phase.CLOSED)
+    release.new = FLAT
+    release.restart()
+    await release.run(20)
+    assert release.status.problem
+    assert release.status.problem.recovered_at
+    release.new = LEAK
+    release.restart()
+    await release.run(17)
+    phases = sorted(incident.status.phase for incident in release.system.incidents())
+    assert phases == [Phase.AWAITING_APPROVAL, Phase.CLOSED], release.story

@@ -7,6 +7,7 @@ import math
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import Incident, Outcome, Phase, RoundDecision
+from incident_commander.api.plan import ActionName
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Forecast
 from incident_commander.coordinator._relations.roots import has_only_early_warnings
@@ -47,8 +48,9 @@ def is_forecast_followed(incident: Incident) -> bool:
     if status.phase is Phase.ESCALATED and status.cause == Cause.UNKNOWN and has_only_early_warnings(incident):
         return True  # A trend alert can fire before there are enough samples for a forecast.
     is_unreverted = status.outcome in (Outcome.REJECTED, Outcome.RECOMMENDED) and is_preventive_revert(status.plan)
+    has_recovered = status.problem is not None and status.problem.recovered_at is not None
     waiting = status.phase in (Phase.PLANNING, Phase.AWAITING_APPROVAL, Phase.ESCALATED)
-    return status.phase is Phase.DIAGNOSING or (predicted and waiting) or is_unreverted
+    return status.phase is Phase.DIAGNOSING or (predicted and waiting) or (is_unreverted and not has_recovered)
 
 
 def needs_release_growth(incident: Incident, runway: Runway | None) -> bool:
@@ -62,10 +64,10 @@ def follow_forecast(view: View, draft: Draft) -> Transition | None:
     runway, spec, status = view.runway, view.incident.spec, view.incident.status
     if runway is None:
         return None
-    if (
-        status.phase is Phase.CLOSED
-    ):  # The revert was rejected or is left to git. That outcome stays unless a restart is due.
-        return _follow_finished(view, draft, runway)
+    if status.phase is Phase.CLOSED:
+        # The revert was rejected or is left to git. That outcome stays unless a restart is allowed and due.
+        allows_restart = view.policy is not None and ActionName.RESTART_ROLLOUT in view.policy.spec.actions
+        return _follow_finished(view, draft, runway) if allows_restart else draft.build(_MAX_POLL_SECONDS)
     if view.superseded_by and spec.claim is None and spec.approval is None:
         message = f"continued in Incident {view.superseded_by}, which an alert opened for the same resource"
         return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.SUPERSEDED, message, resolved=False).build()
