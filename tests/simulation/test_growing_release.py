@@ -11,6 +11,7 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, IncidentStatus, Outcome, Phase
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import ApprovalPolicy, Mode
+from incident_commander.coordinator.problem_monitor import ProblemMonitor, problem_interest
 from incident_commander.gateway.predictions import PredictionReceiver
 from incident_commander.gateway.settings import GatewaySettings
 from incident_commander.history.words.forecast import build_forecast_rows
@@ -73,6 +74,13 @@ class Release:
         approval = {"planDigest": self.status.consensus.plan_digest, "decision": decision, "approver": "alice"}
         meta, spec = self.incident.metadata, self.incident.spec.to_json() | {"approval": approval}
         self.world.edit(kinds.INCIDENT, meta.namespace, meta.name, spec=spec)
+
+    def restart(self) -> None:
+        namespace, name = self.service.namespace, self.service.name
+        spec = self.world.api.get(kinds.DEPLOYMENT, namespace, name)["spec"]
+        annotations = {"kubectl.kubernetes.io/restartedAt": self.world.clock.now().isoformat()}
+        template = spec["template"] | {"metadata": spec["template"]["metadata"] | {"annotations": annotations}}
+        self.world.edit(kinds.DEPLOYMENT, namespace, name, spec=spec | {"template": template})
 
     @property
     def incident(self) -> Incident:
@@ -245,10 +253,7 @@ async def test_a_restart_is_not_a_release(has_release: bool) -> None:
         service.deploy()
         await release.system.engine.run(seconds=720)
         release.old = LEAK
-    spec = release.world.api.get(kinds.DEPLOYMENT, service.namespace, service.name)["spec"]
-    metadata = spec["template"]["metadata"] | {"annotations": {"kubectl.kubernetes.io/restartedAt": "2026-01-01"}}
-    spec = spec | {"template": spec["template"] | {"metadata": metadata}}
-    release.world.edit(kinds.DEPLOYMENT, service.namespace, service.name, spec=spec)
+    release.restart()
     assert await release.run(10, lambda status: status.phase is Phase.AWAITING_APPROVAL) is has_release, release.story
     if has_release:
         assert release.status.plan
@@ -334,3 +339,60 @@ async def test_revisions_are_told_apart_by_time(kind: kinds.Kind, old: Behaviour
         release.decide("Approve")
         assert (await release.wait_for(Phase.RESOLVED)).outcome is Outcome.PREVENTED
         assert release.actions == [ActionName.ROLLBACK_ROLLOUT]
+
+
+async def test_growth_that_began_long_after_the_release_is_not_attributed_to_it_after_restarts() -> None:
+    release = await Release(new=FLAT).start()
+    await release.system.engine.run(seconds=1200)
+    release.new = LEAK
+    release.restart()
+    await release.system.engine.run(seconds=500)
+    release.restart()
+    assert not await release.run(10, lambda status: any("growingRelease" in top.facts for top in status.hypotheses))
+    assert release.status.cause == "ExhaustionPredicted"
+
+
+async def test_a_release_that_ended_a_crash_loop_is_named_but_not_reverted() -> None:
+    release = await Release(old=replace(FLAT, exit_after=220)).start()
+    assert await release.run(9, lambda status: any("growingRelease" in top.facts for top in status.hypotheses))
+    status = await release.wait_for(Phase.ESCALATED, minutes=1)
+    assert "revision 1 failed when it last ran" in status.message
+    assert "kubectl" not in status.message
+    await release.wait_for(Phase.VERIFYING)
+    assert release.actions == [ActionName.RESTART_ROLLOUT]
+
+
+async def test_a_rollback_by_a_user_is_not_reverted() -> None:
+    release = await Release(old=LEAK, new=FLAT).start()
+    await release.system.engine.run(seconds=720)
+    release.service.roll_out(tag=release.service.tags[0])
+    assert await release.run(14, lambda status: any("growingRelease" in top.facts for top in status.hypotheses))
+    status = await release.wait_for(Phase.ESCALATED, minutes=1)
+    assert "revision 2 was rolled back" in status.message
+
+
+async def test_a_rejection_stands_if_no_restart_is_allowed() -> None:
+    release = await Release(prevention=Mode.APPROVE, actions=[ActionName.ROLLBACK_ROLLOUT]).start()
+    await release.wait_for(Phase.AWAITING_APPROVAL)
+    release.decide("Reject")
+    await release.wait_for(Phase.CLOSED)
+    assert not await release.run(14, lambda status: status.outcome is not Outcome.REJECTED), release.story
+
+
+async def test_a_rejected_incident_stays_closed_once_its_risk_has_passed() -> None:
+    release = await Release(prevention=Mode.APPROVE).start()
+    monitor = ProblemMonitor(release.world.cluster(), release.world.metrics(), release.world.clock)
+    release.system.engine.add("problem-monitor", lambda: monitor, interest=problem_interest)
+    await release.wait_for(Phase.AWAITING_APPROVAL)
+    release.decide("Reject")
+    await release.wait_for(Phase.CLOSED)
+    release.new = FLAT
+    release.restart()
+    await release.run(20)
+    assert release.status.problem
+    assert release.status.problem.recovered_at
+    release.new = LEAK
+    release.restart()
+    await release.run(17)
+    phases = sorted(incident.status.phase for incident in release.system.incidents())
+    assert phases == [Phase.AWAITING_APPROVAL, Phase.CLOSED], release.story
