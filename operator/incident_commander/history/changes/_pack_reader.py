@@ -14,7 +14,7 @@ _RETENTION = timedelta(seconds=10)
 _MAX_BYTES = 8 * 1024 * 1024
 _MAX_INDEXED_NAMES = 200_000
 _MAX_UNIQUE_NAMES = 30_000
-_ENTRY_OVERHEAD_BYTES = 256
+_ENTRY_OVERHEAD_BYTES, _REFERENCE_BYTES = 384, 8
 _PARSED_SIZE_RATIO = 6
 """The approximate memory of parsed JSON, relative to its text."""
 
@@ -23,17 +23,29 @@ _PARSED_SIZE_RATIO = 6
 class _Retained:
     since: datetime
     packs: dict[bytes, list[Entry]] = field(default_factory=dict)
+    entries: dict[Entry, Entry] = field(default_factory=dict)
+    """The packs' distinct entries. A version is stored again with the next change, and in both journals."""
     versions: dict[Entry, Version] = field(default_factory=dict)
     size: int = 0
+    is_full: bool = False
 
     def reserve(self, size: int) -> bool:
         fits = self.size + size <= _MAX_BYTES
         self.size += size if fits else 0
+        self.is_full |= not fits
         return fits
+
+    def renew(self, now: datetime) -> _Retained:
+        """Drop the parsed versions. Packs are retained until they no longer fit, so that only new ones are unpacked."""
+        if self.is_full:
+            return _Retained(now)
+        return _Retained(
+            now, self.packs, self.entries, size=self.size - sum(map(_estimate_parsed_bytes, self.versions))
+        )
 
 
 class PackReader:
-    """One journal reader's results, bounded in size and replaced together. Callers must not modify them."""
+    """One journal reader's results, bounded in size. Callers must not modify them."""
 
     def __init__(self, now: Callable[[], datetime]) -> None:
         self._now = now
@@ -54,14 +66,18 @@ class PackReader:
                 continue
             entries, size = [], len(packed)
             names = set()
+            added: dict[Entry, Entry] = {}
             with suppress(ValueError):
                 for entry in iter_entries(packed):
-                    yield entry
+                    known = retained.entries.get(entry) or added.get(entry)
+                    yield known or entry
                     names.add(entry.name)
-                    if (size := size + len(entry.payload) + _ENTRY_OVERHEAD_BYTES) <= _MAX_BYTES:
-                        entries.append(entry)
+                    size += _REFERENCE_BYTES if known else len(entry.payload) + _ENTRY_OVERHEAD_BYTES
+                    if size <= _MAX_BYTES:
+                        entries.append(known or added.setdefault(entry, entry))
             if retained.reserve(size):
                 retained.packs[packed] = entries
+                retained.entries.update(added)
             if indexed is None:
                 self._index(packed, names)
 
@@ -83,12 +99,19 @@ class PackReader:
                         parsed[entry] = entry.load()
                     except ValueError:
                         continue
-                    if retained.reserve(_PARSED_SIZE_RATIO * len(entry.payload)):
+                    if retained.reserve(_estimate_parsed_bytes(entry)):
                         retained.versions[entry] = parsed[entry]
                 versions.append(parsed[entry])
             yield versions
 
     def _get_retained(self) -> _Retained:
-        if self._retained is None or self._now() - self._retained.since > _RETENTION:
-            self._retained = _Retained(self._now())
+        now = self._now()
+        if self._retained is None:
+            self._retained = _Retained(now)
+        elif now - self._retained.since > _RETENTION:
+            self._retained = self._retained.renew(now)
         return self._retained
+
+
+def _estimate_parsed_bytes(entry: Entry) -> int:
+    return _PARSED_SIZE_RATIO * len(entry.payload)

@@ -7,7 +7,7 @@ import pytest
 
 from incident_commander.evidence.versions import from_json
 from incident_commander.history.changes import _pack_reader
-from incident_commander.history.changes.packing import pack
+from incident_commander.history.changes.packing import iter_entries, pack
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
 STORED = {"apiVersion": "v1", "kind": "ConfigMap", "resource": "configmaps", "name": "web", "at": NOW.isoformat()}
@@ -45,3 +45,35 @@ def test_a_small_pack_takes_little_memory_to_compress():
     finally:
         tracemalloc.stop()
     assert peak < 2 * 1024 * 1024
+
+
+def test_a_version_in_several_packs_is_retained_once():
+    reader = _pack_reader.PackReader(lambda: NOW)
+    entries = list(reader.iter_entries([pack(VERSIONS[:6]), pack(VERSIONS[5:]), pack(VERSIONS)]))
+    assert len(entries) == 2 * len(VERSIONS) + 1
+    assert len(set(map(id, entries))) == len(VERSIONS)
+
+
+def test_later_reads_unpack_only_new_packs(monkeypatch):
+    now, unpacked = NOW, []
+    monkeypatch.setattr(_pack_reader, "iter_entries", lambda packed: unpacked.append(packed) or iter_entries(packed))
+    reader, packs = _pack_reader.PackReader(lambda: now), [pack([version]) for version in VERSIONS]
+    for count in range(1, len(packs) + 1):
+        now += timedelta(hours=1)
+        assert read(reader, *packs[:count]) == VERSIONS[:count]
+    assert unpacked == packs
+
+
+def test_a_full_cache_makes_way_for_current_packs(monkeypatch):
+    monkeypatch.setattr(_pack_reader, "_MAX_BYTES", 2000)
+    now = NOW
+    reader, packs = _pack_reader.PackReader(lambda: now), [pack([version]) for version in VERSIONS]
+
+    def is_retained(packed):
+        first, second = (list(reader.iter_entries([packed])) for _ in range(2))
+        return first[0] is second[0]
+
+    list(reader.iter_entries(packs))
+    assert not is_retained(packs[-1])
+    now += timedelta(minutes=1)
+    assert is_retained(packs[-1])
