@@ -75,7 +75,7 @@ def _parse_options(arguments: Sequence[str]) -> argparse.Namespace:
     parser.add_argument(
         "--minutes", type=float, default=240, help="start no Incident later than this, set-up included (default: 240)"
     )
-    parser.add_argument("--threads", type=int, default=6, help="concurrent Incidents (default: 6)")
+    parser.add_argument("--threads", type=int, default=12, help="concurrent Incidents (default: 12)")
     parser.add_argument("--report", action="store_true", help=f"only print the tables of {OUT}")
     options = parser.parse_args(arguments)
     if not _MIN_SCALE <= options.scale <= 1:

@@ -63,7 +63,7 @@ class Month:
         return max(1, self.namespaces // 10)
 
     def list_backend_replicas(self) -> list[int]:
-        """Return the replicas of each permanent namespace's backend. They hold all pods besides those of ``web``."""
+        """Return the replicas of each permanent namespace's backend. They hold all pods besides the web pods."""
         permanent = self.namespaces - self.previews
         replicas, extra = divmod(self.pods - WEB_REPLICAS * self.namespaces, permanent)
         return [replicas + (index < extra) for index in range(permanent)]

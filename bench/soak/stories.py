@@ -9,32 +9,36 @@ from datetime import UTC, datetime
 
 from bench.scale.releases import ACTIONS, FAULTS
 from bench.soak.schedule import Story
-from bench.soak.tenants import AUTOMATIC, OBSERVED, WEB, Tenant, Tenants
+from bench.soak.tenants import AUTOMATIC, OBSERVED, Tenant, Tenants
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
-from incident_commander.api.names import NOT_ARCHIVED
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.names import LABEL_TARGET_HASH
 from incident_commander.evidence.kube import fields
+from incident_commander.intake.naming import target_hash
 from incident_commander.ports import Object
 from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.house import House, alert
 
 UNFINISHED = "Unfinished"
-_FINISHED = ",".join(f"status.phase!={phase}" for phase in ("", *(phase for phase in Phase if not phase.terminal)))
+_BUSY_PHASES = ("", *(phase for phase in Phase if not phase.terminal and phase is not Phase.AWAITING_APPROVAL))
+_NOT_BUSY = ",".join(f"status.phase!={phase}" for phase in _BUSY_PHASES)
+_SELF_REVIEWS = "/apis/authentication.k8s.io/v1/selfsubjectreviews"
 _ROLLOUT_ALERT, _SERVICE_ALERT = "KubeContainerWaiting", "HighErrorRate"
 _POLL_SECONDS, _TIMEOUT_SECONDS = 1.0, 300.0
 
 
 class Stories:
-    """A source of Incidents about the Deployment ``web`` of the next namespace."""
+    """A source of Incidents about the web Deployment of the next namespace."""
 
     def __init__(self, house: House, prometheus: StubPrometheus, tenants: Tenants) -> None:
         self._house, self._prometheus, self._tenants = house, prometheus, tenants
+        self._user = house.plane.request("POST", _SELF_REVIEWS, {})["status"]["userInfo"]["username"]
         house.policy(OBSERVED, f"{OBSERVED}-*", mode="Observe", detection="Watch", actions=ACTIONS)
         house.policy(
             AUTOMATIC,
             f"{AUTOMATIC}-*",
             actions=ACTIONS,
-            approval={"expiresAfterSeconds": 60},
             limits={"maxPerHour": 1000, "maxConcurrent": 100, "cooldownSeconds": 0},
             verification={"windowSeconds": 6, "settleSeconds": 3, "pollSeconds": 3},
         )
@@ -48,30 +52,30 @@ class Stories:
             Story.REMEDIATED: (self._release_missing_image, AUTOMATIC),
         }[story]
         with self._tenants.lend_for_incident(prefix) as tenant:
-            return play(tenant, datetime.now(UTC).replace(microsecond=0))
+            return play(tenant)
 
-    def _heal_by_itself(self, tenant: Tenant, start: datetime) -> Object | None:
+    def _heal_by_itself(self, tenant: Tenant) -> Object | None:
         with self._fire(_ROLLOUT_ALERT, tenant):
             pass
-        return self._wait_for_outcome(tenant, start)
+        return self._wait_for_outcome(tenant)
 
-    def _alert_without_cause(self, tenant: Tenant, start: datetime) -> Object | None:
+    def _alert_without_cause(self, tenant: Tenant) -> Object | None:
         with self._fire(_SERVICE_ALERT, tenant):
-            return self._wait_for_outcome(tenant, start)
+            return self._wait_for_outcome(tenant)
 
-    def _release_crash(self, tenant: Tenant, start: datetime) -> Object | None:
+    def _release_crash(self, tenant: Tenant) -> Object | None:
         """Let the detector open the Incident, and follow the recommendation by hand."""
         with self._break_release(tenant, "crash"):
-            return self._wait_for_outcome(tenant, start)
+            return self._wait_for_outcome(tenant)
 
-    def _release_missing_image(self, tenant: Tenant, start: datetime) -> Object | None:
+    def _release_missing_image(self, tenant: Tenant) -> Object | None:
         with self._break_release(tenant, "bad-image") as generation:
             self._tenants.wait_for(tenant, lambda web: web["status"].get("unavailableReplicas"))
             with self._fire(_ROLLOUT_ALERT, tenant):
                 self._tenants.wait_for(
-                    tenant, lambda web: web["metadata"]["generation"] > generation or self._find_outcome(tenant, start)
+                    tenant, lambda web: web["metadata"]["generation"] > generation or self._poll_outcome(tenant)
                 )
-            return self._wait_for_outcome(tenant, start)
+            return self._wait_for_outcome(tenant)
 
     @contextmanager
     def _break_release(self, tenant: Tenant, fault: str) -> Iterator[int]:
@@ -82,12 +86,12 @@ class Stories:
             yield healthy["metadata"]["generation"] + 1
         finally:
             restore = [{"op": "replace", "path": "/spec/template", "value": healthy["spec"]["template"]}]
-            path = kinds.DEPLOYMENT.path(tenant.name, WEB)
+            path = kinds.DEPLOYMENT.path(tenant.name, tenant.web)
             self._house.plane.request("PATCH", path, restore, "application/json-patch+json")
 
     @contextmanager
     def _fire(self, name: str, tenant: Tenant) -> Iterator[None]:
-        key, start = (name, tenant.name, WEB), datetime.now(UTC)
+        key, start = (name, tenant.name, tenant.web), datetime.now(UTC)
         self._prometheus.firing.add(key)
         try:
             self._house.post([alert(*key, at=start)], group_key=tenant.name)
@@ -96,18 +100,27 @@ class Stories:
             self._prometheus.firing.discard(key)
             self._house.post([alert(*key, at=start, resolved=True)], group_key=tenant.name)
 
-    def _wait_for_outcome(self, tenant: Tenant, start: datetime) -> Object | None:
+    def _wait_for_outcome(self, tenant: Tenant) -> Object | None:
         deadline = time.monotonic() + _TIMEOUT_SECONDS
         while time.monotonic() < deadline:
             time.sleep(_POLL_SECONDS)
-            if incident := self._find_outcome(tenant, start):
+            if incident := self._poll_outcome(tenant):
                 return incident
         return None
 
-    def _find_outcome(self, tenant: Tenant, start: datetime) -> Object | None:
-        """Return the Incident that finished since ``start``. The selectors keep most responses empty."""
-        path = f"{kinds.INCIDENT.path(tenant.name)}?labelSelector={NOT_ARCHIVED}&fieldSelector={_FINISHED}"
-        for incident in fields.items(self._house.plane.request("GET", path), "items"):
-            if (finished_at := fields.moment(incident, "status", "finishedAt")) and finished_at >= start:
-                return incident
+    def _poll_outcome(self, tenant: Tenant) -> Object | None:
+        """Return the finished Incident, and reject a plan that awaits approval. Most responses are empty."""
+        target = TargetRef.model_validate(kinds.DEPLOYMENT.body(namespace=tenant.name, name=tenant.web))
+        selectors = f"labelSelector={LABEL_TARGET_HASH}={target_hash(target)}&fieldSelector={_NOT_BUSY}"
+        for incident in self._house.plane.request("GET", f"{kinds.INCIDENT.path(tenant.name)}?{selectors}")["items"]:
+            if fields.text(incident, "status", "phase") != Phase.AWAITING_APPROVAL:
+                return dict(incident)
+            self._reject_plan(incident)
         return None
+
+    def _reject_plan(self, incident: Object) -> None:
+        """Decline as on-call would. The operator offers a revert if only the timing links a change to the alert."""
+        digest = fields.text(incident, "status", "plan", "digest")
+        patch = {"spec": {"approval": {"planDigest": digest, "decision": "Reject", "approver": self._user}}}
+        path = kinds.INCIDENT.path(fields.namespace(incident), fields.name(incident))
+        self._house.plane.request("PATCH", path, patch, "application/merge-patch+json")

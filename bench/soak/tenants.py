@@ -23,7 +23,7 @@ from incident_commander.api import kinds
 from incident_commander.ports import Object
 from tests.functional.house import House
 
-WEB, BACKEND = "web", "backend"
+BACKEND = "backend"
 OBSERVED, AUTOMATIC = "prod", "dev"
 """The name prefixes of the namespaces in mode Observe and in mode Auto."""
 STRATEGIC_MERGE = "application/strategic-merge-patch+json"
@@ -33,12 +33,18 @@ _POLL_SECONDS, _ROLLOUT_SECONDS = 1.0, 300.0
 
 @dataclass(slots=True, eq=False)
 class Tenant:
-    """A namespace with the Deployment ``web``. A permanent one also has the larger ``backend``, which it calls."""
+    """A namespace with a web Deployment. A permanent one also has the larger ``backend``, which it calls."""
 
     name: str
     backend_replicas: int = 0
     is_scaled_up: bool = False
     edits: int = 0
+    incidents: int = 0
+
+    @property
+    def web(self) -> str:
+        """The name of the current web Deployment and its Service."""
+        return f"web-{self.incidents}"
 
     @property
     def is_preview(self) -> bool:
@@ -69,10 +75,17 @@ class Tenants:
 
     @contextmanager
     def lend_for_incident(self, prefix: str) -> Iterator[Tenant]:
-        """Yield a namespace with this name prefix, once ``web`` is healthy. Raises TimeoutError."""
+        """Yield a namespace with this name prefix, once its web Deployment is healthy. Raises TimeoutError.
+
+        That Deployment is replaced afterwards. The namespace's next Incident follows within minutes instead of days,
+        and the operator would treat it as a recurrence on the same target.
+        """
         with self._lend(self._for_incidents, lambda tenant: tenant.name.startswith(prefix)) as tenant:
             self.wait_for(tenant, is_rolled_out)
-            yield tenant
+            try:
+                yield tenant
+            finally:
+                self._replace_web(tenant)
 
     def make_change(self, change: Change) -> None:
         """Make one harmless change in the next namespace."""
@@ -87,7 +100,7 @@ class Tenants:
                     request("PATCH", path, {"data": data}, STRATEGIC_MERGE)
                 case Change.SERVICE:
                     labels = {"metadata": {"labels": {"chart": f"web-{serial}"}}}
-                    request("PATCH", kinds.SERVICE.path(namespace, WEB), labels, STRATEGIC_MERGE)
+                    request("PATCH", kinds.SERVICE.path(namespace, tenant.web), labels, STRATEGIC_MERGE)
                 case Change.SCALING:
                     tenant.is_scaled_up = not tenant.is_scaled_up
                     spec = {"spec": {"replicas": tenant.backend_replicas + tenant.is_scaled_up}}
@@ -96,22 +109,22 @@ class Tenants:
                     self.release(tenant, f"app:{serial}")
 
     def release(self, tenant: Tenant, image: str) -> None:
-        """Roll out a template of ``web`` that has never been used."""
+        """Roll out a template of the web Deployment that has never been used."""
         container = {"name": "app", "image": image, "env": [{"name": "BUILD", "value": str(next(self._serials))}]}
         patch = {"spec": {"template": {"spec": {"containers": [container]}}}}
-        self._house.plane.request("PATCH", kinds.DEPLOYMENT.path(tenant.name, WEB), patch, STRATEGIC_MERGE)
+        self._house.plane.request("PATCH", kinds.DEPLOYMENT.path(tenant.name, tenant.web), patch, STRATEGIC_MERGE)
 
     def read_web(self, tenant: Tenant) -> Object:
-        """Return the Deployment ``web``."""
-        deployment: Object = self._house.plane.request("GET", kinds.DEPLOYMENT.path(tenant.name, WEB))
+        """Return the web Deployment."""
+        deployment: Object = self._house.plane.request("GET", kinds.DEPLOYMENT.path(tenant.name, tenant.web))
         return deployment
 
     def wait_for(self, tenant: Tenant, is_reached: Callable[[Object], object]) -> None:
-        """Wait until the Deployment ``web`` is in a state. Raises TimeoutError."""
+        """Wait until the web Deployment is in a state. Raises TimeoutError."""
         deadline = time.monotonic() + _ROLLOUT_SECONDS
         while not is_reached(self.read_web(tenant)):
             if time.monotonic() > deadline:
-                raise TimeoutError(f"Deployment {tenant.name}/{WEB} did not settle within {_ROLLOUT_SECONDS:.0f} s")
+                raise TimeoutError(f"Deployment {tenant.name}/{tenant.web} did not settle in {_ROLLOUT_SECONDS:.0f} s")
             time.sleep(_POLL_SECONDS)
 
     def replace_preview(self) -> None:
@@ -125,6 +138,13 @@ class Tenants:
                 queue.remove(old)
                 queue.append(new)
         self._house.plane.request("DELETE", kinds.NAMESPACE.path(None, old.name))
+
+    def _replace_web(self, tenant: Tenant) -> None:
+        old = tenant.web
+        tenant.incidents += 1
+        for kind, manifest in build_workload(tenant.web, WEB_REPLICAS, BACKEND):
+            self._house.plane.request("POST", kind.path(tenant.name), manifest)
+            self._house.plane.request("DELETE", kind.path(tenant.name, old))
 
     @contextmanager
     def _lend(self, queue: deque[Tenant], is_suitable: Callable[[Tenant], bool]) -> Iterator[Tenant]:
@@ -146,7 +166,7 @@ class Tenants:
         return Tenant(f"{OBSERVED if serial % 2 else AUTOMATIC}-{serial}", backend_replicas)
 
     def _build_objects(self, tenant: Tenant, index: int) -> list[tuple[str, Object]]:
-        objects = build_workload(WEB, WEB_REPLICAS, BACKEND)
+        objects = build_workload(tenant.web, WEB_REPLICAS, BACKEND)
         if not tenant.is_preview:
             objects += build_workload(BACKEND, tenant.backend_replicas, "db", f"node-{index % self._month.nodes}")
         for number in range(_CONFIG_MAPS):
