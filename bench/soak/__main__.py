@@ -118,6 +118,7 @@ def _measure(
         prometheus.asked.clear()
         try:
             ageing.sweep()
+            tenants.delete_retired(ageing.archived_targets)
             result["samples"].append(_take_sample(house, replay, ageing))
         except REQUEST_ERRORS as error:
             report_progress(f"skipped a sample: {error}")

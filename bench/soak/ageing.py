@@ -25,6 +25,7 @@ class Ageing:
         self._plane, self._max_retained = plane, max_retained
         self.sizes: dict[tuple[str, str], int] = {}
         """The JSON bytes of each archived Incident, oldest first."""
+        self.archived_targets: set[tuple[str, str]] = set()
 
     def sweep(self) -> None:
         """Archive the Incidents that are finished and recorded, and delete the oldest above the count limit."""
@@ -38,6 +39,7 @@ class Ageing:
                     path = kinds.INCIDENT.path(change.namespace, change.name)
                     self._plane.request("PATCH", path, patch, "application/merge-patch+json")
                     self.sizes[change.namespace, change.name] = len(json.dumps(incident, separators=(",", ":")))
+                    self.archived_targets.add((change.namespace, fields.text(incident, "spec", "targetRef", "name")))
         namespaces = set(map(fields.name, self._plane.request("GET", kinds.NAMESPACE.path())["items"]))
         self.sizes = {key: size for key, size in self.sizes.items() if key[0] in namespaces}
         for key in list(self.sizes)[: max(0, len(self.sizes) - self._max_retained)]:

@@ -6,8 +6,8 @@ import itertools
 import threading
 import time
 from collections import deque
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Collection, Iterator
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 
 from bench.scale.population import (
@@ -21,6 +21,7 @@ from bench.scale.population import (
 from bench.soak.schedule import WEB_REPLICAS, Change, Month
 from incident_commander.api import kinds
 from incident_commander.ports import Object
+from tests.controlplane.server import ApiError
 from tests.functional.house import House
 
 BACKEND = "backend"
@@ -63,6 +64,7 @@ class Tenants:
         self._for_changes, self._for_incidents = deque(tenants), deque(tenants)
         self._previews = deque(tenant for tenant in tenants if tenant.is_preview)
         self._lent: set[Tenant] = set()
+        self._retired: set[tuple[str, str]] = set()
         self._returned = threading.Condition()
 
     def populate(self) -> None:
@@ -77,7 +79,7 @@ class Tenants:
     def lend_for_incident(self, prefix: str) -> Iterator[Tenant]:
         """Yield a namespace with this name prefix, once its web Deployment is healthy. Raises TimeoutError.
 
-        That Deployment is replaced afterwards. The namespace's next Incident follows within minutes instead of days,
+        That Deployment is retired afterwards. The namespace's next Incident follows within minutes instead of days,
         and the operator would treat it as a recurrence on the same target.
         """
         with self._lend(self._for_incidents, lambda tenant: tenant.name.startswith(prefix)) as tenant:
@@ -139,12 +141,19 @@ class Tenants:
                 queue.append(new)
         self._house.plane.request("DELETE", kinds.NAMESPACE.path(None, old.name))
 
+    def delete_retired(self, archived_targets: Collection[tuple[str, str]]) -> None:
+        """Delete the retired web Deployments among these. Until archiving, the operator measures their recovery."""
+        for key in [key for key in archived_targets if key in self._retired]:
+            self._retired.remove(key)
+            for kind in (kinds.DEPLOYMENT, kinds.SERVICE):
+                with suppress(ApiError):  # Its namespace was deleted.
+                    self._house.plane.request("DELETE", kind.path(*key))
+
     def _replace_web(self, tenant: Tenant) -> None:
-        old = tenant.web
+        self._retired.add((tenant.name, tenant.web))
         tenant.incidents += 1
         for kind, manifest in build_workload(tenant.web, WEB_REPLICAS, BACKEND):
             self._house.plane.request("POST", kind.path(tenant.name), manifest)
-            self._house.plane.request("DELETE", kind.path(tenant.name, old))
 
     @contextmanager
     def _lend(self, queue: deque[Tenant], is_suitable: Callable[[Tenant], bool]) -> Iterator[Tenant]:
