@@ -6,8 +6,8 @@ import itertools
 import threading
 import time
 from collections import deque
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Collection, Iterator
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 
 from bench.scale.population import (
@@ -21,9 +21,10 @@ from bench.scale.population import (
 from bench.soak.schedule import WEB_REPLICAS, Change, Month
 from incident_commander.api import kinds
 from incident_commander.ports import Object
+from tests.controlplane.server import ApiError
 from tests.functional.house import House
 
-WEB, BACKEND = "web", "backend"
+BACKEND = "backend"
 OBSERVED, AUTOMATIC = "prod", "dev"
 """The name prefixes of the namespaces in mode Observe and in mode Auto."""
 STRATEGIC_MERGE = "application/strategic-merge-patch+json"
@@ -33,12 +34,18 @@ _POLL_SECONDS, _ROLLOUT_SECONDS = 1.0, 300.0
 
 @dataclass(slots=True, eq=False)
 class Tenant:
-    """A namespace with the Deployment ``web``. A permanent one also has the larger ``backend``, which it calls."""
+    """A namespace with a web Deployment. A permanent one also has the larger ``backend``, which it calls."""
 
     name: str
     backend_replicas: int = 0
     is_scaled_up: bool = False
     edits: int = 0
+    incidents: int = 0
+
+    @property
+    def web(self) -> str:
+        """The name of the current web Deployment and its Service."""
+        return f"web-{self.incidents}"
 
     @property
     def is_preview(self) -> bool:
@@ -57,6 +64,7 @@ class Tenants:
         self._for_changes, self._for_incidents = deque(tenants), deque(tenants)
         self._previews = deque(tenant for tenant in tenants if tenant.is_preview)
         self._lent: set[Tenant] = set()
+        self._retired: set[tuple[str, str]] = set()
         self._returned = threading.Condition()
 
     def populate(self) -> None:
@@ -69,10 +77,17 @@ class Tenants:
 
     @contextmanager
     def lend_for_incident(self, prefix: str) -> Iterator[Tenant]:
-        """Yield a namespace with this name prefix, once ``web`` is healthy. Raises TimeoutError."""
+        """Yield a namespace with this name prefix, once its web Deployment is healthy. Raises TimeoutError.
+
+        That Deployment is retired afterwards. The namespace's next Incident follows within minutes instead of days,
+        and the operator would treat it as a recurrence on the same target.
+        """
         with self._lend(self._for_incidents, lambda tenant: tenant.name.startswith(prefix)) as tenant:
             self.wait_for(tenant, is_rolled_out)
-            yield tenant
+            try:
+                yield tenant
+            finally:
+                self._replace_web(tenant)
 
     def make_change(self, change: Change) -> None:
         """Make one harmless change in the next namespace."""
@@ -87,7 +102,7 @@ class Tenants:
                     request("PATCH", path, {"data": data}, STRATEGIC_MERGE)
                 case Change.SERVICE:
                     labels = {"metadata": {"labels": {"chart": f"web-{serial}"}}}
-                    request("PATCH", kinds.SERVICE.path(namespace, WEB), labels, STRATEGIC_MERGE)
+                    request("PATCH", kinds.SERVICE.path(namespace, tenant.web), labels, STRATEGIC_MERGE)
                 case Change.SCALING:
                     tenant.is_scaled_up = not tenant.is_scaled_up
                     spec = {"spec": {"replicas": tenant.backend_replicas + tenant.is_scaled_up}}
@@ -96,22 +111,22 @@ class Tenants:
                     self.release(tenant, f"app:{serial}")
 
     def release(self, tenant: Tenant, image: str) -> None:
-        """Roll out a template of ``web`` that has never been used."""
+        """Roll out a template of the web Deployment that has never been used."""
         container = {"name": "app", "image": image, "env": [{"name": "BUILD", "value": str(next(self._serials))}]}
         patch = {"spec": {"template": {"spec": {"containers": [container]}}}}
-        self._house.plane.request("PATCH", kinds.DEPLOYMENT.path(tenant.name, WEB), patch, STRATEGIC_MERGE)
+        self._house.plane.request("PATCH", kinds.DEPLOYMENT.path(tenant.name, tenant.web), patch, STRATEGIC_MERGE)
 
     def read_web(self, tenant: Tenant) -> Object:
-        """Return the Deployment ``web``."""
-        deployment: Object = self._house.plane.request("GET", kinds.DEPLOYMENT.path(tenant.name, WEB))
+        """Return the web Deployment."""
+        deployment: Object = self._house.plane.request("GET", kinds.DEPLOYMENT.path(tenant.name, tenant.web))
         return deployment
 
     def wait_for(self, tenant: Tenant, is_reached: Callable[[Object], object]) -> None:
-        """Wait until the Deployment ``web`` is in a state. Raises TimeoutError."""
+        """Wait until the web Deployment is in a state. Raises TimeoutError."""
         deadline = time.monotonic() + _ROLLOUT_SECONDS
         while not is_reached(self.read_web(tenant)):
             if time.monotonic() > deadline:
-                raise TimeoutError(f"Deployment {tenant.name}/{WEB} did not settle within {_ROLLOUT_SECONDS:.0f} s")
+                raise TimeoutError(f"Deployment {tenant.name}/{tenant.web} did not settle in {_ROLLOUT_SECONDS:.0f} s")
             time.sleep(_POLL_SECONDS)
 
     def replace_preview(self) -> None:
@@ -125,6 +140,20 @@ class Tenants:
                 queue.remove(old)
                 queue.append(new)
         self._house.plane.request("DELETE", kinds.NAMESPACE.path(None, old.name))
+
+    def delete_retired(self, archived_targets: Collection[tuple[str, str]]) -> None:
+        """Delete the retired web Deployments among these. Until archiving, the operator measures their recovery."""
+        for key in [key for key in archived_targets if key in self._retired]:
+            self._retired.remove(key)
+            for kind in (kinds.DEPLOYMENT, kinds.SERVICE):
+                with suppress(ApiError):  # Its namespace was deleted.
+                    self._house.plane.request("DELETE", kind.path(*key))
+
+    def _replace_web(self, tenant: Tenant) -> None:
+        self._retired.add((tenant.name, tenant.web))
+        tenant.incidents += 1
+        for kind, manifest in build_workload(tenant.web, WEB_REPLICAS, BACKEND):
+            self._house.plane.request("POST", kind.path(tenant.name), manifest)
 
     @contextmanager
     def _lend(self, queue: deque[Tenant], is_suitable: Callable[[Tenant], bool]) -> Iterator[Tenant]:
@@ -146,7 +175,7 @@ class Tenants:
         return Tenant(f"{OBSERVED if serial % 2 else AUTOMATIC}-{serial}", backend_replicas)
 
     def _build_objects(self, tenant: Tenant, index: int) -> list[tuple[str, Object]]:
-        objects = build_workload(WEB, WEB_REPLICAS, BACKEND)
+        objects = build_workload(tenant.web, WEB_REPLICAS, BACKEND)
         if not tenant.is_preview:
             objects += build_workload(BACKEND, tenant.backend_replicas, "db", f"node-{index % self._month.nodes}")
         for number in range(_CONFIG_MAPS):
