@@ -20,6 +20,8 @@ _CHECK = "Memory limits"
 _HEADROOM = 1.5
 """The advised limit as a multiple of the estimate, because real pods are larger than the benchmark's."""
 _LIMIT_STEP_MIB = 128
+_FULL_JOURNALS_MIB = 20
+"""The additional memory for reading full change journals, which the benchmark's runs did not reach."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,11 +37,12 @@ class MemoryUse:
 
 
 MEMORY_USE: Mapping[str, MemoryUse] = {
-    "gateway": MemoryUse(102, 0.3),
-    "coordinator": MemoryUse(132, 4.8),
-    "executor": MemoryUse(119, 0.4),
-    "detector": MemoryUse(106, 4.4),
-    **{f"agent-{role}": MemoryUse(159, 3.0 if role in WRITERS else 0.8) for role in Role},
+    "gateway": MemoryUse(103, 0.3),
+    "coordinator": MemoryUse(145 + _FULL_JOURNALS_MIB, 4.8),
+    "executor": MemoryUse(124 + _FULL_JOURNALS_MIB, 0.4),
+    "detector": MemoryUse(110, 4.4),
+    **{f"agent-{role}": MemoryUse(175 + _FULL_JOURNALS_MIB, 0.8) for role in Role if role not in WRITERS},
+    **{f"agent-{role}": MemoryUse(190 + _FULL_JOURNALS_MIB, 3.0) for role in WRITERS},
 }
 """By the name of the Deployment. See "A month of churn" in bench/README.md for the measurements."""
 
