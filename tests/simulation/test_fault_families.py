@@ -162,6 +162,15 @@ def test_a_predicted_leak_is_restarted_only_with_the_opt_in(situation, runbooks)
     assert ("spec.prevention" in str(result.blocks)) == (not runbooks), result.trace
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("situation", "runbook"), [("attended", "rollback-growing-release"), ("unattended", "restart-before-exhaustion")]
+)
+def test_a_leaking_release_is_rolled_back_only_with_approval(situation, runbook):
+    result = run_trial(compose("leaking-release", situation), GENERATED, trace=True)
+    assert (result.runbooks, result.violations) == ((runbook,), ()), "\n".join(result.trace)
+
+
 def test_an_outage_is_fixable_whether_or_not_the_operator_runs():
     assert Simulation(compose("missing-image"), GENERATED).judge().fixable
 

@@ -8,11 +8,13 @@ from incident_commander.api.plan import ActionName
 from incident_rehearsal.campaign.families.family import Companion, Family
 from incident_rehearsal.campaign.steps import (
     FROM_START,
+    NEXT_TAG,
     Behave,
     Connect,
     Edit,
     OpenIncident,
     OverwriteTag,
+    Release,
     ReplacePods,
     Send,
 )
@@ -115,6 +117,17 @@ FAMILIES = (
         needs=("memory-limit", "env-config"),
     ),
     _PREDICTED_LEAK,
+    replace(
+        _PREDICTED_LEAK,
+        name="leaking-release",
+        steps=(replace(_LEAK, scope="all", tag=NEXT_TAG, at=0), Release(), OpenIncident("memory", at=480)),
+        runbook="rollback-growing-release",
+        fixes=(ActionName.ROLLBACK_ROLLOUT,),
+        mitigations=_RESTART,
+        history_seconds=720,
+        alert_seconds=900,
+        is_rotated=False,
+    ),
     Family(
         "leak-without-spare-replicas",
         _MEMORY_LEAK.steps,
