@@ -269,6 +269,9 @@ e2e-explanations: $(STAMP) ## score diagnoses and pages on applications with noi
 e2e-dependencies: $(STAMP) ## score fixes for queue workers, Jobs and calls across namespaces (STOCK_RULES=DIR; ARGS=--help)
 	@$(BIN)/python -m e2e.dependencies $(ARGS)
 
+e2e-prevention: $(STAMP) ## score forecasts and prevention on real exhaustions and healthy look-alikes (ARGS=--help)
+	@$(BIN)/python -m e2e.prevention $(ARGS)
+
 e2e-proposals: $(STAMP) ## score proposed fixes: scripted ones, or your model's (ARGS="--models FILE" or "--assistant COMMAND")
 	@$(BIN)/python -m e2e.reverts --proposals $(ARGS)
 
@@ -375,7 +378,7 @@ release-notes: $(STAMP) ## write release notes from the commits since the last t
 	@$(BIN)/python -m release notes
 
 .PHONY: help help-all venv demo test test-all test-rest lint format bench bench-diagnosis bench-cases bench-ablation e2e e2e-all cluster-up cluster-down lock
-.PHONY: test-request-metrics try try-open try-down e2e-kind e2e-nodes
+.PHONY: test-request-metrics try try-open try-down e2e-kind e2e-nodes e2e-prevention
 .PHONY: test-release test-smoke test-campaign-smoke test-browser-smoke test-simulation test-integration e2e-failed bench-reliability
 .PHONY: console console-packages console-pages console-lint test-browser test-login node browser
 .PHONY: bench-releases bench-recovery e2e-churn e2e-custom-fixes test-jaeger bench-investigation test-log-store test-opensearch test-victoriametrics

@@ -38,7 +38,7 @@ jobs:
   cluster:
     strategy:
       fail-fast: false
-      matrix: {stage: [e2e, e2e-reference-fast]}
+      matrix: {stage: [e2e, e2e-reference-fast, e2e-prevention]}
     runs-on: ubuntu-24.04
     container:
       image: docker.io/library/golang:1.26-bookworm

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import json
 import tempfile
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Sequence
 from pathlib import Path
 
 import yaml
@@ -26,28 +26,38 @@ from tests.ports import free_port
 @contextlib.asynccontextmanager
 async def run_scanner(stage: Stage) -> AsyncIterator[None]:
     """Scan the scenario's namespace while the block runs. The gateway must be a local process."""
+    log = OUT / "logs" / f"scanner-{stage.namespace}.log"
+    gateway, prometheus = stage.operator.gateway, stage.monitoring.prometheus
+    async with prepare_scanner(stage.api, gateway, prometheus, log, [stage.namespace]) as program:
+        await program.start()
+        yield
+
+
+@contextlib.asynccontextmanager
+async def prepare_scanner(
+    api: Api, gateway: str, prometheus: str, log: Path, namespaces: Sequence[str] = ()
+) -> AsyncIterator[Program]:
+    """Yield a scanner that the caller starts, and stop it after the block. By default it scans all namespaces."""
     with tempfile.TemporaryDirectory() as directory:
         folder = Path(directory)
         account = {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "scanner"}}
         (folder / "account.json").write_text(json.dumps(account))
         await run("kubectl", "apply", "--server-side", "-n", OPERATOR_NAMESPACE, "-f", str(folder / "account.json"))
-        identities = await Identities.of_current_cluster(stage.api, folder)
+        identities = await Identities.of_current_cluster(api, folder)
         (folder / "token").write_text(await identities.token(OPERATOR_NAMESPACE, "scanner"))
-        (folder / "config").write_text(json.dumps({"namespaces": [stage.namespace]}))
+        (folder / "config").write_text(json.dumps({"namespaces": list(namespaces)}))
         settings = {
             "KUBECONFIG": await identities.service_account(OPERATOR_NAMESPACE, "scanner"),
-            "PROMETHEUS_URL": stage.monitoring.prometheus,
+            "PROMETHEUS_URL": prometheus,
             "HEALTH_BIND": f"127.0.0.1:{free_port()}",
             "SCANNER_FILE": folder / "config",
-            "SCANNER_GATEWAY_URL": stage.operator.gateway,
+            "SCANNER_GATEWAY_URL": gateway,
             "SCANNER_TOKEN_FILE": folder / "token",
         }
         environment = {PREFIX + name: str(value) for name, value in settings.items()}
-        log = OUT / "logs" / f"scanner-{stage.namespace}.log"
         program = Program("scanner", [str(PROGRAMS / "incident-commander"), "scanner"], environment, log)
-        await program.start()
         try:
-            yield
+            yield program
         finally:
             await program.end()
 

@@ -112,7 +112,7 @@ class Application:
             for namespace in self.list_namespaces()
             for resource in ("deployments", "statefulsets")
             for workload in await self.stack.api.items(f"/apis/apps/v1/namespaces/{namespace}/{resource}")
-            if not _is_rolled_out(workload)
+            if not is_rolled_out(workload)
         ]
 
     async def wait_until_healthy(self) -> None:
@@ -209,6 +209,6 @@ async def list_writes(audit: AuditLog, namespaces: Sequence[str], origin: float)
     return writes
 
 
-def _is_rolled_out(workload: Json) -> bool:
+def is_rolled_out(workload: Json) -> bool:
     counts = {workload["status"].get(key, 0) for key in ("replicas", "readyReplicas", "updatedReplicas")}
     return counts == {workload["spec"]["replicas"]}

@@ -61,9 +61,9 @@ def _load_release(name: str, instructions: str) -> None:
         images.load_from_buildah(name)
 
 
-def load_app_image(folder: Path) -> None:
+def load_app_image(folder: Path, prefix: str = "reference-") -> None:
     """Build the folder's Dockerfile unless the node has its image, and tag it as releases 1 and 2."""
-    repository = f"docker.io/local/reference-{folder.name}"
+    repository = f"docker.io/local/{prefix}{folder.name}"
     if f"{repository}:1" not in images.loaded():
         with tempfile.TemporaryDirectory() as context:
             shutil.copy(HERE / "noise", context)

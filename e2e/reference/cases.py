@@ -151,9 +151,9 @@ def load_cases(root: Path, names: Sequence[str] = (), faults: Path | None = None
     cases = []
     selected = {name for matched in matches.values() for name in matched}
     for name in sorted(selected, key=lambda name: zlib.crc32(name.encode())):
-        fault = _load(paths[name], Fault)
+        fault = load_model(paths[name], Fault)
         folder = root.resolve() / "apps" / fault.app
-        app = _load(folder / "app.yaml", App)
+        app = load_model(folder / "app.yaml", App)
         for path in (folder / "manifests.yaml", *(root / "images" / image / "Dockerfile" for image in app.images)):
             if not path.is_file():
                 raise Failure(f"{path} does not exist, but the application {fault.app} needs it")
@@ -161,10 +161,11 @@ def load_cases(root: Path, names: Sequence[str] = (), faults: Path | None = None
     return cases
 
 
-_M = TypeVar("_M", bound=_Model)
+_M = TypeVar("_M", bound=BaseModel)
 
 
-def _load(path: Path, model: type[_M]) -> _M:
+def load_model(path: Path, model: type[_M]) -> _M:
+    """Read and validate a YAML file. Raises ``Failure`` with the path and each problem."""
     try:
         return model.model_validate(yaml.safe_load(path.read_bytes()))
     except ValidationError as error:

@@ -36,7 +36,9 @@ AUDIT_FOLDER = STATE / "audit"
 PKI_FOLDER = STATE / "pki"
 LOG_FOLDER = STATE / "logs"
 PID_FOLDER = STATE / "pids"
+POD_LOG_FOLDER = STATE / "pod-logs"
 MONITORING_CONFIG = STATE / "monitoring-config"
+PROMETHEUS_CONFIG, PROMETHEUS_DATA = STATE / "prometheus.json", STATE / "prometheus"
 
 # cAdvisor looks for containerd only here; without it container metrics lose their labels.
 CONTAINERD_RUN = Path("/run/containerd")

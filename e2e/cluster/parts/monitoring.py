@@ -25,6 +25,8 @@ from e2e.cluster.parts.layout import (
     MONITORING_CONFIG,
     NODE_ADDRESS,
     PORTS,
+    PROMETHEUS_CONFIG,
+    PROMETHEUS_DATA,
     PROMETHEUS_PORT,
     PROMETHEUS_URL,
     PROXY_METRICS_PORT,
@@ -65,12 +67,11 @@ def use_config(folder: Path | None) -> None:
 
 def start_prometheus(identities: Identities) -> None:
     kubectl("apply", "--server-side", "--filename", str(MANIFESTS / "monitoring.yaml"))
-    config = STATE / "prometheus.json"
-    config.write_text(json.dumps(_prometheus_configuration(identities), indent=1))
+    PROMETHEUS_CONFIG.write_text(json.dumps(_prometheus_configuration(identities), indent=1))
     command = [
         str(module_bin("prometheus") / "prometheus"),
-        f"--config.file={config}",
-        f"--storage.tsdb.path={STATE / 'prometheus'}",
+        f"--config.file={PROMETHEUS_CONFIG}",
+        f"--storage.tsdb.path={PROMETHEUS_DATA}",
         "--storage.tsdb.retention.time=1d",
         f"--web.listen-address=127.0.0.1:{PROMETHEUS_PORT}",
         f"--web.listen-address={NODE_ADDRESS}:{PROMETHEUS_PORT}",

@@ -21,6 +21,7 @@ from e2e.cluster.parts.layout import (
     NODE_ADDRESS,
     NODE_NAME,
     NODE_POD_RANGE,
+    POD_LOG_FOLDER,
     POD_RANGE,
     PROXY_HEALTH_PORT,
     PROXY_METRICS_PORT,
@@ -152,7 +153,7 @@ def _kubelet_configuration(identities: Identities) -> dict[str, object]:
         "resolvConf": "/etc/resolv.conf",
         "serializeImagePulls": False,
         "nodeStatusUpdateFrequency": "5s",
-        "podLogsDir": str(STATE / "pod-logs"),
+        "podLogsDir": str(POD_LOG_FOLDER),
         "volumePluginDir": str(STATE / "volume-plugins"),
         # By default, volume usage is measured only once a minute.
         "volumeStatsAggPeriod": "10s",

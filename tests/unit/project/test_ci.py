@@ -14,7 +14,7 @@ from tests.suites import SUITES
 
 ROOT = Path(__file__).resolve().parents[3]
 COMMON = ["venv", "lint", "lint-workflows", "console-packages", "console-lint", "test"]
-LIVE = ["e2e-reference-fast", "e2e-kind-local", "e2e-nodes"]
+LIVE = ["e2e-reference-fast", "e2e-kind-local", "e2e-prevention", "e2e-nodes"]
 TARGETS = {
     "run": [*COMMON, "test-smoke", "test-campaign-smoke", "test-browser-smoke"],
     "release": [*COMMON, "test-simulation", "test-integration", "test-campaign", "test-browser", *LIVE],
