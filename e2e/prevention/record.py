@@ -56,7 +56,7 @@ class Record:
         for attempt in status.get("execution", {}).get("attempts", []):
             if applied := [step for step in attempt.get("steps", []) if step["outcome"] == "Applied"]:
                 self.actions[f"{incident['metadata']['name']}/{attempt['id']}"] = _join_actions(applied)
-        self.names_release |= _names_release(status)
+        self.names_release |= any("growingRelease" in entry.get("facts", {}) for entry in status.get("hypotheses", []))
 
     def _add_prediction(self, incident: Json) -> None:
         metadata, resource = incident["metadata"], incident["spec"].get("prediction", {}).get("resource", "")
@@ -75,11 +75,6 @@ def find_offer(incident: Json) -> str:
     """Return the digest of the plan that awaits approval, or an empty string."""
     status = incident.get("status", {})
     return str(status.get("plan", {}).get("digest", "")) if status.get("phase") == "AwaitingApproval" else ""
-
-
-def _names_release(status: Json) -> bool:
-    """Return True if the Incident plans a rollback."""
-    return any(step["action"] == "RollbackRollout" for step in status.get("plan", {}).get("steps", []))
 
 
 def _list_crashes(pod: Json) -> Iterator[tuple[str, float]]:

@@ -101,7 +101,8 @@ def test_offers_and_applied_actions_are_recorded():
     record, plan = Record(), {"digest": "sha256:1", "steps": [{"action": "RollbackRollout"}]}
     record.add_incident(build_incident(phase="Voting", plan={"digest": "sha256:0", "steps": [{"action": "Escalate"}]}))
     assert (record.offers, record.names_release) == ({}, False)
-    record.add_incident(build_incident(phase="AwaitingApproval", plan=plan))
+    hypotheses = [{"facts": {"growingRelease": "revision 2 grows"}}]
+    record.add_incident(build_incident(phase="AwaitingApproval", plan=plan, hypotheses=hypotheses))
     attempts = [
         {"id": "1", "steps": [{"action": "RollbackRollout", "outcome": "Refused"}]},
         {"id": "2", "steps": [{"action": "RestartRollout", "outcome": "Applied"}]},
