@@ -1,0 +1,3 @@
+#!/bin/sh
+set -eu
+kubectl --namespace "$NAMESPACE" set env deployment/app APP_VERSION=4.2.0

@@ -1,0 +1,3 @@
+#!/bin/sh
+set -eu
+kubectl --namespace "$NAMESPACE" delete pod redis-0 --wait=false

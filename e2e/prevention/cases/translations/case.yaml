@@ -1,0 +1,9 @@
+title: Language models load on first use
+story: Memory rises by a step whenever a rare language is first requested. All nine models fit in about 80% of the
+  limit.
+software: python
+healthy: true
+workload: deployment/app
+load:
+  path: /v1/translations
+  perSecond: 2

@@ -1,0 +1,3 @@
+#!/bin/sh
+set -eu
+kubectl --namespace "$NAMESPACE" rollout restart deployment/app
