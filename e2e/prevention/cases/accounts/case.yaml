@@ -9,4 +9,4 @@ load:
   perSecond: 2
 resource: JVM heap
 cause: chronic
-exhaustsAfterSeconds: 1000
+exhaustsAfterSeconds: 1020

@@ -9,4 +9,4 @@ load:
   perSecond: 2
 resource: Redis maxmemory
 cause: release
-exhaustsAfterSeconds: 1000
+exhaustsAfterSeconds: 970

@@ -9,4 +9,4 @@ load:
   perSecond: 2
 resource: Node.js heap
 cause: release
-exhaustsAfterSeconds: 1000
+exhaustsAfterSeconds: 1020

@@ -9,4 +9,4 @@ load:
   perSecond: 2
 resource: HikariCP connection pool
 cause: chronic
-exhaustsAfterSeconds: 1000
+exhaustsAfterSeconds: 930

@@ -9,4 +9,4 @@ load:
   perSecond: 2
 resource: container memory
 cause: chronic
-exhaustsAfterSeconds: 1000
+exhaustsAfterSeconds: 980

@@ -122,7 +122,7 @@ spec:
               cpu: 5m
               memory: 16Mi
             limits:
-              memory: 192Mi
+              memory: 256Mi
           readinessProbe:
             tcpSocket:
               port: redis

@@ -9,4 +9,4 @@ load:
   perSecond: 2
 resource: container memory
 cause: release
-exhaustsAfterSeconds: 1000
+exhaustsAfterSeconds: 965

@@ -9,4 +9,4 @@ load:
   perSecond: 2
 resource: file descriptors
 cause: release
-exhaustsAfterSeconds: 1000
+exhaustsAfterSeconds: 1030

@@ -10,4 +10,4 @@ load:
   nextPerSecond: 2
 resource: file descriptors
 cause: chronic
-exhaustsAfterSeconds: 1000
+exhaustsAfterSeconds: 980
