@@ -17,7 +17,7 @@ from e2e.harness.api import Api, Json
 from e2e.harness.audit import AuditLog
 from e2e.harness.cluster import MONITORING, bring_up, take_down, take_possession
 from e2e.harness.identities import Identities
-from e2e.harness.install import install
+from e2e.harness.install import Installation, install
 from e2e.harness.manifests import read
 from e2e.harness.monitoring import Monitoring, of_local_cluster
 from e2e.harness.operator import operator
@@ -78,18 +78,18 @@ async def start_stack(exits: AsyncExitStack, cases: Sequence[Case], out: Path, *
     stack = Stack(api, of_local_cluster(private), AuditLog(cluster.audit_log), say)
     await _configure_prometheus(stack.monitoring)
     exits.callback(_save_prometheus, out / "prometheus")
+    installation = await install(api, private, say)
     await delete_leftovers(api, say)
     await asyncio.to_thread(_load_images, cases)
     if with_operator:
-        await _start_operator(exits, stack, out / "logs")
+        await _start_operator(exits, stack, installation, out / "logs")
     await stack.monitoring.ready(say)
     return stack
 
 
-async def _start_operator(exits: AsyncExitStack, stack: Stack, logs: Path) -> None:
+async def _start_operator(exits: AsyncExitStack, stack: Stack, installation: Installation, logs: Path) -> None:
     api, prometheus, private = stack.api, stack.monitoring.prometheus, stack.monitoring.private
     logs.mkdir()
-    installation = await install(api, private, stack.say)
     await api.apply(read(HERE / "policy.yaml"))
     identities = await Identities.of_current_cluster(api, private)
     stack.people = await people(identities, layout.KUBECONFIG, stack.say)
