@@ -1,10 +1,11 @@
 # Everything that the cases' applications run. ./prepare supplies the PyPI, npm and Maven packages and the Java classes.
 FROM docker.io/library/python:3.11-slim-bookworm
 # policy-rc.d keeps the packages from starting servers. PostgreSQL is only unpacked: installing it would add LLVM and Perl.
+# The build mounts the host's certificates read-only, so the Java keystore cannot be updated.
 RUN printf '#!/bin/sh\nexit 101\n' > /usr/sbin/policy-rc.d && chmod +x /usr/sbin/policy-rc.d \
     && mkdir -p /usr/share/man/man1 \
     && apt-get update \
-    && apt-get install --yes --no-install-recommends --option Dpkg::Options::=--force-unsafe-io \
+    && CACERT_UPDATES=disabled apt-get install --yes --no-install-recommends --option Dpkg::Options::=--force-unsafe-io \
         openjdk-17-jre-headless nodejs redis-server libevent-2.1-7 libsasl2-2 libpq5 libicu72 libxml2 libxslt1.1 tzdata \
     && cd /tmp \
     && apt-get download memcached postgresql-15 prometheus-postgres-exporter prometheus-redis-exporter \
