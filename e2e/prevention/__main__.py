@@ -16,7 +16,7 @@ from e2e.harness.entrypoint import run_suite
 from e2e.harness.manifests import ROOT
 from e2e.harness.waiting import Failure
 from e2e.prevention.case import HERE, load_cases
-from e2e.prevention.report import decide_exit_code, format_check, format_report
+from e2e.prevention.report import decide_exit_code, format_check, format_report, format_scanner_delay
 from e2e.prevention.score import check_case
 from e2e.prevention.stack import Stack, start_stack
 from e2e.prevention.trial import Timing, Trial
@@ -36,7 +36,7 @@ def _parse(arguments: list[str]) -> argparse.Namespace:
     add("--out", type=Path, default=out, metavar="DIR", help="a new folder for results (default: in out/prevention)")
     add("--history", type=float, default=720, metavar="SECONDS", help="life of the first generation (default: 720)")
     add("--watch", type=float, default=1320, metavar="SECONDS", help="life of the second generation (default: 1320)")
-    add("--spacing", type=float, default=4, metavar="SECONDS", help="time between two cases' starts (default: 4)")
+    add("--spacing", type=float, default=5, metavar="SECONDS", help="time between two cases' starts (default: 5)")
     add("--check", action="store_true", help="without the operator: does each case behave as its case.yaml says?")
     return parser.parse_args(arguments)
 
@@ -60,6 +60,8 @@ async def _run(options: argparse.Namespace) -> int:
                 await trial.save()
         results = [(trial.case, trial.record) for trial in trials]
         report = format_check(results) if options.check else format_report(results)
+        if stack.scanner_started_at is not None:
+            report += format_scanner_delay(results, stack.scanner_started_at)
         report += "".join(f"ERROR: {error}\n" for error in stack.errors)
         (out / "report.txt").write_text(report)
     print(f"\n{report}\nDetails: {out}")

@@ -49,6 +49,14 @@ def format_report(results: Results) -> str:
     return "\n".join(_format_table(table) for table in tables if len(table) > 1)
 
 
+def format_scanner_delay(results: Results, scanner_started_at: float) -> str:
+    """Return how long the second generations ran unscanned, which on a busy machine can delay a warning."""
+    delays = [scanner_started_at - record.started_at for _, record in results if record.started_at]
+    if not delays:
+        return ""
+    return f"\nThe scanner started {min(delays):.0f} to {max(delays):.0f} s into the second generations.\n"
+
+
 def format_check(results: Results) -> str:
     """Return what each case did without the operator."""
     rows = [

@@ -7,6 +7,7 @@ import json
 import os
 import shutil
 import tempfile
+import time
 from collections.abc import Sequence
 from contextlib import AsyncExitStack
 from dataclasses import dataclass, field
@@ -44,12 +45,14 @@ class Stack:
     say: Teller
     people: People | None = None
     scanner: Program | None = None
+    scanner_started_at: float | None = None
     programs: list[Program] = field(default_factory=list)
     errors: list[str] = field(default_factory=list)
 
     async def start_scanner(self) -> None:
         if self.scanner is not None:
             await self.scanner.start()
+            self.scanner_started_at = time.time()
             self.programs.append(self.scanner)
             self.say("started the scanner")
 
@@ -115,7 +118,8 @@ async def _configure_prometheus(monitoring: Monitoring) -> None:
         True  # Prometheus's default, with which a dead container's series lingers.
     )
     jobs["pods"]["relabel_configs"] = _build_pod_relabelling()
-    config = {"global": {"scrape_interval": "15s"}, "scrape_configs": [jobs[name] for name in _JOBS]}
+    intervals = {"scrape_interval": "15s", "scrape_timeout": "15s"}  # The kubelet is slow while many pods start.
+    config = {"global": intervals, "scrape_configs": [jobs[name] for name in _JOBS]}
     layout.PROMETHEUS_CONFIG.write_text(json.dumps(config, indent=1))
     await monitoring.reload(MONITORING)
 

@@ -9,7 +9,7 @@ import yaml
 from e2e.harness.waiting import Failure
 from e2e.prevention.case import HERE, Case, Spec, load_cases
 from e2e.prevention.record import Prediction, Record
-from e2e.prevention.report import decide_exit_code, format_check, format_report
+from e2e.prevention.report import decide_exit_code, format_check, format_report, format_scanner_delay
 from e2e.prevention.score import check_case, score
 
 START = 1_800_000_000
@@ -192,6 +192,12 @@ def test_an_invalid_case_is_refused(tmp_path, content, names, message):
         (tmp_path / "one" / name).write_text(yaml.safe_dump(content))
     with pytest.raises(Failure, match=message):
         load_cases(tmp_path, names)
+
+
+def test_the_scanner_delay_ignores_a_case_that_never_started():
+    case = Case("one", LEAK, Path())
+    results = [(case, Record(started_at=started_at)) for started_at in (START, START + 100, 0)]
+    assert "started 30 to 130 s" in format_scanner_delay(results, START + 130)
 
 
 def test_the_suite_has_twelve_cases_of_each_kind():
