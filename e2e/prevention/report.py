@@ -41,7 +41,7 @@ def format_report(results: Results) -> str:
     exhaustion_header = ("Exhaustion", "Cause", "Runs out", "Warned", "Lead", "Forecast", "Prevented", "Changed")
     exhaustion_rows = [_build_exhaustion_row(case, record) for case, record in exhaustions]
     healthy_rows = [_build_healthy_row(case, record) for case, record in healthy]
-    tables = [
+    tables: list[Sequence[Sequence[str]]] = [
         [(*exhaustion_header, "Applied", "Release named", "Notes"), *exhaustion_rows],
         [("Healthy", "Warnings", "Offered", "Changed", "Notes"), *healthy_rows],
         totals,
