@@ -50,6 +50,9 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: apt-get update && apt-get install --yes --no-install-recommends python3-venv
+      - name: Install the tools that build the prevention cases
+        if: matrix.stage == 'e2e-prevention'
+        run: apt-get install --yes --no-install-recommends maven npm openjdk-17-jdk-headless python3-pip
       - run: make test-release STAGE="${{ matrix.stage }}"
       - uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
         if: failure()
