@@ -20,12 +20,22 @@ LEAK, SAWTOOTH = SHOP + 'pod="cart-6d5f7c9b8-x2k4q",container="app"', SHOP + 'po
 PVC, POD, HPA = SHOP + 'persistentvolumeclaim="data-db-0"', SHOP + 'pod="db-0"', SHOP + 'horizontalpodautoscaler="web"'
 DISK, QUOTA = 'instance="node-1",mountpoint="/",fstype="ext4"', SHOP + 'resourcequota="team",resource="pods"'
 SIDECAR = SHOP + 'pod="search-0",container="proxy"'
+READER = SHOP + 'pod="reader-0",container="app"'
+QUEUE, CACHE = (SHOP + f'pod="{name}-0",container="exporter"' for name in ("queue", "cache"))
 NODE, JMX, OTEL = (SHOP + f'pod="{name}-0",container="app"' for name in ("node", "jmx", "otel"))
 # Functions receive the minutes relative to NOW.
 SERIES = [
     ("container_memory_working_set_bytes", LEAK, lambda m: GI * (0.7 + max(m, -20) / 100)),
     ("container_memory_working_set_bytes", SAWTOOTH, lambda m: GI * (0.3 + (m - 2) % 20 / 40)),
     ("container_memory_working_set_bytes", SIDECAR, lambda m: GI * (0.7 + max(m, -20) / 100)),
+    ("container_memory_working_set_bytes", READER, lambda m: GI * (0.7 + max(m, -20) / 100)),
+    ("container_memory_total_active_file_bytes", READER, lambda m: GI * (0.45 + max(m, -20) / 100)),
+    ("container_spec_memory_limit_bytes", READER, GI),
+    ("redis_memory_used_bytes", CACHE, lambda m: GI * (0.9 + max(m, -20) / 100)),
+    ("redis_memory_used_bytes", QUEUE, GI / 4),
+    *(("redis_memory_max_bytes", pod, GI) for pod in (QUEUE, CACHE)),
+    ("redis_instance_info", QUEUE + ',maxmemory_policy="noeviction"', 1),
+    ("redis_instance_info", CACHE + ',maxmemory_policy="allkeys-lru"', 1),
     ("kube_pod_init_container_resource_limits", SIDECAR + ',resource="memory"', GI),
     ("kube_pod_container_resource_limits", LEAK + ',resource="memory"', GI),
     ("container_spec_memory_limit_bytes", SAWTOOTH, GI),
@@ -108,6 +118,8 @@ def test_every_resource_is_forecast(prometheus_url):
         {"cart-6d5f7c9b8-x2k4q/app": 1800, "search-0/proxy": 1800, "data-db-0": 7200, "tls": 86400}, rel=0.1
     )
     levels = {(row["resource"], row["series"]): (row["current"], row["limit"]) for row in forecasts}
+    assert levels["memory", "reader-0/app"] == pytest.approx((GI / 4, GI))
+    assert [series for resource, series in levels if resource == "redis-memory"] == ["queue-0"]
     expected = {
         ("jvm-heap", "search-0/jvm"): (0.2 * GI, 0.5 * GI),
         ("jvm-heap", "jmx-0/app"): (0.1 * GI, 0.4 * GI),

@@ -21,6 +21,8 @@ _MIN_FATAL_RISE = 0.1
 _MAX_SAFE_LEVEL = 0.95
 """Usage also stays level when a resource has run out."""
 _MIN_HOLD_SECONDS, _MIN_HOLD_SHARE = 120.0, 0.25
+_MIN_MISSED_RISE = 0.1
+"""A final plateau also counts if the earlier growth would have added this fraction of the limit during it."""
 _MAX_STEP_SECONDS = 300.0
 """A heap also stays level between two collections, so a level that it passed this soon was not a plateau."""
 _SCRAPE_LAG_SECONDS = 150.0
@@ -36,6 +38,7 @@ class Lifetime:
     limit: float
     has_crashed: bool = False
     is_collected: bool = False
+    has_ended: bool = False
 
     @property
     def start(self) -> float:
@@ -61,10 +64,13 @@ class Lifetime:
         times, peaks = self.points[:, 0], np.maximum.accumulate(self.points[:, 1])
         passed = np.searchsorted(peaks, peaks + LEVEL_TOLERANCE * self.limit, side="right")
         held_seconds = times[passed - 1] - times
-        is_held = held_seconds >= max(_MIN_HOLD_SECONDS, _MIN_HOLD_SHARE * (self.end - self.start))
+        is_held, is_final = held_seconds >= _MIN_HOLD_SHARE * (self.end - self.start), passed == len(times)
         if self.is_collected:
-            is_held &= (passed == len(times)) | (held_seconds > _MAX_STEP_SECONDS)
-        levels = peaks[passed - 1][is_held]
+            is_held &= is_final | (held_seconds > _MAX_STEP_SECONDS)
+        elif self.has_ended and not self.has_crashed:
+            missed_rise = held_seconds * (peaks - peaks[0]) / np.maximum(times - self.start, 1)
+            is_held |= is_final & (missed_rise >= _MIN_MISSED_RISE * self.limit)
+        levels = peaks[passed - 1][is_held & (held_seconds >= _MIN_HOLD_SECONDS)]
         levels = levels[levels < _MAX_SAFE_LEVEL * self.limit]
         return float(levels.max()) if len(levels) else None
 
@@ -119,10 +125,11 @@ class WorkloadHistory:
                 crashed_before[int(nearby.argmax()) + 1] = is_crash
         for first, stop in pairwise([0, *sorted(crashed_before)] if len(rows) else ()):
             points = rows[first:stop, :2]
-            if stop < len(rows) or points[-1, 0] < self._now - _SCRAPE_LAG_SECONDS / 2:
+            has_ended = bool(stop < len(rows) or points[-1, 0] < self._now - _SCRAPE_LAG_SECONDS / 2)
+            if has_ended:
                 points = _trim_repeats(points)
             pod, limit = parts[0].labels.get("pod", ""), float(limits[stop - 1])
-            yield Lifetime(pod, points, limit, crashed_before[stop], parts[0].resource.collected)
+            yield Lifetime(pod, points, limit, crashed_before[stop], parts[0].resource.collected, has_ended)
 
     def _iter_starts(self, labels: Mapping[str, str]) -> Iterator[tuple[float, float, bool]]:
         """Yield the periods in which the container started, and whether that was a restart within the same pod.

@@ -70,7 +70,7 @@ class Precedent(enum.StrEnum):
 
 
 _PRECEDENTS = {
-    Precedent.NONE: "no history to compare with",
+    Precedent.NONE: "no earlier container shows where it ends",
     Precedent.LEVELLED_OFF: "others stayed below {level}",
     Precedent.PASSED: "others stayed below {level}",
     Precedent.CRASHED: "containers crashed at {level}",

@@ -52,6 +52,14 @@ def count_minutes_left(prediction, now):
     return prediction.exhaustion.expected / 60 - now
 
 
+@pytest.mark.parametrize(("end", "status"), [(21, Status.STABLE), (17, Status.WATCH)])
+def test_a_short_plateau_counts_if_the_container_was_replaced_on_it(end, status):
+    def fill_unevenly(age):
+        return fill_cache(age) + age % 0.5
+
+    assert forecast(35, run(OLD, 0, end, fill_unevenly), run(NEW, 25, 40, fill_unevenly)).status is status
+
+
 @pytest.mark.parametrize("curve", [fill_cache, collect_garbage, run_batch])
 @pytest.mark.parametrize("end", [60, 80], ids=["predecessor", "sibling"])
 def test_a_rise_that_ended_before_is_expected_to_end_again(curve, end):
@@ -82,7 +90,7 @@ def test_a_rise_beyond_the_earlier_level_is_a_warning():
 def test_a_first_rise_is_only_watched_while_there_is_time_to_act(other):
     early, late = (forecast(now, other, run(NEW, 60, 140, leak)) for now in (80, 130))
     assert (early.status, late.status) == (Status.WATCH, Status.WARNING)
-    assert early.describe(str) == "steady growth; no history to compare with"
+    assert early.describe(str) == "steady growth; no earlier container shows where it ends"
 
 
 def test_a_rise_after_a_long_steady_period_is_not_a_first_rise():
