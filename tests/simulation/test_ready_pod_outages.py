@@ -15,7 +15,7 @@ from incident_rehearsal.dataplane.traffic import Traffic
 from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
-from tests.unit.diagnosis.test_attribution import monitor_errors_as
+from tests.unit.diagnosis.attribution.test_attribution import monitor_errors_as
 
 
 class Teams:

@@ -16,7 +16,7 @@ from incident_commander.errors import TracesUnavailable
 from incident_commander.evidence.spans import format_otlp
 from incident_commander.settings import Settings
 from tests.unit.diagnosis.builders import NOW, NS
-from tests.unit.diagnosis.test_localise import build_traced, list_origins
+from tests.unit.diagnosis.localise.test_localise import build_traced, list_origins
 from tests.unit.evidence.fakes import FakeCluster
 from tests.unit.evidence.test_traces import collect
 

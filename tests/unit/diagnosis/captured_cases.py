@@ -12,28 +12,28 @@ import tempfile
 from dataclasses import replace
 from pathlib import Path
 
+from e2e.captures.bundles import CAUSES as SCENARIOS
+from e2e.captures.bundles import FIXTURES, unpack
+from e2e.captures.controls import CONTROLS
+from e2e.captures.custom import CUSTOM
+from e2e.captures.disks import DISKS
+from e2e.captures.edits import EDITS
+from e2e.captures.outages import OUTAGES
+from e2e.captures.placement import PLACEMENT
+from e2e.captures.programs import PROGRAMS
+from e2e.captures.refusals import REFUSALS
+from e2e.captures.rollouts import ROLLOUTS
+from e2e.captures.series import SERIES
+from e2e.captures.stores import STORES
+from e2e.captures.targets import TARGETS
+from e2e.captures.two_nodes import TWO_NODES
+from e2e.captures.vertical import VERTICAL
 from incident_agents.diagnosis.analysers import ALL
 from incident_agents.diagnosis.engine import Workup, run_diagnosis
 from incident_agents.diagnosis.finding import Finding
 from incident_commander.api.meta import TargetRef
 from incident_commander.bundles.replay import read_evidence
 from incident_commander.evidence.evidence import Evidence
-from tests.unit.diagnosis.capture import CAUSES as SCENARIOS
-from tests.unit.diagnosis.capture import FIXTURES, unpack
-from tests.unit.diagnosis.capture_controls import CONTROLS
-from tests.unit.diagnosis.capture_custom import CUSTOM
-from tests.unit.diagnosis.capture_disks import DISKS
-from tests.unit.diagnosis.capture_edits import EDITS
-from tests.unit.diagnosis.capture_outages import OUTAGES
-from tests.unit.diagnosis.capture_placement import PLACEMENT
-from tests.unit.diagnosis.capture_programs import PROGRAMS
-from tests.unit.diagnosis.capture_refusals import REFUSALS
-from tests.unit.diagnosis.capture_rollouts import ROLLOUTS
-from tests.unit.diagnosis.capture_series import SERIES
-from tests.unit.diagnosis.capture_stores import STORES
-from tests.unit.diagnosis.capture_targets import TARGETS
-from tests.unit.diagnosis.capture_two_nodes import TWO_NODES
-from tests.unit.diagnosis.capture_vertical import VERTICAL
 from tests.unit.diagnosis.recorded_once import RECORDED
 
 _MADE = (

@@ -6,7 +6,7 @@ from bench.citations import unfounded
 from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api.statement import Citation, CitationKind
 from tests.unit.diagnosis.builders import NOW, incident
-from tests.unit.diagnosis.test_hostile_scenes import broken
+from tests.unit.diagnosis.whole_applications.test_hostile_scenes import broken
 
 WHOLE = broken()
 CITED = [c for h in diagnose(WHOLE, incident(), NOW).hypotheses for c in h.evidence]

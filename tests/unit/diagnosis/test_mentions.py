@@ -7,7 +7,7 @@ import pytest
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import container, crash_looping, log, meta, told
-from tests.unit.diagnosis.custom_resources import resource, says
+from tests.unit.diagnosis.custom_resources.builders import resource, says
 from tests.unit.diagnosis.shop import Shop, shop
 
 NO_ROOM = "insufficient storage resources available"

@@ -27,7 +27,7 @@ from incident_commander.views._summary import summarise
 from incident_commander.views.detail import build_detail
 from tests.unit.cli.stage import Stage, applied, incident, words
 from tests.unit.consensus.council import NOW, WEB
-from tests.unit.diagnosis.test_complaints import PASSED_OVER, said
+from tests.unit.diagnosis.complaints.test_complaints import PASSED_OVER, said
 
 SYMPTOM = "the error ratio rose from 0% to 34% at 13:28Z"
 CRASH = Hypothesis(

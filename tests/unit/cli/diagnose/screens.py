@@ -9,8 +9,8 @@ import contextlib
 import tempfile
 from pathlib import Path
 
+from e2e.captures.bundles import unpack
 from tests.unit.cli.diagnose.test_diagnose import run
-from tests.unit.diagnosis.capture import unpack
 
 SCREENS = Path(__file__).with_name("screens")
 NAMES = ("memory-limit", "missing-config", "pod-quota", "rollout-paused", "scaled-to-zero", "selects-nothing")

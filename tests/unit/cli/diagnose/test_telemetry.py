@@ -17,7 +17,7 @@ from incident_commander.cli.apps import full_app
 from incident_commander.cli.work.session import Connection, Session
 from incident_commander.evidence.spans import format_otlp
 from tests.unit.diagnosis.builders import NS
-from tests.unit.diagnosis.test_localise import END, build_traced
+from tests.unit.diagnosis.localise.test_localise import END, build_traced
 from tests.unit.evidence.fakes import FakeCluster
 
 APPLICATION = build_traced(0, "self time", 1, size=3)

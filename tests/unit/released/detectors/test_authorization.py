@@ -10,7 +10,7 @@ from incident_agents.diagnosis.finding import Finding
 from incident_commander.api.causes import Cause
 from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import ago, log
-from tests.unit.diagnosis.custom_resources import resource
+from tests.unit.diagnosis.custom_resources.builders import resource
 from tests.unit.diagnosis.shop import shop
 from tests.unit.released.detectors.calling import detect
 

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.unit.diagnosis.builders import log
-from tests.unit.diagnosis.custom_resources import resource
+from tests.unit.diagnosis.custom_resources.builders import resource
 from tests.unit.diagnosis.shop import shop
 from tests.unit.released.detectors.calling import detect
 

@@ -12,8 +12,8 @@ from incident_agents.diagnosis.engine import build_case
 from incident_commander.api import kinds
 from incident_commander.compat._detectors.go_threads import Threads, find_excess_threads
 from incident_commander.evidence.kube import pods
+from tests.unit.diagnosis.analysers.performance.test_cpu import throttled
 from tests.unit.diagnosis.builders import NOW, incident, log, node
-from tests.unit.diagnosis.test_cpu import throttled
 
 KLOG = "I0303 11:58:02.130000       1 main.go:63] serving"
 
