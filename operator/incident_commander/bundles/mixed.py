@@ -7,38 +7,15 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-import yaml
-
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
-from incident_commander.bundles._encoding import decode_text
 from incident_commander.bundles.folder import BundleFileError
-from incident_commander.bundles.parsing import MAX_DEPTH, MAX_VALUES, is_too_deep, parse_json
+from incident_commander.bundles.parsing import parse_json, parse_yaml
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
 
 SUFFIXES = (".json", ".yaml", ".yml")
 _YAML_OBJECT = re.compile(rb"^apiVersion: ", re.MULTILINE)
-_MAX_DOCUMENTS = 10_000
-_MASK, _PLAIN_MASK = "***HIDDEN***", "\ue002HIDDEN\ue002"
-"""troubleshoot.sh's redaction mask, which YAML reads as an alias unless quoted, and its substitute during parsing."""
-
-
-class ObjectLoader(yaml.CSafeLoader):
-    """A YAML loader that keeps timestamps and a bare ``=`` as strings, as Kubernetes does."""
-
-
-ObjectLoader.yaml_implicit_resolvers = {
-    first: [(tag, pattern) for tag, pattern in resolvers if not tag.endswith((":timestamp", ":value"))]
-    for first, resolvers in yaml.CSafeLoader.yaml_implicit_resolvers.items()
-}
-
-
-class _MaskedLoader(ObjectLoader):
-    """Restores the redaction masks that were substituted before parsing."""
-
-    def construct_scalar(self, node: Any) -> str:
-        return str(super().construct_scalar(node)).replace(_PLAIN_MASK, _MASK)
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,46 +71,4 @@ def _flatten_lists(documents: list[Any]) -> Iterator[Object]:
 
 def parse_documents(path: str, content: bytes, *, is_json: bool) -> list[Any]:
     """Parse JSON or multi-document YAML within the size limits. Raises ``BundleFileError``."""
-    if is_json:
-        return [parse_json(path, content)]
-    text = decode_text(content)
-    if text.count("\n") + text.count(",") > MAX_VALUES:
-        raise BundleFileError(f"{path}: more than {MAX_VALUES} values")
-    loader = _MaskedLoader if _MASK in text else ObjectLoader
-    text = text.replace(_MASK, _PLAIN_MASK)
-    try:
-        _check_yaml_size(path, text)
-        documents = [document for document in yaml.load_all(text, Loader=loader) if document is not None][
-            :_MAX_DOCUMENTS
-        ]
-    except (yaml.YAMLError, ValueError, OverflowError, RecursionError) as error:
-        mark = getattr(error, "problem_mark", None)
-        where = f"line {mark.line + 1}: " if mark is not None else ""
-        raise BundleFileError(f"{path}: not YAML: {where}{getattr(error, 'problem', None) or error}") from error
-    if is_too_deep(documents):
-        raise BundleFileError(f"{path}: nested deeper than {MAX_DEPTH} levels")
-    return documents
-
-
-def _check_yaml_size(path: str, text: str) -> None:
-    """Raise ``BundleFileError`` if the YAML is too large or too deep once its aliases are expanded."""
-    count, sizes = 0, dict[str | None, int]()
-    opened: list[tuple[str | None, int]] = []
-    for event in yaml.parse(text, Loader=yaml.CSafeLoader):
-        if isinstance(event, yaml.AliasEvent):
-            if event.anchor not in sizes:
-                raise BundleFileError(f"{path}: alias {event.anchor} is undefined or recursive")
-            count += sizes[event.anchor]
-        elif isinstance(event, yaml.CollectionEndEvent):
-            anchor, before = opened.pop()
-            sizes[anchor] = count - before
-        elif isinstance(event, yaml.NodeEvent):
-            count += 1
-            if isinstance(event, yaml.CollectionStartEvent):
-                opened.append((event.anchor, count - 1))
-            else:
-                sizes[event.anchor] = 1
-        if len(opened) > MAX_DEPTH:
-            raise BundleFileError(f"{path}: nested deeper than {MAX_DEPTH} levels")
-        if count > MAX_VALUES:
-            raise BundleFileError(f"{path}: more than {MAX_VALUES} values")
+    return [parse_json(path, content)] if is_json else parse_yaml(path, content)

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import json
 import re
+from dataclasses import replace
 from typing import Any
 
 from incident_commander.api.incident import Alert
 from incident_commander.api.kinds import Kind
 from incident_commander.bundles._encoding import decode_text
 from incident_commander.bundles.folder import BundleFileError
+from incident_commander.evidence._manifests.loader import TYPED_FILE, DocumentError, LimitError, load_documents
 from incident_commander.evidence._manifests.syntax import explain_yaml_error as explain_yaml_error
 from incident_commander.evidence._query_results import parse_result
 from incident_commander.intake._alert_list import read_alerts
@@ -20,6 +22,11 @@ MAX_VALUES = 2_000_000
 
 MAX_DEPTH = 64
 """Nesting of an object, far above what Kubernetes itself stores."""
+
+_MAX_DOCUMENTS = 10_000
+_YAML = replace(TYPED_FILE, max_values=MAX_VALUES, max_depth=MAX_DEPTH)
+_MASK, _PLAIN_MASK = "***HIDDEN***", "\ue002HIDDEN\ue002"
+"""troubleshoot.sh's redaction mask, which YAML reads as an alias unless quoted, and its substitute during parsing."""
 
 
 def parse_json(path: str, content: bytes) -> Any:
@@ -38,6 +45,23 @@ def parse_json(path: str, content: bytes) -> Any:
     if is_too_deep(document):
         raise BundleFileError(f"{path}: nested deeper than {MAX_DEPTH} levels")
     return _replace_surrogates(document) if _SURROGATE.search(text) else document
+
+
+def parse_yaml(path: str, content: bytes) -> list[Any]:
+    """Return the non-empty documents of a YAML file. Raises ``BundleFileError`` if it is invalid or too large."""
+    text = decode_text(content)
+    if text.count("\n") + text.count(",") > MAX_VALUES:
+        raise BundleFileError(f"{path}: more than {MAX_VALUES} values")
+    try:
+        parsed = load_documents(text.replace(_MASK, _PLAIN_MASK), _YAML)
+    except LimitError as error:
+        raise BundleFileError(f"{path}: {error}") from error
+    except DocumentError as error:
+        raise BundleFileError(f"{path}: not YAML: {error}") from error
+    documents = [document for document in parsed if document is not None][:_MAX_DOCUMENTS]
+    if _MASK in text:
+        documents = json.loads(json.dumps(documents, ensure_ascii=False).replace(_PLAIN_MASK, _MASK))
+    return list(_replace_surrogates(documents)) if _SURROGATE.search(text) else documents
 
 
 _SURROGATE = re.compile(r"\\u[dD][89a-fA-F]")

@@ -8,12 +8,12 @@ from functools import cache
 from importlib.resources.abc import Traversable
 from pathlib import Path
 
-import yaml
 from pydantic import ValidationError
 
 from incident_commander.api.plan import ActionName
 from incident_commander.api.runbook import Runbook
 from incident_commander.errors import ConfigurationError, InvalidPayload
+from incident_commander.evidence._manifests.loader import TYPED_FILE, DocumentError, load_documents
 from incident_commander.planning._change_steps import FACT_BY_ACTION
 from incident_commander.planning._symptoms import drop_unknown_cause, iter_match_errors
 from incident_commander.planning.parsed_once import parsed_once
@@ -66,12 +66,10 @@ def load_folder(folder: Traversable) -> list[Runbook]:
 def load_text(text: str, source: str) -> list[Runbook]:
     """Parse the Runbooks in a YAML text with one or more documents. Raises ``InvalidPayload``."""
     try:
-        documents = [d for d in yaml.load_all(text, Loader=yaml.CSafeLoader) if d is not None]
-    except yaml.YAMLError as error:
-        mark = getattr(error, "problem_mark", None)
-        where = f"{source}, line {mark.line + 1}" if mark is not None else source
-        raise InvalidPayload(where, f"not YAML: {getattr(error, 'problem', None) or error}") from error
-    return [parse_runbook(document, source) for document in documents]
+        documents = load_documents(text, TYPED_FILE)
+    except DocumentError as error:
+        raise InvalidPayload(source, f"not YAML: {error}") from error
+    return [parse_runbook(document, source) for document in documents if document is not None]
 
 
 def parse_runbook(document: object, source: str) -> Runbook:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import tomllib
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -9,13 +10,13 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-import yaml
 from pydantic import ValidationError
 
 from incident_commander.api.diagnosis_rule import DiagnosisRule, RuleSource
 from incident_commander.api.kinds import DIAGNOSIS_RULE
 from incident_commander.api.names import DNS_LABEL, DNS_SUBDOMAIN
 from incident_commander.errors import IncidentCommanderError
+from incident_commander.evidence._manifests.loader import TYPED_FILE, DocumentError, load_documents
 from incident_commander.evidence.kube import fields
 from incident_commander.rules._toml_cache import load_packaged_toml
 
@@ -63,7 +64,7 @@ def load_file(path: Path) -> Iterator[Rule | InvalidRule]:
         if path.suffix.lower() == ".toml":
             yield from (_parse_signature(name, entry) for name, entry in tomllib.loads(content.decode()).items())
             return
-        for document in yaml.safe_load_all(content):
+        for document in load_documents(content.decode(json.detect_encoding(content)), TYPED_FILE):
             for body in fields.items(document, "items") or [document]:
                 if _resembles_rule(body):
                     try:
@@ -71,11 +72,9 @@ def load_file(path: Path) -> Iterator[Rule | InvalidRule]:
                         yield parse_resource(body)
                     except InvalidRule as error:
                         yield InvalidRule(f"{fields.name(body)}: {error}")
-    except yaml.MarkedYAMLError as error:
-        location = f"line {error.problem_mark.line + 1}: " if error.problem_mark else ""
-        hint = "; put patterns in single quotes" if "escape" in (error.problem or "") else ""
-        yield InvalidRule(f"{location}invalid YAML: {error.problem}{hint}")
-    except (OSError, ValueError, RecursionError, yaml.YAMLError) as error:
+    except DocumentError as error:
+        yield InvalidRule(f"invalid YAML: {error}")
+    except (OSError, ValueError, RecursionError) as error:
         yield InvalidRule(" ".join(str(error).split()))
 
 

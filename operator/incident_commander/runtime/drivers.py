@@ -7,10 +7,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, Generic, TypeVar
 
-import yaml
-
 from incident_commander.api.names import DNS_LABEL
 from incident_commander.errors import ConfigurationError
+from incident_commander.evidence._manifests.loader import OPTIONS_FILE, DocumentError, load_document
 from incident_commander.ports import Driver, Options
 
 Port = TypeVar("Port")
@@ -33,10 +32,9 @@ class Configured(Generic[Port]):
 def read_yaml(text: str) -> Any:
     """Parse YAML with all scalars as strings, or raise ``ConfigurationError``."""
     try:
-        # Keep scalars as strings: a port stays "587", and a channel named "no" does not become False.
-        return yaml.load(text, Loader=yaml.BaseLoader) or {}  # noqa: S506 - makes text, lists and maps, nothing else
-    except yaml.YAMLError as error:
-        raise ConfigurationError(f"invalid YAML: {' '.join(str(error).split())}") from error
+        return load_document(text, OPTIONS_FILE) or {}
+    except DocumentError as error:
+        raise ConfigurationError(f"invalid YAML: {error}") from error
 
 
 def parse_entries(

@@ -5,12 +5,13 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Annotated, Self
 
-import yaml
 from pydantic import ConfigDict, Field, ValidationError, field_validator, model_validator
 
 from incident_commander.api.meta import Model
 from incident_commander.api.quantity import parse_quantity
+from incident_commander.bundles._encoding import read_text_file
 from incident_commander.errors import ConfigurationError
+from incident_commander.evidence._manifests.loader import TYPED_FILE, DocumentError, load_document
 from incident_commander.forecasting.catalogue import Resource, load_catalogue
 
 _Expression = Annotated[str, Field(min_length=1, max_length=640)]
@@ -75,9 +76,9 @@ class ScannerConfig(Model):
 def load_config(path: Path | None) -> ScannerConfig:
     """Read the file, or return the defaults if there is none. Raises ``ConfigurationError``."""
     try:
-        return ScannerConfig.model_validate((yaml.safe_load(path.read_bytes()) if path else None) or {})
+        return ScannerConfig.model_validate((load_document(read_text_file(path), TYPED_FILE) if path else None) or {})
     except ValidationError as error:
         first = error.errors()[0]
         raise ConfigurationError(f"{path}: {'.'.join(map(str, first['loc'])) or 'scanner'}: {first['msg']}") from error
-    except (OSError, yaml.YAMLError) as error:
+    except (OSError, UnicodeDecodeError, DocumentError) as error:
         raise ConfigurationError(f"cannot read the scanner configuration {path}: {error}") from error

@@ -65,7 +65,7 @@ class TestSeveralFiles:
 
     async def test_a_broken_one_is_not_passed_over(self, tmp_path: Path) -> None:
         (tmp_path / "broken").write_text("a: [")
-        with pytest.raises(ConfigurationError, match=r"broken, line \d is not YAML"):
+        with pytest.raises(ConfigurationError, match=r"broken is not YAML: line \d"):
             await server(f"{config(tmp_path / 'a', 'a', current='a')}:{tmp_path / 'broken'}")
 
 
@@ -132,7 +132,7 @@ async def test_a_file_that_is_missing_is_named(tmp_path: Path, capfd: pytest.Cap
     ("content", "said"),
     [
         ("", "names no current-context. Select one with --context; available: none"),
-        ("a: 1\nb: [\n", r"config, line \d is not YAML: [^\n]*$"),
+        ("a: 1\nb: [\n", r"config is not YAML: line \d, [^\n]*$"),
         ("just a text", "it holds a string instead of clusters"),
         ("[a, b]", "it holds a list instead of clusters"),
         ("5", "it holds 5 instead of clusters"),

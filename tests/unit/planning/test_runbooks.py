@@ -68,7 +68,7 @@ class TestMistakes:
         [
             ("CrashLoop", "CrashLop", r"mine\.yaml: spec\.match\.causes\[0\]: .*CrashLoop"),
             ("RestartRollout", "Reboot", r"spec\.steps\[0\]\.action"),
-            ("actOn: Object", "on: Object", r"spec\.steps\[0\]\.True: unknown field"),
+            ("actOn: Object", "on: Object", r"spec\.steps\[0\]\.true: unknown field"),
             ("actOn: Object", "act: Object", r"spec\.steps\[0\]\.act: unknown field; valid fields: actOn"),
             ("  match:", "  priorities: 5\n  match:", r"spec\.priorities: unknown field"),
             ("{name: r, labels", "{labels", r"metadata\.name: a Runbook needs a name"),
@@ -100,7 +100,7 @@ class TestMistakes:
                 "actOn: Object, parameters: {x: '${object.uid}'}}",
                 r"object has apiVersion, kind, namespace, name",
             ),
-            ("spec:", "spec: [", r"mine\.yaml, line \d+: not YAML"),
+            ("spec:", "spec: [", r"mine\.yaml: not YAML: line \d+"),
         ],
     )
     def test_a_mistake_is_told_with_its_place(self, old: str, new: str, told: str) -> None:

@@ -189,7 +189,7 @@ def test_only_display_code_reads_rule_matches() -> None:
 def test_a_double_quoted_pattern_gets_its_line_and_a_hint(tmp_path: Path) -> None:
     (tmp_path / "rule.yaml").write_text('spec:\n  pattern: "LEDGER-\\d"')
     output = CliRunner().invoke(full_app(), ["rules", "test", str(tmp_path)]).stdout
-    assert "rule.yaml: line 2: " in output
+    assert "rule.yaml: invalid YAML: line 2, " in output
     assert "single quotes" in output
 
 

@@ -12,9 +12,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-import yaml
-
+from incident_commander.bundles._encoding import read_text_file
 from incident_commander.errors import ConfigurationError
+from incident_commander.evidence._manifests.loader import TYPED_FILE, DocumentError, load_document
 
 _SECTIONS = {"clusters": "cluster", "contexts": "context", "users": "user"}
 _PATHS = ("certificate-authority", "client-certificate", "client-key", "tokenFile")
@@ -102,15 +102,12 @@ class Kubeconfig:
 def _load(path: Path) -> Settings | None:
     """Parse a kubeconfig file, or return None if it does not exist."""
     try:
-        content = yaml.load(path.read_text(encoding="utf-8"), Loader=yaml.CSafeLoader)
-    except yaml.YAMLError as error:
-        mark = getattr(error, "problem_mark", None)
-        line = f", line {mark.line + 1}" if mark is not None else ""
-        problem = getattr(error, "problem", None) or error
-        raise ConfigurationError(f"no API server: kubeconfig {path}{line} is not YAML: {problem}") from None
+        content = load_document(read_text_file(path), TYPED_FILE)
+    except DocumentError as error:
+        raise ConfigurationError(f"no API server: kubeconfig {path} is not YAML: {error}") from None
     except FileNotFoundError:
         return None
-    except (OSError, UnicodeDecodeError, RecursionError) as error:
+    except (OSError, UnicodeDecodeError) as error:
         raise ConfigurationError(f"no API server: kubeconfig {path} cannot be read: {error}. {_ADVICE}") from error
     if content is None:
         return {}

@@ -12,8 +12,6 @@ from datetime import datetime
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-import yaml
-
 from incident_commander.adapters.memory import DRIVERS
 from incident_commander.adapters.memory.imports import MAX_IMPORT_BYTES, read
 from incident_commander.adapters.memory.imports.post_mortem import WRITTEN, WRITTEN_BEFORE
@@ -27,6 +25,7 @@ from incident_commander.cli.work.output import print_data
 from incident_commander.cli.work.session import CommandContext, create_console
 from incident_commander.cli.work.span import parse_duration_option
 from incident_commander.errors import ConfigurationError, Forbidden, StoreError
+from incident_commander.evidence._manifests.loader import TYPED_FILE, load_document
 from incident_commander.history.imported import Imported
 from incident_commander.history.record import Record
 from incident_commander.history.records import Records, format_month, months_until, read_records
@@ -84,8 +83,8 @@ def _is_service(path: Path) -> bool:
 
 def _open_service(path: Path) -> PatternStore:
     try:
-        config = yaml.safe_load(read_text_file(path))
-    except (OSError, ValueError, yaml.YAMLError) as error:
+        config = load_document(read_text_file(path), TYPED_FILE)
+    except (OSError, ValueError) as error:
         raise StoreError(f"{path} cannot be read: {' '.join(str(error).split())}") from error
     options = {str(name): str(value) for name, value in config.items()} if isinstance(config, dict) else {}
     driver = DRIVERS.get(options.pop("type", ""))

@@ -7,7 +7,7 @@ import copy
 import json
 import re
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 import yaml
@@ -43,12 +43,28 @@ class Dialect:
     resolve: Callable[[str], scalars.Scalar] = scalars.resolve_scalar
     is_strict: bool = False
     """Whether to refuse what could mislead a reviewer: aliases, tags, repeated keys and keys that are not strings."""
+    keeps_text: bool = False
+    """Whether every scalar is a string, so that a port stays "587" and a channel named "no" does not become False."""
+
+
+TYPED_FILE = Dialect(max_values=500_000, max_depth=64, resolve=scalars.resolve_stored_scalar)
+"""Manifests and configuration files."""
+OPTIONS_FILE = replace(TYPED_FILE, keeps_text=True)
+"""Files of driver options."""
+
+
+def load_document(text: str, dialect: Dialect) -> Any:
+    """Return the only document of a text, or None if it has none. Raises ``DocumentError``."""
+    documents = load_documents(text, dialect)
+    if len(documents) > 1:
+        raise DocumentError(f"expected one document, but found {len(documents)}; remove the --- between them")
+    return documents[0] if documents else None
 
 
 def load_documents(text: str, dialect: Dialect) -> list[Any]:
     """Return the documents of a YAML or JSON stream. An empty document is None. Raises ``DocumentError``."""
     text = text.removeprefix("\ufeff")
-    documents = _Builder(dialect).read_json(text)
+    documents = None if dialect.keeps_text else _Builder(dialect).read_json(text)
     if documents is not None:
         return documents
     if match := yaml.reader.Reader.NON_PRINTABLE.search(text):
@@ -169,6 +185,8 @@ class _Builder:
         return value
 
     def _build_scalar(self, event: Any) -> scalars.Scalar:
+        if self._dialect.keeps_text:
+            return str(event.value)
         if event.tag == f"{_TAG}binary":
             try:
                 return base64.b64decode(event.value).decode(errors="replace")

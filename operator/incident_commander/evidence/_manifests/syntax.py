@@ -61,6 +61,8 @@ def explain_yaml_error(error: yaml.MarkedYAMLError, text: str) -> str:
         return f"a value that starts with {rest[:1]!r} needs quotes"
     if "unhashable key" in str(error.problem) and rest.startswith("{"):
         return "'{{' starts a mapping; quote the value, or render the template first"
+    if "escape" in str(error.problem):
+        return f"{error.problem}; put a value with backslashes in single quotes"
     start = error.context_mark
     return f"{error.problem} {error.context} from line {start.line + 1}" if start else str(error.problem)
 

@@ -14,7 +14,7 @@ import yaml
 from incident_commander.api.kinds import Kind, find_kind
 from incident_commander.bundles import layout
 from incident_commander.bundles._encoding import decode_text
-from incident_commander.bundles.mixed import SUFFIXES, ObjectLoader
+from incident_commander.bundles.mixed import SUFFIXES
 from incident_commander.bundles.parsing import MAX_DEPTH
 from incident_commander.errors import IncidentCommanderError
 from incident_commander.evidence._manifests.syntax import explain_yaml_error
@@ -81,6 +81,16 @@ class Manifest:
 def format_reference(obj: Object) -> str:
     """Return ``Kind namespace/name``, or ``Kind name`` for an object without a namespace."""
     return f"{obj['kind']} {'/'.join(filter(None, (fields.namespace(obj), fields.name(obj))))}".strip()
+
+
+class ObjectLoader(yaml.CSafeLoader):
+    """A YAML loader that keeps timestamps and a bare ``=`` as strings, as Kubernetes does."""
+
+
+ObjectLoader.yaml_implicit_resolvers = {
+    first: [(tag, pattern) for tag, pattern in resolvers if not tag.endswith((":timestamp", ":value"))]
+    for first, resolvers in yaml.CSafeLoader.yaml_implicit_resolvers.items()
+}
 
 
 class _Loader(ObjectLoader):

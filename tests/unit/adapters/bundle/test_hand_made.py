@@ -120,9 +120,9 @@ def test_what_stands_in_the_wrong_place_is_named(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("text", "said"),
     [
-        ("a: &x [*x]\n", "alias x is undefined or recursive"),
+        ("a: &x [*x]\n", "line 1, column 8: the alias has no anchor"),
         ("a0: &a0 [1]\n" + "".join(f"a{n}: &a{n} [{f'*a{n - 1}, ' * 9}]\n" for n in range(1, 9)), "values"),
-        ("a: " + "[" * 100 + "]" * 100, "nested deeper than"),
+        ("a: " + "[" * 100 + "]" * 100, "nested more than 64 levels"),
         ("!!python/object/apply:os.system ['true']", "not YAML"),
     ],
 )

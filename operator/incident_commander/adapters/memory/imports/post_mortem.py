@@ -10,8 +10,6 @@ from datetime import datetime, timedelta
 from pathlib import PurePath
 from typing import Any
 
-import yaml
-
 from incident_commander._lazy import compile_lazily
 from incident_commander.adapters.memory.imports.entry import (
     Unusable,
@@ -25,7 +23,7 @@ from incident_commander.adapters.memory.imports.entry import (
 )
 from incident_commander.api.causes import Cause
 from incident_commander.api.pattern import MAX_LINKS, MAX_PATTERN_NAMES, Pattern, Trial
-from incident_commander.bundles.mixed import ObjectLoader
+from incident_commander.evidence._manifests.loader import TYPED_FILE, DocumentError, load_document
 
 WRITTEN, WRITTEN_BEFORE = "written-", "post-mortem-"
 """The current UID prefix, and the legacy prefix of UIDs derived from title and date."""
@@ -134,9 +132,9 @@ def _split_front_matter(text: str) -> tuple[Mapping[str, Any], str]:
     if match is None:
         return {}, text
     try:
-        front = yaml.load(match[1][:20_000], Loader=ObjectLoader)  # noqa: S506 a SafeLoader
-    except (yaml.YAMLError, RecursionError, ValueError) as error:
-        raise Unusable(f"its front matter is not valid YAML: {' '.join(str(error).split())}") from error
+        front = load_document(match[1][:20_000], TYPED_FILE)
+    except DocumentError as error:
+        raise Unusable(f"its front matter is not valid YAML: {error}") from error
     return (front, text[match.end() :]) if isinstance(front, dict) else ({}, text)
 
 
