@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import importlib.util
+import os.path
 from pathlib import Path
 
 from yarl import URL
 
-from incident_commander.bundles._encoding import read_text_file
+from incident_commander.adapters._secret_files import SecretFileError, read_secret_file
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Options
 
@@ -27,14 +28,12 @@ def read_secret(options: Options, name: str) -> str:
     """Read the secret file named by an option. Raises ``ConfigurationError`` without revealing the content."""
     path = require_option(options, name)
     try:
-        value = read_text_file(Path(path).expanduser()).strip()
-    except (OSError, ValueError, RuntimeError) as error:
+        return read_secret_file(Path(path))
+    except SecretFileError as error:
         # Any other value may be the secret itself, pasted in place of its path.
-        subject = path if path.startswith(("/", ".", "~/")) else "the value must be the path of a file, but"
-        raise ConfigurationError(f"{name}: {subject} cannot be read: {type(error).__name__}") from error
-    if not value or not value.isprintable():
-        raise ConfigurationError(f"{name}: {path} holds {'more than one line' if value else 'nothing'}")
-    return value
+        is_path = path.startswith(("/", ".", "~/")) or os.path.exists(path)
+        subject = path if is_path else "the value must be the path of a file, but"
+        raise ConfigurationError(f"{name}: {subject} {error.problem}") from None
 
 
 def parse_address(text: str, name: str = "url") -> URL:

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import codecs
+import errno
 import io
 import re
 from pathlib import Path
 
+_MAX_FILE_BYTES = 32 * 1024 * 1024
 _BYTE_ORDER_MARKS = (
     (codecs.BOM_UTF8, "utf-8-sig"),
     (codecs.BOM_UTF32_LE, "utf-32"),
@@ -27,7 +29,10 @@ def decode_text(content: bytes) -> str:
 
 def read_text_file(path: Path) -> str:
     """Read a settings or credential file in its detected encoding. Raises ``OSError`` or ``UnicodeDecodeError``."""
-    content = path.read_bytes()
+    with path.open("rb") as file:
+        content = file.read(_MAX_FILE_BYTES + 1)  # A device or a pipe reports no size and may never end.
+    if len(content) > _MAX_FILE_BYTES:
+        raise OSError(errno.EFBIG, f"the file has more than {_MAX_FILE_BYTES} bytes", str(path))
     return io.TextIOWrapper(io.BytesIO(content), detect_encoding(content[:MARK_BYTES])).read()
 
 

@@ -12,10 +12,10 @@ import aiohttp
 import structlog
 from yarl import URL
 
+from incident_commander.adapters._secret_files import read_secret_file
 from incident_commander.adapters._sessions import open_session
 from incident_commander.adapters.destinations.slack import slack_body
 from incident_commander.adapters.destinations.webhook import json_body
-from incident_commander.bundles._encoding import read_text_file
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Telemetry
 from incident_commander.ports.destination import Notice
@@ -122,7 +122,7 @@ class WebhookNotifier:
         try:
             address, headers = _parse_url(self._url()), {"Content-Type": "application/json"}
             if self._token_file is not None:
-                headers["Authorization"] = f"Bearer {read_text_file(self._token_file).strip()}"
+                headers["Authorization"] = f"Bearer {read_secret_file(self._token_file, allow_empty=True)}"
         except (OSError, ValueError, ConfigurationError) as error:
             return f"{type(error).__name__}: {error}", None
         try:

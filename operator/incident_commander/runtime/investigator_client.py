@@ -8,6 +8,7 @@ from decimal import Decimal
 import aiohttp
 import structlog
 
+from incident_commander.adapters._secret_files import read_secret_file
 from incident_commander.adapters._sessions import open_session
 from incident_commander.api.incident import Incident
 from incident_commander.api.investigation import AskRequest, Progress, ToolStep, Transcript
@@ -79,7 +80,7 @@ class RemoteInvestigator:
 
     async def _post(self, request: AskRequest, on_step: OnStep) -> Transcript:
         url, token = (self._settings.investigator_url or "").rstrip("/"), self._settings.investigator_token_file
-        headers = {"Authorization": f"Bearer {token.read_text().strip()}"} if token else {}
+        headers = {"Authorization": f"Bearer {read_secret_file(token)}"} if token else {}
         timeout = aiohttp.ClientTimeout(total=self._settings.investigation_seconds + _COLLECTION_SECONDS, connect=5)
         async with (
             open_session(timeout, headers=headers, read_buffer_bytes=_MAX_LINE_BYTES) as session,

@@ -9,12 +9,12 @@ import aiohttp
 import structlog
 from pydantic import ValidationError
 
+from incident_commander.adapters._secret_files import read_secret_file
 from incident_commander.adapters._sessions import open_session
 from incident_commander.adapters._trust import load_shared_tls
 from incident_commander.adapters.telemetry.predictions import ScannerMetrics
 from incident_commander.api._limit_lookup import LimitLookup, LimitLookupResult
 from incident_commander.api.prediction import PredictedSeries
-from incident_commander.bundles._encoding import read_text_file
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.gateway.health import HealthServer
 from incident_commander.gateway.predictions import LIMITS_PATH, PREDICTIONS_PATH
@@ -90,7 +90,7 @@ async def _post(settings: Settings, path: str, body: object) -> bytes:
     """Return the gateway's response, rereading the token and certificate because they rotate."""
     url, token = (settings.scanner_gateway_url or "").rstrip("/") + path, settings.scanner_token_file
     try:
-        headers = {"Authorization": f"Bearer {read_text_file(token).strip()}"} if token else {}
+        headers = {"Authorization": f"Bearer {read_secret_file(token, allow_empty=True)}"} if token else {}
         async with (
             open_session(_TIMEOUT, tls=load_shared_tls(settings.scanner_ca_file), headers=headers) as session,
             session.post(url, json=body, allow_redirects=False) as response,

@@ -11,12 +11,12 @@ from typing import Any
 from pydantic.alias_generators import to_camel
 from yarl import URL
 
+from incident_commander.adapters._secret_files import read_secret_file
 from incident_commander.adapters.destinations.content import list_commands
 from incident_commander.adapters.destinations.http import Poster, Request
 from incident_commander.adapters.options import parse_address
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.api.meta import format_time
-from incident_commander.bundles._encoding import read_text_file
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Driver, Notice, Options
 
@@ -52,7 +52,7 @@ def check(options: Options) -> None:
     try:
         _load_url(options)
     except (OSError, ValueError) as error:
-        raise ConfigurationError(f"INCIDENT_COMMANDER_NOTIFY_URL_FILE cannot be read: {error}") from error
+        raise ConfigurationError(f"INCIDENT_COMMANDER_NOTIFY_URL_FILE: {error}") from error
 
 
 def json_body(notice: Notice) -> dict[str, Any]:
@@ -74,12 +74,13 @@ def _build_headers(options: Options, key: str) -> dict[str, str]:
     # The key is a string as in RFC 8941 (draft-ietf-httpapi-idempotency-key-header-07).
     headers = {"Content-Type": "application/json", "Idempotency-Key": f'"{key}"'}
     if "tokenFile" in options:
-        headers["Authorization"] = f"Bearer {read_text_file(Path(options['tokenFile'])).strip()}"
+        token = read_secret_file(Path(options["tokenFile"]), allow_empty=True)
+        headers["Authorization"] = f"Bearer {token}"
     return headers
 
 
 def _load_url(options: Options) -> URL:
     """Load the webhook URL. A ``ConfigurationError`` never includes the URL, which may be secret."""
-    text = read_text_file(Path(options["urlFile"])) if "urlFile" in options else options.get("url", "")
+    text = read_secret_file(Path(options["urlFile"])) if "urlFile" in options else options.get("url", "")
     names = "the webhook's address (url or urlFile; INCIDENT_COMMANDER_NOTIFY_URL or …_URL_FILE)"
     return parse_address(text.strip(), names)

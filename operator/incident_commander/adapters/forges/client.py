@@ -11,13 +11,13 @@ from typing import Any
 import aiohttp
 from yarl import URL
 
+from incident_commander.adapters._secret_files import SecretFileError, read_secret_file
 from incident_commander.adapters._sessions import open_session
 from incident_commander.adapters.destinations.http import parse_retry_after
 from incident_commander.adapters.forges._objects import BlobCache
 from incident_commander.adapters.http_body import read_body
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.adapters.tls import ClientTls
-from incident_commander.bundles._encoding import read_text_file
 from incident_commander.errors import ForgeRefused, ForgeUnauthorized, ForgeUnavailable
 from incident_commander.evidence.citing import redact_and_truncate
 from incident_commander.ports import Clock
@@ -56,8 +56,8 @@ class Client:
     def read_credential(self, key: str, *, required: bool = True) -> str:
         """Read a key of the mounted Secret. It is not cached, so rotation needs no restart."""
         try:
-            value = read_text_file(self._credentials / key).strip()
-        except (OSError, ValueError):
+            value = read_secret_file(self._credentials / key, allow_lines=True)
+        except SecretFileError:
             value = ""
         if required and not value:
             raise ForgeUnauthorized("ForgeRefused", f"Secret {self._credentials.name} is missing or has no key {key}")

@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from incident_commander.adapters._secret_files import read_secret_file
 from incident_commander.adapters.tls import ClientTls
 from incident_commander.bundles._encoding import read_text_file
 from incident_commander.errors import ConfigurationError, MetricsUnavailable
@@ -54,7 +55,7 @@ class PrometheusAccess:
         """Return the request headers. Raises ``MetricsUnavailable`` naming the invalid setting."""
         headers = dict(self.headers)
         if self.headers_file is not None:
-            for number, line in enumerate(_read_file("PROMETHEUS_HEADERS_FILE", self.headers_file).splitlines(), 1):
+            for number, line in enumerate(_read_headers_file(self.headers_file).splitlines(), 1):
                 header = _HEADER.fullmatch(line.strip())
                 if header is not None:
                     headers[header["name"]] = header["value"]
@@ -64,7 +65,7 @@ class PrometheusAccess:
                         "as X-Scope-OrgID: team-a"
                     )
         if self.token_file is not None:
-            headers["Authorization"] = f"Bearer {_read_file('PROMETHEUS_TOKEN_FILE', self.token_file).strip()}"
+            headers["Authorization"] = f"Bearer {_read_token(self.token_file)}"
         return headers
 
     def tls(self) -> ClientTls:
@@ -78,8 +79,15 @@ class PrometheusAccess:
             ) from error
 
 
-def _read_file(setting: str, path: Path) -> str:
+def _read_token(path: Path) -> str:
+    try:
+        return read_secret_file(path, allow_empty=True)
+    except OSError as error:
+        raise MetricsUnavailable(f"{PREFIX}PROMETHEUS_TOKEN_FILE: {error}") from error
+
+
+def _read_headers_file(path: Path) -> str:
     try:
         return read_text_file(path)
     except (OSError, UnicodeDecodeError) as error:
-        raise MetricsUnavailable(f"{PREFIX}{setting}: {error}") from error
+        raise MetricsUnavailable(f"{PREFIX}PROMETHEUS_HEADERS_FILE: {error}") from error

@@ -10,8 +10,8 @@ from typing import Annotated
 
 import typer
 
+from incident_commander.adapters._secret_files import SecretFileError, read_secret_file
 from incident_commander.api.names import DNS_LABEL, OPERATOR_NAMESPACE
-from incident_commander.bundles._encoding import read_text_file
 from incident_commander.cli.options import (
     ContextOption,
     KubeconfigOption,
@@ -101,9 +101,9 @@ def examine_cluster(
         if value and not re.fullmatch(pattern, value, re.ASCII):
             raise typer.BadParameter(f"expected {example}", param_hint=option)
     try:
-        token = read_text_file(token_file).strip() if token_file is not None else None
-    except (OSError, UnicodeDecodeError) as error:
-        raise typer.BadParameter(f"{token_file} cannot be read: {error}", param_hint="--token-file") from None
+        token = read_secret_file(token_file, allow_empty=True) if token_file is not None else None
+    except SecretFileError as error:
+        raise typer.BadParameter(str(error), param_hint="--token-file") from None
     options = DoctorOptions(
         namespace, gateway_url, prometheus_url, alertmanager_url, token, access_from_environment(), image, write_values
     )

@@ -11,7 +11,7 @@ from typing import Any, Literal
 
 from yarl import URL
 
-from incident_commander.bundles._encoding import read_text_file
+from incident_commander.adapters._secret_files import SecretFileError, read_secret_file
 from incident_commander.errors import ConfigurationError
 from incident_commander.gateway.rest.models import NAMESPACE_PATTERN
 from incident_commander.gateway.settings import is_loopback
@@ -143,12 +143,9 @@ def is_secure_url(text: str) -> bool:
 def read_secret(name: str, path: Path) -> str:
     """Return the content of the file that a setting names. Raises ``ConfigurationError``."""
     try:
-        secret = read_text_file(path).strip()
-    except (OSError, UnicodeDecodeError) as error:
-        raise build_setting_error(name, f"must name a readable text file: {error}") from None
-    if not secret:
-        raise build_setting_error(name, f"names {path}, which is empty")
-    return secret
+        return read_secret_file(path, allow_lines=True)
+    except SecretFileError as error:
+        raise build_setting_error(name, f"names {path}, which {error.problem}") from None
 
 
 def build_setting_error(name: str, problem: str) -> ConfigurationError:
