@@ -27,6 +27,12 @@ def test_there_is_every_page_and_none_of_what_is_gone() -> None:
     assert find_generated() == set(made())
 
 
+def test_the_index_lists_every_generated_page() -> None:
+    section = (ROOT / "docs" / "index.md").read_text().partition("### Generated tables")[2].partition("\n#")[0]
+    listed = set(re.findall(r"\(reference/([\w-]+\.md)\)", section))
+    assert listed == {file.name for file in find_generated() if file.suffix == ".md"}
+
+
 @pytest.mark.parametrize("crd", CRDS, ids=lambda crd: crd.stem)
 def test_every_field_and_every_rule_of_a_kind_is_explained(crd: Path) -> None:
     schema = yaml.safe_load(crd.read_text())["spec"]["versions"][0]["schema"]["openAPIV3Schema"]
