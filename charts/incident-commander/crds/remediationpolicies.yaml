@@ -439,6 +439,12 @@ spec:
                   type: string
                   enum: [Alerts, Watch]
                   default: Alerts
+                escalateSevereHarm:
+                  description: >-
+                    Makes an Incident Critical when its workload has no ready pod or most of its requests have begun to fail,
+                    so that notification routes for Critical apply. It never allows a change that the original severity would
+                    not.
+                  type: boolean
                 releaseAnalysis:
                   description: >-
                     Whether to judge each rollout and ConfigMap edit from request metrics. Report records the verdict as an

@@ -304,6 +304,10 @@ class RemediationPolicySpec(Model):
     """
     network_policies: NetworkPolicies = NetworkPolicies.UNKNOWN
     detection: Detection = Detection.ALERTS
+    escalate_severe_harm: bool = False
+    """Makes an Incident Critical when its workload has no ready pod or most of its requests have begun to fail, so
+    that notification routes for Critical apply. It never allows a change that the original severity would not.
+    """
     release_analysis: ReleaseAnalysis = ReleaseAnalysis.DISABLED
     release_grace_seconds: Annotated[int, Field(ge=0, le=900)] = 180
     """Seconds after a release during which mode Auto does not roll it back, as long as all old pods still serve.
