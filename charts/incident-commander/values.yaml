@@ -235,6 +235,8 @@ executor:
   replicas: 1
   # -- System namespaces (kube-system, kube-public, kube-node-lease) that the executor may modify, provided a RemediationPolicy also lists them by exact name. Admission denies writes to the other system namespaces regardless of policy. Evictions are allowed everywhere, because node drains need them.
   systemNamespaces: []
+  # -- Grant no permission to write to workloads, not even for the verification agent's dry runs. Fixes are still planned and recommended, so keep every policy in mode Observe.
+  readOnly: false
   # -- Let the executor revert the creation or deletion of a Service, ConfigMap, route or HPA, any change to a NetworkPolicy, ResourceQuota or LimitRange, and the creation of a workload, which it stops. Applies in namespaces labelled `incidentcommander.io/managed=true`. Every such plan needs an approver who could make the same write.
   revertObjects: false
   # -- Keys of labels that a mutating webhook changes or removes when a workload, ConfigMap, Service, route or HPA is updated. Admission otherwise denies such a write, because the executor may not change labels.

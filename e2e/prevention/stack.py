@@ -19,7 +19,6 @@ from e2e.harness.audit import AuditLog
 from e2e.harness.cluster import MONITORING, bring_up, take_down, take_possession
 from e2e.harness.identities import Identities
 from e2e.harness.install import Installation, install
-from e2e.harness.manifests import read
 from e2e.harness.monitoring import Monitoring, of_local_cluster
 from e2e.harness.operator import operator
 from e2e.harness.people import People, people
@@ -28,6 +27,7 @@ from e2e.harness.scanner import prepare_scanner
 from e2e.harness.suite import delete_leftovers
 from e2e.harness.waiting import Failure, Teller
 from e2e.prevention.case import HERE, Case
+from e2e.prevention.policy import build_prevention_policy
 from e2e.reference.builds import load_app_image
 from incident_commander.api.names import OPERATOR_NAMESPACE
 
@@ -93,7 +93,7 @@ async def start_stack(exits: AsyncExitStack, cases: Sequence[Case], out: Path, *
 async def _start_operator(exits: AsyncExitStack, stack: Stack, installation: Installation, logs: Path) -> None:
     api, prometheus, private = stack.api, stack.monitoring.prometheus, stack.monitoring.private
     logs.mkdir()
-    await api.apply(read(HERE / "policy.yaml"))
+    await api.apply([build_prevention_policy()])
     identities = await Identities.of_current_cluster(api, private)
     stack.people = await people(identities, layout.KUBECONFIG, stack.say)
     running = await operator(identities, installation, logs, prometheus)

@@ -10,13 +10,13 @@ from contextlib import AsyncExitStack
 from pathlib import Path
 
 from e2e.harness.entrypoint import run_suite
-from e2e.harness.manifests import ROOT, read
+from e2e.harness.manifests import ROOT
 from e2e.harness.scanner import run_detector
 from e2e.harness.waiting import Failure
 from e2e.recovery.benchmark import Timing, run_benchmark
 from e2e.recovery.churn import load_churn_cases, run_churn
 from e2e.recovery.measurement import Arm
-from e2e.recovery.policy import build_policy
+from e2e.recovery.policy import build_policy, build_release_policy
 from e2e.recovery.traffic.cases import draw_healthy_cases
 from e2e.recovery.traffic.healthy import run_healthy
 from e2e.recovery.traffic.outages import run_outages, select_outages
@@ -31,7 +31,6 @@ _TIMINGS = {
     "healthy": Timing(240, 2.5, 720),
     "outages": Timing(300, 19, 480),
 }
-_RELEASE_POLICY = Path(__file__).parent / "traffic" / "policy.yaml"
 
 
 def main(arguments: list[str]) -> int:
@@ -97,7 +96,7 @@ async def _run(options: argparse.Namespace) -> int:
     print(f"alert rules: {options.rules or 'from the chart; set STOCK_RULES=DIR for stock rules'}", flush=True)
     async with AsyncExitStack() as exits:
         stack = await start_stack(exits, cases, load_rules(options.rules, cases, fast=False), out)
-        (policy,) = [build_policy()] if cases else read(_RELEASE_POLICY)
+        policy = build_policy() if cases else build_release_policy()
         if options.suite == "outages":  # The report and the undo must not come from a shortened verification.
             del policy["spec"]["verification"]
         if is_churn := options.suite == "churn":

@@ -1,17 +1,17 @@
-"""The policy that enables detection on the reference stack."""
+"""The policies that enable detection on the reference stack."""
 
 from __future__ import annotations
 
 from e2e.harness.api import Json
-from e2e.harness.manifests import read
-from e2e.reference.cases import HERE
+from e2e.harness.presets import ALERTS_ONLY, build_suite_policy
+from e2e.reference.policy import build_reference_policy
 
 DETECTED_PREFIX = "shop"
 
 
 def build_policy() -> Json:
     """Return the reference policy with detection, for the namespaces that start with ``DETECTED_PREFIX``."""
-    (policy,) = read(HERE / "policy.yaml")
+    policy = build_reference_policy()
     policy["metadata"]["name"] = "detection"
     policy["spec"] |= {
         "detection": "Watch",
@@ -20,3 +20,14 @@ def build_policy() -> Json:
         "limits": {"maxPerHour": 100},
     }
     return policy
+
+
+def build_release_policy() -> Json:
+    """Return a policy that rolls back on release analysis alone, with a short verification."""
+    overrides = {
+        "releaseAnalysis": "Enabled",
+        "actions": ["RollbackRollout"],
+        "limits": {"maxPerHour": 100, "maxConcurrent": 12},
+        "verification": {"windowSeconds": 120},
+    }
+    return build_suite_policy("release-analysis", [f"{DETECTED_PREFIX}-*"], ALERTS_ONLY | overrides)

@@ -20,7 +20,7 @@ from e2e.harness.audit import AuditLog
 from e2e.harness.cluster import bring_up, take_down, take_possession
 from e2e.harness.identities import Identities
 from e2e.harness.install import install, list_opt_ins, render_opt_ins
-from e2e.harness.manifests import ROOT, read
+from e2e.harness.manifests import ROOT
 from e2e.harness.monitoring import Monitoring
 from e2e.harness.operator import Processes, operator
 from e2e.harness.people import grant_reporter
@@ -30,7 +30,8 @@ from e2e.harness.scanner import run_detector
 from e2e.harness.suite import build_namespace, delete_leftovers
 from e2e.harness.waiting import Failure, Teller, meanwhile
 from e2e.reference import builds, monitoring, volumes
-from e2e.reference.cases import HERE, Case
+from e2e.reference.cases import Case
+from e2e.reference.policy import build_reference_policy
 from e2e.reference.relay import Relay
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.runtime.investigator import AUDIENCE
@@ -106,7 +107,7 @@ async def start_stack(
     )
     await delete_leftovers(api, say)
     await exits.enter_async_context(meanwhile(volumes.provision(api)))
-    (policy,) = read(HERE / "policy.yaml")
+    policy = build_reference_policy()
     if window_seconds is not None:
         policy["spec"].setdefault("verification", {})["windowSeconds"] = window_seconds
     await api.apply([policy])

@@ -15,12 +15,13 @@ from pydantic import TypeAdapter
 from e2e.cluster.parts import layout
 from e2e.harness.commands import run
 from e2e.harness.entrypoint import run_suite
-from e2e.harness.manifests import ROOT, read
+from e2e.harness.manifests import ROOT
 from e2e.harness.operator import PROGRAMS
 from e2e.harness.waiting import Failure
 from e2e.reference.application import Application
 from e2e.reference.cases import HERE, Case, load_cases
 from e2e.reference.monitoring import load_rules
+from e2e.reference.policy import build_reference_policy
 from e2e.reference.stack import start_stack
 from e2e.reverts.models import Assistant, Investigator
 from e2e.reverts.proposing import Proposer, ScriptedProposer
@@ -93,7 +94,7 @@ async def _run(cases: Sequence[Case], responder: Responder, options: argparse.Na
         stack = await start_stack(
             exits, cases, rules, options.out / "stack", models=responder.models, prometheus_cpu="500m"
         )
-        (policy,) = read(HERE / "policy.yaml")
+        policy = build_reference_policy()
         policy["spec"]["restoreLastWorkingState"] = True
         policy["spec"]["limits"] = {"maxPerHour": 1000, "maxPerNamespacePerHour": 10}  # Cases share no budget.
         await responder.prepare(stack, policy["spec"])

@@ -105,7 +105,6 @@ class Proposer(Responder):
 
     async def prepare(self, stack: Stack, policy: Json) -> None:
         self.users = await people(stack.identities, layout.KUBECONFIG, stack.say)
-        policy["actions"].append("PatchObject")
         policy["limits"] |= {"maxAttempts": 3, "maxConcurrent": 100}
         policy["verification"] = {"windowSeconds": _WINDOW_SECONDS}
 

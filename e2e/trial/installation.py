@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -14,7 +15,9 @@ from e2e.harness.manifests import ROOT, read
 from e2e.harness.suite import delete_leftovers
 from e2e.harness.waiting import Failure, NotYet, Teller, wait_for
 from e2e.trial import images
+from incident_commander.api._presets import Preset, build_policy, list_chart_settings
 from incident_commander.api.names import GROUP, OPERATOR_NAMESPACE
+from incident_commander.api.plan import ActionName
 
 SHOP, MONITORING_NAMESPACE = "shop", "monitoring"
 LABEL = "incidentcommander.io/trial"
@@ -54,6 +57,39 @@ def build_monitoring() -> list[Json]:
     return [*exporter, config, *read_manifest("monitoring")]
 
 
+def list_settings() -> list[str]:
+    """Return the chart values of the preset ``auto`` and then the trial's own, for Helm's ``--set``."""
+    preset: Json = {setting.path: setting.value for setting in list_chart_settings(Preset.AUTO, ActionName)}
+    preset |= {f"actions.{action}": is_enabled for action, is_enabled in preset.pop("actions").items()}
+    # The first outage is left to an alert rule, so that the tutorial shows both ways to open an Incident.
+    preset |= {"detector.releaseAnalysis": False, "detector.changeAnalysis": False}
+    repository, _, tag = images.OPERATOR.rpartition(":")
+    return [
+        *(f"{path}={json.dumps(value)}" for path, value in preset.items()),
+        f"image.repository={repository}",
+        f"image.tag={tag}",
+        "gateway.replicas=1",
+        "console.enabled=true",
+        f"notifications.alertmanagerUrl=http://alertmanager.{MONITORING_NAMESPACE}:9093",
+        "grafanaDashboard.enabled=true",
+        f"grafanaDashboard.namespace={MONITORING_NAMESPACE}",
+    ]
+
+
+def build_shop_policy() -> Json:
+    """Return the policy of the preset ``auto``, limited to rollbacks and with shorter waits."""
+    policy = build_policy(Preset.AUTO, SHOP, [SHOP])
+    policy["spec"] |= {
+        "actions": ["RollbackRollout"],
+        "releaseAnalysis": "Disabled",
+        "workers": {"detection": False},
+        "releaseGraceSeconds": 0,
+        "limits": {"cooldownSeconds": 0, "maxPerHour": 100},
+        "verification": {"windowSeconds": 90, "settleSeconds": 15, "pollSeconds": 5},
+    }
+    return policy
+
+
 async def require_no_conflicts(api: Api) -> None:
     """Raise ``Failure`` if the trial would overwrite anything that it did not create."""
     ownership = await _read_ownership(api)
@@ -80,23 +116,12 @@ async def install_shop(api: Api, say: Teller) -> None:
 async def install_operator(api: Api, say: Teller) -> None:
     """Install the chart and the shop's policy."""
     await deploy(api, read_manifest("operator"), say)
-    repository, _, tag = images.OPERATOR.rpartition(":")
-    settings = (
-        f"image.repository={repository}",
-        f"image.tag={tag}",
-        "gateway.replicas=1",
-        "console.enabled=true",
-        "detector.enabled=true",
-        f"notifications.alertmanagerUrl=http://alertmanager.{MONITORING_NAMESPACE}:9093",
-        "grafanaDashboard.enabled=true",
-        f"grafanaDashboard.namespace={MONITORING_NAMESPACE}",
-    )
     try:
-        await chart.install(say, settings=settings)
+        await chart.install(say, settings=list_settings())
     except Failure as error:
         pods = await run("kubectl", "get", "pods", f"--namespace={OPERATOR_NAMESPACE}", check=False)
         raise Failure(f"{error}\n{pods.said}") from error
-    await deploy(api, read_manifest("policy"), say)
+    await deploy(api, [build_shop_policy()], say)
 
 
 async def is_installed(api: Api) -> bool:

@@ -28,12 +28,14 @@ SLOW = Behave({"ready_after": 150.0}, scope="starting")
 
 
 class Shop:
-    def __init__(self, *traits, kind="Deployment", rules=False, mode=Mode.AUTO, policies=()):
+    def __init__(self, *traits, kind="Deployment", rules=False, mode=Mode.AUTO, policies=(), policy=None):
         services = [ServiceSpec("shop", "web", kind, traits=traits), ServiceSpec("shop", "db", replicas=1)]
         self.site = Site(1, services, (), () if rules else [rule.alert for rule in STOCK_RULES], stock_monitoring=True)
-        policy = build_policy(mode, detection="Watch", release_grace_seconds=0, verification={"windowSeconds": 120})
+        default = build_policy(mode, detection="Watch", release_grace_seconds=0, verification={"windowSeconds": 120})
         self.world, self.web = self.site.world, self.site.workloads["shop/web"]
-        self.system = RehearsedSystem(self.world, policies=[policy, *policies], destinations={"pager": Pager()})
+        self.system = RehearsedSystem(
+            self.world, policies=[policy or default, *policies], destinations={"pager": Pager()}
+        )
 
     async def inject(self, steps, seconds):
         await self.wait(660 - self.world.clock.elapsed())

@@ -87,6 +87,13 @@ Rejects invalid combinations of values that values.schema.json accepts individua
 {{- fail (printf "gitOps.repositories[%d].commitMessage has %s; the only placeholders are {title} and {incident}" $index (first .)) -}}
 {{- end -}}
 {{- end -}}
+{{- if .Values.executor.readOnly -}}
+{{- range $name, $value := dict "executor.revertObjects" .Values.executor.revertObjects "customResourceFields" .Values.customResourceFields "gitOps.repositories" (.Values.gitOps).repositories -}}
+{{- if $value -}}
+{{- fail (printf "%s grants write permissions, which executor.readOnly forbids; unset one of them" $name) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
 {{- if and (.Values.memory).store (.Values.memory).volumeClaim -}}
 {{- fail "memory.store and memory.volumeClaim are both set; choose one" -}}
 {{- end -}}

@@ -21,7 +21,7 @@ SECTIONS = {
     "Releases and GitOps": ("release", "proposal", "pauses"),
     "Review and audit": ("report", "feedback", "scorecard", "verify", "audit", "memory"),
     "Set up and test": (
-        *("demo", "docs", "doctor", "check-model", "rehearse", "rules", "runbook"),
+        *("demo", "docs", "doctor", "policy", "check-model", "rehearse", "rules", "runbook"),
         *("notify", "crds", "keys", "keygen"),
     ),
     "Server processes": (

@@ -13,6 +13,7 @@ from incident_commander.cli._propose import command as propose
 from incident_commander.cli._revert import command as revert
 from incident_commander.cli.commands import (
     _docs,
+    _policy,
     _release,
     _runbook,
     _stop,
@@ -53,6 +54,7 @@ Exit codes:
 
 _USER_COMMANDS = (
     doctor.app,
+    _policy.app,
     diagnose.app,
     investigate.app,
     check_model.app,

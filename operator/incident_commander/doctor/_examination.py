@@ -46,7 +46,7 @@ async def examine_cluster(
     if not facts.installed:
         wanted = replace(wanted, prometheus_url=wanted.prometheus_url or wanted.environment_prometheus_url)
         stack = await discover_stack(cluster, web, wanted)
-        setup = build_setup(stack, facts.get_operator_namespace(), wanted.image)
+        setup = build_setup(stack, facts.get_operator_namespace(), wanted.image, wanted.preset)
         facts = replace(facts, cluster_labels=stack.cluster_labels)
         if stack.prometheus is not None and not wanted.prometheus_url:
             wanted = replace(wanted, prometheus_url=stack.prometheus.url, access=None)

@@ -10,6 +10,7 @@ from typing import Any, TypeVar
 from incident_commander.adapters.kubernetes.service_proxy import NO_SELECTOR
 from incident_commander.adapters.prometheus.access import PrometheusAccess
 from incident_commander.api import kinds
+from incident_commander.api._presets import Preset
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.doctor.facts import Facts, Unread
 from incident_commander.errors import ClusterError, IncidentCommanderError
@@ -36,6 +37,7 @@ class DoctorOptions:
     """The namespace to preview; empty for none. With None, it may turn out to be ``namespace``."""
     environment_prometheus_url: str | None = None
     """Applies only before installation, so that it cannot hide a missing or wrong URL in the operator."""
+    preset: Preset | None = None
 
 
 async def read(call: Callable[[], Awaitable[_Result]]) -> _Result | Unread:

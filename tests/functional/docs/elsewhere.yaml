@@ -6,6 +6,8 @@ README.md:
   "make venv":
     runs: tests/chart/test_doctor_values.py
     reason: pushing needs a registry; e2e/lifecycle builds and installs the image
+  ".venv/bin/incident-commander list -n shop":
+    runs: tests/functional/docs/test_modes.py
 charts/incident-commander/README.md:
   "helm install incident-commander charts/incident-commander --namespace incident-commander --create-namespace \\":
     runs: e2e/lifecycle/installation.py
@@ -120,8 +122,8 @@ docs/paged.md:
   "kubectl incident close web-e728c9284a -n shop --reason \"rolled back to 1.0\"":
     runs: tests/unit/cli/test_claiming.py
 docs/policies.md:
-  "kubectl apply -f policy.yaml":
-    runs: tests/functional/docs/test_modes.py
+  "incident-commander policy --preset approve -n shop > policy.yaml":
+    runs: tests/unit/cli/test_policy.py
   "incident-commander rehearse --policies policy.yaml --workloads shop.yaml -n shop --opt-in --seeds 0..9 --report out/":
     runs: tests/unit/cli/test_rehearse.py
   "incident-commander scorecard -n shop":

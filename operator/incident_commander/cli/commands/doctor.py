@@ -10,6 +10,7 @@ from typing import Annotated
 
 import typer
 
+from incident_commander.api._presets import Preset
 from incident_commander.api.names import DNS_LABEL, OPERATOR_NAMESPACE
 from incident_commander.bundles._encoding import read_text_file
 from incident_commander.cli.options import (
@@ -33,7 +34,7 @@ _URL = (
 
 @command(
     app,
-    "incident-commander doctor --image REGISTRY/incident-commander:0.1.0 --write-values values.yaml",
+    "incident-commander doctor --image REGISTRY/incident-commander:0.1.0 --preset approve --write-values values.yaml",
     "incident-commander doctor -n shop",
     "incident-commander doctor --prometheus-url http://prometheus.monitoring.svc:9090",
     "incident-commander doctor --token-file alertmanager.token -o json",
@@ -66,11 +67,16 @@ def examine_cluster(
     operator_namespace: Annotated[
         str, typer.Option(help="Namespace of the operator, if -n is ambiguous.", show_default=False)
     ] = "",
+    preset: Annotated[
+        Preset | None,
+        typer.Option(help="Add the recommended chart values for this level of autonomy.", show_default=False),
+    ] = None,
 ) -> None:
     """Check a cluster before or after installation.
 
     Before installation, finds Prometheus, Alertmanager, Grafana and Argo CD or Flux, and prints chart values and the
-    helm install command. INCIDENT_COMMANDER_PROMETHEUS_URL is then the default for --prometheus-url.
+    helm install command. INCIDENT_COMMANDER_PROMETHEUS_URL is then the default for --prometheus-url. --preset adds
+    detection and forecasts. With observe, the values grant no permission to write to workloads.
 
     With -n and an application's namespace, shows each workload's policy, its alerts and what would block a fix. With
     git write-back, also shows the last check of the token and push rules, and what can be edited and paused.
@@ -107,7 +113,7 @@ def examine_cluster(
     options = DoctorOptions(
         namespace, gateway_url, prometheus_url, alertmanager_url, token, access_from_environment(), image, write_values
     )
-    options = replace(options, environment_prometheus_url=environment_url)
+    options = replace(options, environment_prometheus_url=environment_url, preset=preset)
     if operator_namespace:
         previewed = "" if namespace in (OPERATOR_NAMESPACE, operator_namespace) else namespace
         options = replace(options, namespace=operator_namespace, workload_namespace=previewed)

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import yaml
 from rich.console import Console
 
+from incident_commander.cli.render._commented_yaml import format_yaml
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import CommandError
 from incident_commander.doctor._setup.values import Setup
@@ -14,20 +14,9 @@ from incident_commander.doctor._setup.values import Setup
 DEFAULT_VALUES_FILE = "values.yaml"
 
 
-class _Dumper(yaml.SafeDumper):
-    """Quotes the strings that Helm, unlike PyYAML, reads as numbers or booleans, such as the tag ``1234e56``."""
-
-    def represent_str(self, data: str) -> yaml.ScalarNode:
-        is_plain = len(data) > 1 and data[0].isalpha()
-        return self.represent_scalar("tag:yaml.org,2002:str", data, None if is_plain else '"')
-
-
-_Dumper.add_representer(str, _Dumper.represent_str)
-
-
 def format_values(setup: Setup) -> str:
     """Return the values file, in ASCII."""
-    return yaml.dump(setup.values, Dumper=_Dumper, sort_keys=False)
+    return format_yaml(setup.values, setup.comments)
 
 
 def write_values(setup: Setup | None, path: Path) -> None:
@@ -56,3 +45,6 @@ def print_setup(console: Console, setup: Setup, command: str, written: Path | No
     console.print(format_values(setup), soft_wrap=True)
     console.print("# Install. No workload is changed until a policy allows it.", style="bold")
     console.print(styled(command), soft_wrap=True)
+    if setup.preset is not None:
+        console.print("# Then print the matching policy, and apply it.", style="bold")
+        console.print(f"incident-commander policy --preset {setup.preset} -n NAMESPACE", soft_wrap=True)

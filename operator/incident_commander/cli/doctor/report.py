@@ -20,7 +20,7 @@ from incident_commander.cli.doctor._preview import PreviewPrinter
 from incident_commander.cli.doctor._setup import DEFAULT_VALUES_FILE, print_setup, write_values
 from incident_commander.cli.options import Output, PageOutput
 from incident_commander.cli.render.text import styled
-from incident_commander.cli.work.failure import ExitCode
+from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.output import print_data
 from incident_commander.cli.work.session import Session, create_console, fail
 from incident_commander.doctor import cluster_checks, install_checks, monitoring_checks
@@ -96,6 +96,9 @@ def run_doctor(
             result = asyncio.run(_examine(kubeconfig, context, wanted, session.now))
         if wanted.values_file is not None:
             write_values(result.setup, wanted.values_file)
+        if wanted.preset is not None and result.setup is None:
+            advice = "change its values as described under Presets in docs/install.md"
+            raise CommandError("use --preset", "the operator is already installed", advice)
     except IncidentCommanderError as error:
         return fail(error, "examine the cluster", session.program)
     facts, setup, console = result.facts, result.setup, create_console()
@@ -115,7 +118,7 @@ def run_doctor(
             print_workload_checks(console, write_back, now, wide=output is PageOutput.WIDE)
         if preview:
             PreviewPrinter(console, preview, wide=output is PageOutput.WIDE).print()
-        if setup and (wanted.values_file or wanted.image or not preview):
+        if setup and (wanted.values_file or wanted.image or wanted.preset or not preview):
             print_setup(console, setup, command, wanted.values_file)
     else:
         shown = [

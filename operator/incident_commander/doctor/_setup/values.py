@@ -10,6 +10,8 @@ from ipaddress import ip_network
 from typing import Any
 
 from incident_commander.api import kinds
+from incident_commander.api._presets import Preset, list_chart_settings, set_path
+from incident_commander.api.plan import ActionName
 from incident_commander.doctor._setup.discovery import GRAFANA_KIND, VM_AGENT_KIND, VM_ALERT_KIND, Stack
 from incident_commander.doctor._setup.endpoints import Endpoint, list_containers, runs_binary
 from incident_commander.doctor.finding import Finding, skipped, warn
@@ -36,14 +38,13 @@ class Setup:
     values: dict[str, Any] = field(default_factory=dict)
     components: dict[str, str] = field(default_factory=dict)
     findings: list[Finding] = field(default_factory=list)
+    preset: Preset | None = None
+    comments: dict[str, str] = field(default_factory=dict)
+    """The comments for the values file, by dotted path."""
 
     def set_value(self, path: str, value: object) -> None:
         """Set a chart value by its dotted path."""
-        *parents, key = path.split(".")
-        values = self.values
-        for parent in parents:
-            values = values.setdefault(parent, {})
-        values[key] = value
+        set_path(self.values, path, value)
 
     def format_command(self, values_file: str, kubeconfig: str | None, context: str | None) -> str:
         """Return the command that installs the chart in the examined cluster."""
@@ -55,9 +56,9 @@ class Setup:
         return shlex.join(words)
 
 
-def build_setup(stack: Stack, namespace: Object, image: str = "") -> Setup:
-    """Return the values for installing into ``namespace``. None of them enables remediation."""
-    setup = Setup(fields.name(namespace), findings=[*stack.findings])
+def build_setup(stack: Stack, namespace: Object, image: str = "", preset: Preset | None = None) -> Setup:
+    """Return the values for installing into ``namespace``. Remediation also needs a policy."""
+    setup = Setup(fields.name(namespace), findings=[*stack.findings], preset=preset)
     if image:
         repository, tag = split_image(image)
         parts = {"repository": repository, "tag": tag, "digest": image.partition("@")[2]}
@@ -79,7 +80,27 @@ def build_setup(stack: Stack, namespace: Object, image: str = "") -> Setup:
     _add_grafana(setup, stack)
     _add_gitops(setup, stack)
     _choose_platform(setup, stack)
+    if preset is not None:
+        _add_preset(setup, preset)
     return setup
+
+
+def _add_preset(setup: Setup, preset: Preset) -> None:
+    """Add the preset's values. A switch stays off if the cluster lacks a server that it needs."""
+    unsupported = []
+    for setting in list_chart_settings(preset, ActionName):
+        missing = [path for path in setting.requires if not fields.text(setup.values, *path.split("."))]
+        setup.set_value(setting.path, False if missing else setting.value)
+        setup.comments[setting.path] = setting.comment
+        if missing:
+            setup.comments[setting.path] += f" Off, because it needs {' and '.join(missing)}."
+            unsupported.append(setting.path)
+    if unsupported:
+        message = f"the values leave {', '.join(unsupported)} off, because a server was not found"
+        setup.findings.append(warn("Preset", message, "pass --prometheus-url and --alertmanager-url"))
+    if preset is Preset.AUTO and "alertPolling" in setup.values:
+        advice = "switch to the webhook before you apply a policy in mode Auto (docs/alertmanager.md)"
+        setup.findings.append(warn("Preset", "the values poll Alertmanager", advice))
 
 
 def _choose_platform(setup: Setup, stack: Stack) -> None:

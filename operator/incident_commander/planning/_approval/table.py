@@ -255,7 +255,7 @@ def judge_plan(derivation: Derivation) -> list[str]:
     """Return every reason why the plan needs approval. Raises ``Refusal`` if the policy forbids a preventive plan."""
     writes = [replace(w, policy=derivation.policy) for w in list_writes(derivation.plan, derivation.situations)]
     reasons: list[str | None] = []
-    for rule in _iter_active_rules(derivation.policy):
+    for rule in iter_active_rules(derivation.policy):
         reasons += [rule.test(derivation)] if isinstance(rule, PlanRule) else [_apply(rule, w) for w in writes]
     return list(dict.fromkeys(filter(None, reasons)))
 
@@ -263,11 +263,12 @@ def judge_plan(derivation: Derivation) -> list[str]:
 def judge_write(write: Write, policy: RemediationPolicy | None) -> str | None:
     """Return the first reason why a write needs approval, whatever its plan claims."""
     write = replace(write, policy=policy)
-    reasons = (_apply(rule, write) for rule in _iter_active_rules(policy) if isinstance(rule, WriteRule))
+    reasons = (_apply(rule, write) for rule in iter_active_rules(policy) if isinstance(rule, WriteRule))
     return next(filter(None, reasons), None)
 
 
-def _iter_active_rules(policy: RemediationPolicy | None) -> Iterator[WriteRule | PlanRule]:
+def iter_active_rules(policy: RemediationPolicy | None) -> Iterator[WriteRule | PlanRule]:
+    """Yield the rules that the policy does not waive."""
     spec = RemediationPolicySpec() if policy is None else policy.spec
     return (rule for rule in RULES if not any(waiver.is_set(spec) for waiver in rule.waivers))
 

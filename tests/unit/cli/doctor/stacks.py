@@ -88,6 +88,6 @@ class Servers:
         return ServiceResponse(200, json.dumps(body).encode(), "directly")
 
 
-async def discover(objects, web=None, forbidden=(), image="", **options):
+async def discover(objects, web=None, forbidden=(), image="", preset=None, **options):
     stack = await discover_stack(Objects(objects, forbidden), web or Servers(), DoctorOptions(**options))
-    return build_setup(stack, Facts(None, "incident-commander", "jane").get_operator_namespace(), image)
+    return build_setup(stack, Facts(None, "incident-commander", "jane").get_operator_namespace(), image, preset)

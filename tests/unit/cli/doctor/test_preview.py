@@ -153,6 +153,22 @@ async def test_the_callers_variable_applies_only_before_installation(monkeypatch
     assert result.facts.prometheus == expected
 
 
+@pytest.mark.parametrize("installed", [False, True])
+def test_a_preset_is_written_only_before_installation(monkeypatch, tmp_path, installed):
+    world, values = deploy(workload()), tmp_path / "values.yaml"
+    facts = Facts(world.clock.now(), "incident-commander", "jane")
+    monkeypatch.setattr(Facts, "installed", property(lambda _: installed))
+    monkeypatch.setattr("incident_commander.doctor._examination.gather_cluster_facts", AsyncMock(return_value=facts))
+    monkeypatch.setattr(
+        "incident_commander.cli.doctor.report._examine",
+        lambda _kubeconfig, _context, options, now: examine_cluster(world.cluster(), Servers(), now, options),
+    )
+    writing = [] if installed else ["--write-values", str(values)]
+    output = CliRunner().invoke(app, ["--preset", "observe", *writing], catch_exceptions=False).output
+    assert ("already installed" in output, "policy --preset observe" in output) == (installed, not installed)
+    assert installed or "  readOnly: true\n" in values.read_text()
+
+
 async def test_each_dependency_is_shown_with_its_sources():
     env = [{"name": "LEDGER_URL", "value": "https://jane:hunter2@ledger.billing.svc/v1"}]
     world = deploy(workload(container={"env": env}), workload("db"))

@@ -1,0 +1,13 @@
+"""The policy of the reference stack."""
+
+from __future__ import annotations
+
+from e2e.harness.api import Json
+from e2e.harness.presets import ALERTS_ONLY, build_suite_policy
+from incident_commander.api._presets import ACTIONS
+
+
+def build_reference_policy() -> Json:
+    """Return a policy that waits for alerts, also reruns Jobs and reverts harmful edits, and has no grace period."""
+    overrides = ALERTS_ONLY | {"actions": list(ACTIONS), "revertHarmfulEdits": True, "releaseGraceSeconds": 0}
+    return build_suite_policy("reference", ["team-*"], overrides)

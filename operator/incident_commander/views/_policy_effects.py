@@ -1,0 +1,58 @@
+"""What a RemediationPolicy allows, derived from the built-in Runbooks, the approval rules and the deny list."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import NamedTuple
+
+from incident_commander.api.causes import Cause
+from incident_commander.api.plan import ActionName
+from incident_commander.api.policy import Mode, RemediationPolicy
+from incident_commander.api.runbook import Runbook
+from incident_commander.guards import deny_list
+from incident_commander.planning._approval.table import iter_active_rules
+from incident_commander.planning.prevention import allows_prevention
+
+_QUEUE_CAUSES = frozenset({Cause.MESSAGE_QUEUE_BACKLOG, Cause.CONSUMER_STALLED})
+
+
+class PolicyEffects(NamedTuple):
+    """The Runbooks that change something, by how they can run."""
+
+    automatic: list[Runbook]
+    with_approval: list[Runbook]
+    never: list[Runbook]
+    approval_rules: dict[str, str]
+    """The description of each rule that makes an automatic Runbook wait for approval, by its code."""
+    denied_kinds: list[str]
+
+
+def derive_effects(policy: RemediationPolicy, runbooks: Iterable[Runbook]) -> PolicyEffects:
+    """Return the most that each Runbook can do if no other policy matches."""
+    rules = {rule.code: rule.description for rule in iter_active_rules(policy)}
+    groups: dict[Mode, list[Runbook]] = {mode: [] for mode in Mode}
+    for runbook in sorted(filter(list_changes, runbooks), key=lambda runbook: runbook.metadata.name):
+        groups[_find_mode(policy, runbook, list(rules))].append(runbook)
+    automatic = groups[Mode.AUTO]
+    return PolicyEffects(
+        automatic, groups[Mode.APPROVE], groups[Mode.OBSERVE], rules if automatic else {}, sorted(deny_list.KINDS)
+    )
+
+
+def list_changes(runbook: Runbook) -> list[ActionName]:
+    """Return the Runbook's actions that change the cluster."""
+    return list(dict.fromkeys(step.action for step in runbook.spec.steps if step.action is not ActionName.ESCALATE))
+
+
+def _find_mode(policy: RemediationPolicy, runbook: Runbook, active_rules: Sequence[str]) -> Mode:
+    causes = set(runbook.spec.match.causes)
+    is_preventive = causes == {Cause.EXHAUSTION_PREDICTED}
+    is_listed = set(list_changes(runbook)) <= set(policy.spec.actions)
+    if policy.spec.mode is Mode.OBSERVE or not is_listed or (is_preventive and not allows_prevention(policy)):
+        return Mode.OBSERVE
+    applies_to_every_plan = {
+        "Prevention": is_preventive and policy.spec.prevention is Mode.APPROVE,
+        "QueueWorker": bool(causes) and causes <= _QUEUE_CAUSES,
+        "InterruptedJob": any(step.parameters.get("evenIfUnsafe") == "true" for step in runbook.spec.steps),
+    }
+    return Mode.APPROVE if any(map(applies_to_every_plan.get, active_rules)) else policy.spec.mode
