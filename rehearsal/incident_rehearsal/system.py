@@ -57,6 +57,7 @@ from incident_commander.runtime.predicates import (
     executor_interest,
     source_interest,
 )
+from incident_commander.scanner.detection._hindsight import find_detectable_release
 from incident_commander.settings import Settings
 from incident_rehearsal.caching import cache_lists
 from incident_rehearsal.clock import SkewedClock
@@ -256,6 +257,7 @@ class RehearsedSystem:
             ),
             failed_runbooks=lambda: self.failed_runbooks,
             heartbeats=self._list_running_components,
+            detectable_release=find_detectable_release,
         )
 
     async def _list_running_components(self) -> list[str]:

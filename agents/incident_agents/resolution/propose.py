@@ -65,7 +65,12 @@ def build_proposal(incident: Incident, candidates: Candidates, held: GuardVerdic
     if held is not None and held.retry_at is not None:
         hold = Hold(guard=held.guard, reason=held.reason, message=held.message[:1024], until=held.retry_at)
     message = candidates.message
-    rejected = [RejectedPlan(runbook=d.runbook, reason=d.reason, message=d.message[:1024]) for d in candidates.declined]
+    rejected = [
+        RejectedPlan(
+            runbook=d.runbook, reason=d.reason, message=d.message[:1024], missing_actions=[*d.missing_actions] or None
+        )
+        for d in candidates.declined
+    ]
     while True:
         draft = Proposal(
             serial=incident.status.planning_serial,

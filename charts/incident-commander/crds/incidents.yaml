@@ -2672,6 +2672,12 @@ spec:
                         description: Human-readable explanation.
                         type: string
                         maxLength: 1024
+                      missingActions:
+                        description: The actions that the policy lacks, if the Runbook fits otherwise.
+                        type: array
+                        maxItems: 32
+                        x-kubernetes-list-type: atomic
+                        items: {type: string, maxLength: 256}
                 claimedBy:
                   description: User whose claim the coordinator has acknowledged.
                   type: string
@@ -6204,6 +6210,40 @@ spec:
                       description: The state of the alerts.
                       type: string
                       maxLength: 1024
+                escalateSevereHarm:
+                  description: True if the policy set escalateSevereHarm when it was last read.
+                  type: boolean
+                severeHarm:
+                  description: The harm that made the Incident Critical under escalateSevereHarm. It is never withdrawn.
+                  type: object
+                  x-kubernetes-map-type: atomic
+                  required: [at, message]
+                  properties:
+                    at:
+                      description: Time of the measurement.
+                      type: string
+                      format: date-time
+                    message:
+                      description: The measurement.
+                      type: string
+                      maxLength: 1024
+                lateDetection:
+                  description: >-
+                    A failed release that the detector would have reported minutes before the first alert, had it been on.
+                  type: object
+                  x-kubernetes-map-type: atomic
+                  required: [releasedAt]
+                  properties:
+                    releasedAt:
+                      description: Time of the release.
+                      type: string
+                      format: date-time
+                    needsChartValue:
+                      description: True if the chart value detector.enabled was off.
+                      type: boolean
+                    needsPolicy:
+                      description: 'True if the policy did not set detection: Watch.'
+                      type: boolean
                 delivered:
                   description: Per notification destination, the timeline serial number up to which delivery is complete.
                   type: object

@@ -442,8 +442,7 @@ spec:
                 escalateSevereHarm:
                   description: >-
                     Makes an Incident Critical when its workload has no ready pod or most of its requests have begun to fail,
-                    so that notification routes for Critical apply. It never allows a change that the original severity would
-                    not.
+                    so that notification routes for Critical apply. RemediationPolicies still match the severity of its alerts.
                   type: boolean
                 releaseAnalysis:
                   description: >-

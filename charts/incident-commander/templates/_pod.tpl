@@ -188,6 +188,9 @@ securityContext:
 {{- if (.Values.fixProposals).enabled }}
 - {name: INCIDENT_COMMANDER_FIX_PROPOSALS, value: "true"}
 {{- end }}
+{{- if (.Values.detector).enabled }}
+- {name: INCIDENT_COMMANDER_DETECTOR_ENABLED, value: "true"}
+{{- end }}
 {{- if .Values.executor.revertObjects }}
 - {name: INCIDENT_COMMANDER_REVERT_OBJECTS, value: "true"}
 {{- end }}

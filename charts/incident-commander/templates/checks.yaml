@@ -8,6 +8,7 @@ Rejects invalid combinations of values that values.schema.json accepts individua
   "INCIDENT_COMMANDER_CHANGES_STORE_EMAILS" "changes.storeEmails"
   "INCIDENT_COMMANDER_CLUSTER_LABELS" "clusterLabels"
   "INCIDENT_COMMANDER_CUSTOM_RESOURCE_FIELDS" "customResourceFields"
+  "INCIDENT_COMMANDER_DETECTOR_ENABLED" "detector.enabled"
   "INCIDENT_COMMANDER_DISABLED_ACTIONS" "actions"
   "INCIDENT_COMMANDER_REVERT_OBJECTS" "executor.revertObjects"
   "INCIDENT_COMMANDER_FIX_PROPOSALS" "fixProposals.enabled"

@@ -11,6 +11,7 @@ const MAX_EXPANDED_DISAGREEMENTS = 5;
 
 export function NamespaceCard({ score }: { score: Schemas["NamespaceScore"] }) {
   const { namespace, actions, disagreements, policyChange, diagnosesRight, diagnosesWrong, proposers = [] } = score;
+  const { switches = [] } = score;
   const ratings = diagnosesRight + diagnosesWrong > 0 && (
     <span className="muted small">
       Rated diagnoses: {diagnosesRight} right, {diagnosesWrong} wrong
@@ -27,6 +28,14 @@ export function NamespaceCard({ score }: { score: Schemas["NamespaceScore"] }) {
             label={`Proposed fixes in ${namespace}`}
             columns={["Proposer", "Applied", "Remediated", "Did no harm", "Failed", "Undone"]}
             rows={proposers.map((row) => [row.author, row.applied, row.remediated, row.noHarm, row.failed, row.undone])}
+            numeric
+          />
+        )}
+        {switches.length > 0 && (
+          <Table
+            label={`Switches that delayed or blocked fixes in ${namespace}`}
+            columns={["Missing setting", "Fixes blocked", "Fixes delayed"]}
+            rows={switches.map((row) => [`${row.setting} (${row.place.toLowerCase()})`, row.blocked, row.delayed])}
             numeric
           />
         )}

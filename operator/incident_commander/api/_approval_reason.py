@@ -14,12 +14,13 @@ DATA_ON_VOLUME = "the data on its volume"
 DELETES_LOCAL_DATA = "deletes emptyDir data"
 MIN_HEALTHY_SETTING = "spec.limits.minHealthyPercent"
 MAY_BE_DELIBERATE = "may be deliberate"
+MAX_REASON_LENGTH = 1024
 
 
 def format_approval_reason(*reasons: str | None) -> str | None:
     """Join the distinct reasons, or return None if there are none. Only one says that an edit may be deliberate."""
     first, doubt, rest = "; ".join(dict.fromkeys(filter(None, reasons))).partition(MAY_BE_DELIBERATE)
-    return (first + doubt + rest.replace(f", which {MAY_BE_DELIBERATE}", ""))[:1024] or None
+    return (first + doubt + rest.replace(f", which {MAY_BE_DELIBERATE}", ""))[:MAX_REASON_LENGTH] or None
 
 
 def parse_approval_markers(text: str) -> set[str]:

@@ -19,7 +19,9 @@ from incident_commander.api._failure import CurrentFailure
 from incident_commander.api._fix_proposal import FixVerdict
 from incident_commander.api._interruption import Interruption, InterruptionState
 from incident_commander.api._jobs import JobRun, PlannedJob
+from incident_commander.api._late_detection import LateDetection
 from incident_commander.api._reverts import MAX_FAILED_REVERTS, FailedRevert
+from incident_commander.api._severe_harm import SevereHarm
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.explanation import Explanation
 from incident_commander.api.feedback import Feedback, FollowUp
@@ -922,6 +924,10 @@ class IncidentStatus(Model):
     interruption: Interruption | None = None
     attention: Attention | None = None
     final_check: FinalCheck | None = None
+    escalate_severe_harm: bool | None = None
+    """True if the policy set escalateSevereHarm when it was last read."""
+    severe_harm: SevereHarm | None = None
+    late_detection: LateDetection | None = None
     delivered: Annotated[dict[str, int], Field(max_length=16)] = {}
     """Per notification destination, the timeline serial number up to which delivery is complete."""
     told: Annotated[dict[str, DestinationStatus], Field(max_length=16)] = {}
@@ -999,6 +1005,11 @@ class Incident(Model):
     def key(self) -> str:
         """The Incident's ``namespace/name``."""
         return f"{self.metadata.namespace}/{self.metadata.name}"
+
+    @property
+    def severity(self) -> Severity:
+        """The severity that users see and notifications follow. RemediationPolicies match ``spec.severity``."""
+        return Severity.CRITICAL if self.status.severe_harm else self.spec.severity
 
     @property
     def undo_command(self) -> str:

@@ -306,7 +306,7 @@ class RemediationPolicySpec(Model):
     detection: Detection = Detection.ALERTS
     escalate_severe_harm: bool = False
     """Makes an Incident Critical when its workload has no ready pod or most of its requests have begun to fail, so
-    that notification routes for Critical apply. It never allows a change that the original severity would not.
+    that notification routes for Critical apply. RemediationPolicies still match the severity of its alerts.
     """
     release_analysis: ReleaseAnalysis = ReleaseAnalysis.DISABLED
     release_grace_seconds: Annotated[int, Field(ge=0, le=900)] = 180

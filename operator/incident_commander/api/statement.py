@@ -299,6 +299,8 @@ class RejectedPlan(Model):
     """CamelCase reason of the guard or precondition that rejected it."""
     message: Text = ""
     """Human-readable explanation."""
+    missing_actions: Annotated[list[ShortText], Field(max_length=32)] | None = None
+    """The actions that the policy lacks, if the Runbook fits otherwise."""
 
 
 class Proposal(Model):

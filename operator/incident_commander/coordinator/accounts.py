@@ -194,7 +194,7 @@ class ImpactRecorder:
         linked = self._list_linked(incident)
         same_service = (r for r in linked if (r.namespace, r.profile) == (incident.metadata.namespace, cost.profile))
         self._telemetry.felt(
-            incident.spec.severity,
+            incident.severity,
             _get_increase(previous.minutes, minutes, (record.minutes for record in linked)),
             _get_increase(previous.money, money, (record.money for record in same_service)),
             money.unit if money is not None else "",

@@ -25,10 +25,12 @@ from incident_commander.coordinator._fix_proposals.transitions import (
     yield_to_alert,
     yield_to_claim,
 )
+from incident_commander.coordinator._late_detection import add_late_detection
 from incident_commander.coordinator._relations.intent import find_intent
 from incident_commander.coordinator._relations.transitions import apply_hold, close_after_shared_fix
 from incident_commander.coordinator._resumption.decision import resume_incident
 from incident_commander.coordinator._resumption.interruption import add_interruption
+from incident_commander.coordinator._severity.decision import add_severe_harm
 from incident_commander.coordinator._snapshot.reads import Read
 from incident_commander.coordinator.phases import again, claim, diagnosis, execution, gitops, verification, vote
 from incident_commander.coordinator.phases.outcome import has_pending_request
@@ -59,7 +61,8 @@ def decide(view: View) -> Transition:
     """
     step = _choose_step(view)
     step = replace(step, lacks=step.lacks or _find_missing_read(view, step))
-    return add_attention(view, add_baseline(view, add_final_check(view, add_interruption(view, step))))
+    step = add_baseline(view, add_final_check(view, add_interruption(view, step)))
+    return add_attention(view, add_severe_harm(view, add_late_detection(view, step)))
 
 
 def _choose_step(view: View) -> Transition:

@@ -133,7 +133,7 @@ def _get_priority(incident: Incident) -> _Priority:
     """Return the queue's sort key: most severe first, then oldest."""
     created = incident.metadata.creation_timestamp
     return (
-        _SEVERITY_RANK[incident.spec.severity],
+        _SEVERITY_RANK[incident.severity],
         created.isoformat() if created is not None else "",
         incident.metadata.uid,
     )

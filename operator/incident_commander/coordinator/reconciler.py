@@ -6,7 +6,7 @@ from collections import OrderedDict
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import AsyncExitStack
 from dataclasses import dataclass, replace
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import Any
 
 import structlog
@@ -24,6 +24,7 @@ from incident_commander.coordinator._relations.topology import Topologies
 from incident_commander.coordinator._restored import close_restored
 from incident_commander.coordinator._results.gather import read_predecessors, read_reverted_edits
 from incident_commander.coordinator._resumption.gather import Heartbeats, ReadinessReader
+from incident_commander.coordinator._severity.watch import HarmWatch
 from incident_commander.coordinator._snapshot.objects import snapshot_cluster
 from incident_commander.coordinator._snapshot.reads import Read
 from incident_commander.coordinator._snapshot.series import MAX_STORED_QUERIES, MetricsSnapshot, SeriesStore
@@ -37,13 +38,14 @@ from incident_commander.coordinator.transition import Announcement, Transition
 from incident_commander.coordinator.transition_metrics import count
 from incident_commander.coordinator.view import CoordinatorSettings, View
 from incident_commander.errors import ClusterError, Conflict, Forbidden, NotFound
+from incident_commander.evidence.kube.owners import Objects
 from incident_commander.history import feed
 from incident_commander.history.changes.memory import Memory
 from incident_commander.history.events import build_event
 from incident_commander.history.reports.verdicts import get_applied_attempt
 from incident_commander.history.timeline import last_serial
 from incident_commander.intake._restored import has_lost_status, is_restored_record
-from incident_commander.ports import Clock, Cluster, Metrics, NullTelemetry, Telemetry
+from incident_commander.ports import Clock, Cluster, Metrics, NullTelemetry, Object, Telemetry
 from incident_commander.ports._status import write_incident_status, write_status
 from incident_commander.ports.cache import TTLCache
 
@@ -85,7 +87,10 @@ class Coordinator:
         failed_runbooks: Callable[[], Sequence[str]] = list,
         audience: Audience = lambda incident: frozenset(),
         heartbeats: Heartbeats | None = None,
+        detectable_release: Callable[[Object, Objects, datetime], datetime | None] = lambda *_: None,
     ) -> None:
+        self._detectable_release = detectable_release
+        """Returns the time of a workload's release if the detector's rules report it as failed."""
         self._doubts = failed_runbooks
         """Returns the Runbooks that failed before, with their causes."""
         self._destinations = destinations
@@ -99,6 +104,7 @@ class Coordinator:
         self._recently_measured: TTLCache[str, None] = TTLCache(clock.now, _MAX_MEASURED_INCIDENTS)
         self._series: SeriesStore = TTLCache(clock.now, MAX_STORED_QUERIES)
         self._outages = OutageWatch(self._context)
+        self._harm = HarmWatch(self._context)
         self._relations = Relations(self._context)
         self._telemetry: Telemetry = telemetry or NullTelemetry()
         self._queue = DiagnosisQueue(self._context.settings.diagnosed_at_once)
@@ -195,7 +201,10 @@ class Coordinator:
             case Read.READINESS if interruption := incident.status.pending_interruption:
                 return replace(view, readiness=await self._readiness.read(incident, interruption))
             case Read.PODS:
-                return replace(view, target_pods=await read_related(context.cluster, view.target_object or {}))
+                target = view.target_object or {}
+                related = await read_related(context.cluster, target)
+                released_at = self._detectable_release(target, related, view.now)
+                return replace(view, target_pods=related, detectable_release=released_at)
         decided = incident.model_copy(update={"status": provisional.status})
         return replace(view, outage=await self._outages.read(view, decided))
 
@@ -205,7 +214,7 @@ class Coordinator:
         patch: dict[str, Any] = {"delivered": delivered} if delivered else {}
         routed = after.problem is not None and after.problem.initial_severity is not None
         if self._destinations and not routed and not incident.status.phase.terminal:
-            patch["problem"] = {"initialSeverity": incident.spec.severity.value}
+            patch["problem"] = {"initialSeverity": incident.model_copy(update={"status": after}).severity.value}
         # Refresh only when requesting plans, so that the proposer and the voters rank them identically.
         doubts = [*self._doubts()] if after.planning_serial > incident.status.planning_serial else after.doubts
         causes = {str(hypothesis.cause) for hypothesis in after.hypotheses}
@@ -265,7 +274,8 @@ class Coordinator:
         view = await gather_view(context, incident, self._get_earlier_votes(incident), measures_requests=is_due)
         if is_due and view.symptoms is not None and not view.symptoms.new_harm:
             self._recently_measured.put(uid, None, view.now + _MEASUREMENT_INTERVAL)
-        return replace(view, has_reused_samples=bool(metrics and metrics.has_reused))
+        harm = await self._harm.read(view)
+        return replace(view, severe_harm=harm, has_reused_samples=bool(metrics and metrics.has_reused))
 
     def _get_earlier_votes(self, incident: Incident) -> dict[str, tuple[str, ...]]:
         """Return the current round's earlier votes, from the status and from this process's cache."""

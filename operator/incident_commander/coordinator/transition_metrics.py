@@ -29,7 +29,7 @@ def count(telemetry: Telemetry, incident: Incident, transition: Transition, view
         if isinstance(event, feed.RoundDecided):
             _count_round(telemetry, event, [roles.get(agent, "unknown") for agent in transition.silent])
         else:
-            _count_event(telemetry, event, incident.spec.severity.value)
+            _count_event(telemetry, event, incident.severity.value)
     _count_refusals(telemetry, transition, roles)
     _count_deferral(telemetry, incident.status, transition.status, view)
 

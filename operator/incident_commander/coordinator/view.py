@@ -64,6 +64,7 @@ class CoordinatorSettings:
     """Maximum number of concurrent diagnoses."""
     operator_namespace: str = "incident-commander"
     fix_proposals: bool = False
+    has_detector: bool = True
 
 
 @dataclass(frozen=True, slots=True)
@@ -123,6 +124,10 @@ class View:
     """The target's revisions and pods; read only for the baseline of its failure."""
     outage: OutageReading | None = None
     """Read only once the page deadline has passed."""
+    severe_harm: str = ""
+    """The harm that makes the Incident Critical; read only if the policy sets ``escalateSevereHarm``."""
+    detectable_release: datetime | None = None
+    """The time of a failing release that the detector's rules report; read with ``target_pods``."""
     readiness: Readiness = Readiness.UNREAD
     """Read only while the Incident waits for a component of the operator."""
     overtaken_by: str = ""

@@ -112,7 +112,7 @@ def record_of(
     return Record(
         **dict(pattern),
         team=profile.spec.team if profile is not None else "",
-        severity=incident.spec.severity,
+        severity=incident.severity,
         runbook=plan.runbook if plan is not None and not plan.only_asks else attempts[-1].runbook if attempts else "",
         mode=status.mode,
         over=None if incident.spec.is_forecast_only else get_outage_end(incident),

@@ -150,7 +150,7 @@ class InsightDelivery:
         return [
             route
             for policy in (rules.select_policies(incident) if rules else ())
-            if next_delivery_time(policy.spec.quiet_hours, incident.spec.severity, now) == now
+            if next_delivery_time(policy.spec.quiet_hours, incident.severity, now) == now
             for route in policy.spec.notify
             if route.destination == self._name
         ]

@@ -143,7 +143,7 @@ def build_notice(
         namespace=meta.namespace or "",
         name=meta.name,
         uid=meta.uid,
-        severity=incident.spec.severity.value,
+        severity=incident.severity.value,
         phase=entry.phase.value if entry.phase is not None else "",
         outcome=entry.outcome.value if entry.outcome is not None else "",
         target=status.target,

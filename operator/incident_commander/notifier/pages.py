@@ -121,11 +121,12 @@ def paging_event(entry: TimelineEntry) -> Event | None:
 
 def severity_raised_at(incident: Incident) -> datetime | None:
     """Return when the severity rose above the initial one, but no earlier than the start of the current phase."""
-    initial, current = (incident.status.problem or Problem()).initial_severity, incident.spec.severity
+    initial, current = (incident.status.problem or Problem()).initial_severity, incident.severity
     entry = last_phase_entry(incident)
     if entry is None or initial is None or get_highest_severity((initial, current)) is initial:
         return None
     starts = [alert.starts_at for alert in incident.spec.alerts if get_severity(alert.labels) is current]
+    starts += [harm.at] if (harm := incident.status.severe_harm) else []
     return max(entry.at, min(starts, default=entry.at))
 
 

@@ -131,7 +131,7 @@ def record_delivery(
     page = status.page or (PageState.NOT_PAGED if status.at is None else PageState.TRIGGERED)
     severity = status.severity
     if call.effect is PageState.TRIGGERED:
-        desired, severity = pages.desired_page(incident), incident.spec.severity
+        desired, severity = pages.desired_page(incident), incident.severity
         overrides = desired is not None and desired.state is PageState.ACKNOWLEDGED and call.since >= desired.since
         page = PageState.RETRIGGERED if overrides else PageState.TRIGGERED
     elif call.effect is PageState.RESOLVED or (call.effect is not None and page.is_open):
@@ -225,7 +225,7 @@ def matches(match: NotificationMatch, incident: Incident) -> bool:
     return (
         bool(match.predicted) == _is_quiet_prediction(incident)
         and (not match.namespaces or any(fnmatchcase(namespace, pattern) for pattern in match.namespaces))
-        and (not match.severities or spec.severity in match.severities)
+        and (not match.severities or incident.severity in match.severities)
         and (not match.kinds or (spec.target_ref is not None and spec.target_ref.kind in match.kinds))
         and (not match.labels or any(match.labels.items() <= a.labels.items() for a in list_own_alerts(spec.alerts)))
     )
@@ -247,7 +247,7 @@ def _route_policy(
     policy: NotificationPolicy, incident: Incident, destination: str, now: datetime
 ) -> Iterator[ScheduledNotification]:
     """Yield the notifications that one policy schedules for a destination, deferred past quiet hours."""
-    spec, severity = policy.spec, incident.spec.severity
+    spec, severity = policy.spec, incident.severity
     state = incident.status.told.get(destination, DestinationStatus())
     routes = [notify for notify in spec.notify if notify.destination == destination]
     scheduled = [
@@ -334,7 +334,7 @@ def _reroute(
     event = pages.paging_event(entry) if entry is not None else None
     if entry is None or desired is None or event is None or _is_recovering(incident):
         return
-    spec, severity = policy.spec, incident.spec.severity
+    spec, severity = policy.spec, incident.severity
     if spec.match.outcomes and entry.outcome is not None and entry.outcome not in spec.match.outcomes:
         return
     subscribed = any(n.destination == destination and {event, Event.OPENED} & {*n.events} for n in spec.notify)
@@ -346,7 +346,7 @@ def _reroute(
         state.severity is None or get_highest_severity((state.severity, severity)) is not state.severity
     ):
         failure = incident.status.failure
-        is_undiagnosed = failure is not None and failure.identity.severity is not severity
+        is_undiagnosed = failure is not None and failure.identity.severity is not incident.spec.severity
         yield raised + _DIAGNOSIS_WAIT if is_undiagnosed else raised, entry, event
     elif resumed is not None and desired.state is PageState.TRIGGERED and not triggered:
         yield max(resumed, entry.at), entry, event
@@ -368,7 +368,7 @@ def _schedule_reminders(
     entry, spec = _get_unresolved_entry(incident), policy.spec
     if entry is None:
         return
-    first = next_delivery_time(spec.quiet_hours, incident.spec.severity, _routed_at(policy, incident, entry))
+    first = next_delivery_time(spec.quiet_hours, incident.severity, _routed_at(policy, incident, entry))
     if first is None:
         return
     was_notified = state.at is not None and state.at >= entry.at

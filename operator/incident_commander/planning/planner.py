@@ -23,6 +23,7 @@ from incident_commander.api.plan import (
     PromQLCheck,
     Risk,
     Step,
+    Verb,
     VerificationPlan,
     name_replacement_step,
 )
@@ -67,6 +68,7 @@ from incident_commander.planning.tried import require_first_increase
 from incident_commander.ports import Object
 
 MAX_PLANS = 4
+_SWITCH_REASONS = ("ActionNotAllowed", "ActionDisabled", "NotOptedIn")
 _RISKS = (Risk.LOW, Risk.MEDIUM, Risk.HIGH)
 
 Situations = Mapping[str, Situation]
@@ -82,6 +84,8 @@ class Declined:
     message: str
     summary: str = ""
     """A short form of the message, without a command that the length limit of advice would truncate."""
+    missing_actions: tuple[str, ...] = ()
+    """The actions that the policy lacks, if the Runbook fits otherwise."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -179,7 +183,9 @@ def derive_candidates(
             check(plan)
         except Refusal as refusal:
             if refusal.reason != "NotEdited":  # A revert does not apply to an object that no client changed.
-                declined.append(Declined(name, refusal.reason, str(refusal), refusal.summary))
+                derive_under = partial(derive, incident, advised, runbook, situations, issued_at=now)
+                missing = _list_missing_actions(refusal, derive_under, policy, check)
+                declined.append(Declined(name, refusal.reason, str(refusal), refusal.summary, missing))
             continue
         plans.append((hypothesis, runbook, plan))
     plans.sort(key=lambda p: (-p[0].confidence, -p[1].spec.priority, _RISKS.index(p[2].risk), p[2].runbook))
@@ -199,6 +205,29 @@ def derive_candidates(
                 )
             )
     return Candidates(tuple(chosen[:MAX_PLANS]), tuple(declined))
+
+
+def _list_missing_actions(
+    refusal: Refusal,
+    derive_under: Callable[[RemediationPolicy], Plan],
+    policy: RemediationPolicy | None,
+    check: Callable[[Plan], None],
+) -> tuple[str, ...]:
+    """Return the actions that the policy lacks for a refused Runbook, or none if it would not fit with them either."""
+    if policy is None or refusal.reason != "ActionNotAllowed":
+        return ()
+    spec = policy.spec.model_copy(update={"actions": list(ActionName)})
+    try:
+        plan = derive_under(policy.model_copy(update={"spec": spec}))
+    except Refusal:
+        return ()
+    try:
+        check(plan)
+    except Refusal as denial:
+        if denial.reason not in _SWITCH_REASONS:
+            return ()
+    writes = (step.action for step in plan.steps if step.verb is not Verb.NONE)
+    return tuple(dict.fromkeys(action.value for action in writes if action not in policy.spec.actions))
 
 
 def _add_replacements(

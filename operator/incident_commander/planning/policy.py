@@ -169,6 +169,7 @@ def _merge_specs(left: RemediationPolicySpec, right: RemediationPolicySpec) -> R
         if NetworkPolicies.UNKNOWN in (left.network_policies, right.network_policies)
         else NetworkPolicies.ENFORCED,
         detection=left.detection if left.detection is right.detection else Detection.ALERTS,
+        escalate_severe_harm=left.escalate_severe_harm or right.escalate_severe_harm,
         release_analysis=min(left.release_analysis, right.release_analysis, key=list(ReleaseAnalysis).index),
         release_grace_seconds=max(left.release_grace_seconds, right.release_grace_seconds),
         git_ops=min(left.git_ops, right.git_ops, key=list(GitOps).index),

@@ -54,6 +54,7 @@ def add_coordinator(process: Process) -> None:
     from incident_commander.runtime.deciding import add_decisions
     from incident_commander.runtime.monitors import list_running_components, watch_agents
     from incident_commander.runtime.notifying import Notifying
+    from incident_commander.scanner.detection._hindsight import find_detectable_release
 
     cluster = process.cluster("coordinator").with_list_cache(LIST_CACHE_SECONDS, COORDINATOR_CACHED_KINDS)
     notifying = Notifying(process, cluster)
@@ -63,13 +64,16 @@ def add_coordinator(process: Process) -> None:
         metrics=process.metrics,
         clock=process.clock,
         settings=CoordinatorSettings(
-            operator_namespace=process.settings.namespace, fix_proposals=process.settings.fix_proposals
+            operator_namespace=process.settings.namespace,
+            fix_proposals=process.settings.fix_proposals,
+            has_detector=process.settings.detector_enabled,
         ),
         telemetry=process.telemetry,
         destinations=notifying.destinations,
         settled=notifying.settled,
         audience=notifying.get_audience,
         failed_runbooks=experience.list_failed_runbooks,
+        detectable_release=find_detectable_release,
         heartbeats=partial(list_running_components, cluster, process.clock, process.settings.namespace),
     )
     process.telemetry.coordinates()

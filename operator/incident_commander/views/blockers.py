@@ -8,6 +8,7 @@ from incident_commander.guards.permission import format_allow_command
 from incident_commander.guards.undone_by_person import REASON as UNDONE_BY_PERSON
 from incident_commander.history._current import list_blocking_reasons as list_blocking_reasons
 from incident_commander.history._current import list_rejected_plans as list_rejected_plans
+from incident_commander.history._switches import describe_obstacle, list_obstacles
 from incident_commander.history.reports.verdicts import get_user_undo
 
 
@@ -31,3 +32,9 @@ def describe_blocker(incident: Incident, program: str = "kubectl incident") -> s
         label = f"kubectl label {ref.kind.lower()} {ref.name}{where} {LABEL_MANAGED}=true"
         return f"its target is not opted in; to allow future fixes: `{label}`"
     return ""
+
+
+def describe_switches(incident: Incident, shown: str) -> list[str]:
+    """Name the switches that the rest of the summary, ``shown``, does not. An open Incident has more urgent news."""
+    obstacles = list_obstacles(incident) if incident.status.phase.terminal else []
+    return [describe_obstacle(o) for o in obstacles if not all(switch.key in shown for switch in o.switches)]

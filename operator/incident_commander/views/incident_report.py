@@ -166,9 +166,7 @@ def incident_report(
         ],
         figures=[*_build_figures(incident, impact)],
         sections=[section for section in sections if section.blocks],
-        footer=(
-            f"Incident {incident.key}, severity {incident.spec.severity}, as of {format_datetime(now)}. Times are UTC."
-        ),
+        footer=(f"Incident {incident.key}, severity {incident.severity}, as of {format_datetime(now)}. Times are UTC."),
     )
     return redact_for_audience(document, incident)
 

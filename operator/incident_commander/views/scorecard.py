@@ -9,6 +9,7 @@ from incident_commander.api.feedback import FeedbackVerdict
 from incident_commander.api.meta import Timestamp
 from incident_commander.api.plan import ActionName
 from incident_commander.evidence.redaction.outbound import redact
+from incident_commander.history._switches import SwitchEffect, SwitchPlace
 from incident_commander.history.record import Record
 from incident_commander.history.scorecard.gather import ScorecardData
 from incident_commander.history.scorecard.score import FixResult, Score, ScoredProposal
@@ -70,6 +71,17 @@ class ProposerScore(View):
     """Fixes that the operator, their author or another user undid. They may also be in `failed`."""
 
 
+class SwitchScore(View):
+    """The Incidents of one namespace whose fix a switch delayed or blocked by being off."""
+
+    place: SwitchPlace
+    """Where to set it: in the chart's values, in the RemediationPolicy, or as a label."""
+    setting: str
+    """The setting, with the value that would have helped."""
+    blocked: int
+    delayed: int
+
+
 class NamespaceScore(View):
     """The scorecard of one namespace."""
 
@@ -80,6 +92,7 @@ class NamespaceScore(View):
     disagreements: list[Disagreement]
     policy_change: PolicyChange | None
     proposers: list[ProposerScore] = []
+    switches: list[SwitchScore] = []
 
 
 class Scorecard(View):
@@ -120,7 +133,20 @@ def _build_namespace(
         disagreements=[item for record in records for item in _iter_disagreements(record, retained)],
         policy_change=_suggest_change(namespace, supported, data) if supported else None,
         proposers=list(_iter_proposers(records)),
+        switches=_count_switches(records),
     )
+
+
+def _count_switches(records: Sequence[Record]) -> list[SwitchScore]:
+    """Count the Incidents for each switch, most frequent first."""
+    groups: dict[tuple[SwitchPlace, str], list[SwitchEffect]] = defaultdict(list)
+    for record in records:
+        for switch in (record.score or Score()).switches or ():
+            groups[switch.place, switch.setting].append(switch.effect)
+    return [
+        SwitchScore(place=place, setting=setting, blocked=effects.count("Blocked"), delayed=effects.count("Delayed"))
+        for (place, setting), effects in sorted(groups.items(), key=lambda item: (-len(item[1]), item[0]))
+    ]
 
 
 def _iter_proposers(records: Sequence[Record]) -> Iterator[ProposerScore]:

@@ -72,7 +72,7 @@ def build_summary(incident: Incident) -> IncidentSummary:
         namespace=meta.namespace or "",
         name=meta.name,
         uid=meta.uid,
-        severity=spec.severity,
+        severity=incident.severity,
         phase=status.phase,
         outcome=status.outcome,
         verdict=text,

@@ -12,7 +12,7 @@ from incident_commander.history.words.story import opened_at
 from incident_commander.ports import Object
 from incident_commander.views.summary import IncidentSummary, build_summary
 
-_LIST_STATUS_FIELDS = frozenset({"phase", "outcome", "target", "cause", "action", "cascade"})
+_LIST_STATUS_FIELDS = frozenset({"phase", "outcome", "target", "cause", "action", "cascade", "severeHarm"})
 
 
 def parse_row(stored: Object, operation: str) -> tuple[Incident, IncidentSummary]:

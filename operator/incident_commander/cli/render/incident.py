@@ -112,7 +112,7 @@ def render_incident_page(
     has read.
     """
     status = incident.status
-    severity = incident.spec.severity
+    severity = incident.severity
     heading = (styled(incident.key, "bold"), styled(severity, SEVERITY_STYLE[severity]), render_phase_text(incident))
     is_escalated = status.phase is Phase.ESCALATED and get_closure(incident) is None
     summary = summary or summarise(incident, program)

@@ -53,7 +53,7 @@ class IncidentTable:
         width = max(min(longest, options.max_width - fixed_width), 4)
         yield Text(f"{'NAME':{width}}  {'SEVERITY':{_SEVERITY_WIDTH}}  {'PHASE':{phase}}  AGE", style="bold")
         for incident, name, phase_label, age in zip(top_level, names, phases, ages, strict=True):
-            severity = styled(incident.spec.severity, SEVERITY_STYLE[incident.spec.severity])
+            severity = styled(incident.severity, SEVERITY_STYLE[incident.severity])
             columns = Text.assemble("  ", _pad(severity, _SEVERITY_WIDTH), "  ", _pad(phase_label, phase), "  ", age)
             shown = Text(name, style="bold", overflow="fold")
             if len(name) > width:

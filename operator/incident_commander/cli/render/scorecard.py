@@ -43,6 +43,11 @@ def _print_namespace(console: Console, score: NamespaceScore) -> None:
         _print_line(console, 2, styled(f"Proposed by {proposer.author}", "bold"))
         results = f"{proposer.remediated} remediated, {proposer.no_harm} did no harm, {proposer.failed} failed"
         _print_line(console, 4, styled(f"{proposer.applied} applied: {results}; {proposer.undone} undone"))
+    if score.switches:
+        _print_line(console, 2, styled("Switches that delayed or blocked fixes", "bold"))
+    for switch in score.switches:
+        counts = f"{switch.blocked} blocked, {switch.delayed} delayed"
+        _print_line(console, 4, styled(f"{counts} without {switch.setting} ({switch.place.lower()})"))
     if score.diagnoses_right or score.diagnoses_wrong:
         _print_line(
             console, 2, styled(f"Rated diagnoses: {score.diagnoses_right} right, {score.diagnoses_wrong} wrong")

@@ -200,7 +200,7 @@ def summarise_failure(incident: Incident, audience: Audience) -> Failure:
         started_at=status.started_at or datetime.min.replace(tzinfo=UTC),
         mode="",
         endpoints=frozenset(),
-        severity=incident.spec.severity,
+        severity=incident.severity,
         audience=audience(incident),
         escalated=escalated and not held,
         recovered_at=_find_recovery_time(incident),

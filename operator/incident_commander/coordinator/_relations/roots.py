@@ -169,7 +169,7 @@ def _match_urgent_callers(
     They are callers that are still being diagnosed, or that wait for this Incident with the same diagnosis. They could
     not wait behind its less severe page, so paging first would page twice.
     """
-    status, severity = incident.status, incident.spec.severity
+    status, severity = incident.status, incident.severity
     member, (cause, subject) = build_member(incident), _get_diagnosis(incident, topology)
     if member is None or not status.hypotheses or status.phase not in (Phase.ESCALATED, Phase.PENDING):
         return
@@ -178,7 +178,7 @@ def _match_urgent_callers(
         callers.add(dependent.replace("/", f"/{incident.metadata.namespace}/", 1))
     for other in others:
         caller, diagnosis = build_member(other), _get_diagnosis(other, topology)
-        if caller is None or get_highest_severity((severity, other.spec.severity)) is severity:
+        if caller is None or get_highest_severity((severity, other.severity)) is severity:
             continue
         if other.status.cascade is not None:
             is_held = other.status.phase is Phase.PENDING and other.status.cascade.incident == incident.key

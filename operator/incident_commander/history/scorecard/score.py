@@ -13,6 +13,7 @@ from incident_commander.api.meta import Model, ShortText
 from incident_commander.api.plan import ActionName, Plan, Step, Verb, name_replacement_step
 from incident_commander.history._attempts import EXECUTED_OUTCOMES
 from incident_commander.history._current import get_current_feedback as get_current_feedback
+from incident_commander.history._switches import SwitchEffect, SwitchPlace, list_obstacles
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.reports.verdicts import get_verification_result
 from incident_commander.history.scorecard.follow_up import get_recommendation
@@ -70,6 +71,14 @@ class ScoredProposal(Model):
     is_undone: bool = False
 
 
+class ScoredSwitch(Model):
+    """A switch that was off, and delayed or blocked the fix."""
+
+    place: SwitchPlace
+    setting: ShortText
+    effect: SwitchEffect
+
+
 class Score(Model):
     """An Incident's fixes, at most one for each action, and the rating of its diagnosis."""
 
@@ -77,10 +86,11 @@ class Score(Model):
     verdict: FeedbackVerdict | None = None
     real_cause: ShortText = ""
     proposed: list[ScoredProposal] = []
+    switches: list[ScoredSwitch] | None = None
 
 
 def score_incident(incident: Incident) -> Score | None:
-    """Return the redacted score of a finished Incident, or None if it has neither a fix nor a rating."""
+    """Return the redacted score of a finished Incident, or None if it has no fix, rating or switch."""
     feedback = get_current_feedback(incident)
     real_cause = _build_note(feedback.real_cause, incident) if feedback else ""
     fixes: dict[str, ScoredFix] = {}
@@ -92,10 +102,17 @@ def score_incident(incident: Incident) -> Score | None:
         refuted = {"result": FixResult.WRONG_DIAGNOSIS, "seconds_saved": 0, "note": ""}
         fixes[fix.label] = fix.model_copy(update=refuted) if is_refuted else fix
     proposed = list(_iter_proposed(incident))
-    if not fixes and not proposed and feedback is None:
-        return None
     verdict = feedback.verdict if feedback else None
-    return Score(fixes=[*fixes.values()], verdict=verdict, real_cause=real_cause, proposed=proposed)
+    switches = [
+        ScoredSwitch(place=switch.place, setting=switch.name, effect=obstacle.effect)
+        for obstacle in list_obstacles(incident)
+        for switch in obstacle.switches
+    ]
+    if not fixes and not proposed and not switches and feedback is None:
+        return None
+    return Score(
+        fixes=[*fixes.values()], verdict=verdict, real_cause=real_cause, proposed=proposed, switches=switches or None
+    )
 
 
 def _iter_proposed(incident: Incident) -> Iterator[ScoredProposal]:

@@ -24,6 +24,7 @@ from incident_commander.views._summary.steps import describe_step
 from incident_commander.views._summary.subject import Subject
 from incident_commander.views._summary.table import NEXT_STEP_TABLE
 from incident_commander.views._summary.work import describe_work
+from incident_commander.views.blockers import describe_switches
 
 _MAX_PROBLEM_LENGTH, MAX_PART_LENGTH = 500, 1000
 
@@ -39,11 +40,13 @@ def summarise(incident: Incident, program: str = "kubectl incident", obstacle: s
     cause = _render(incident, describe_cause(subject))
     parts = ((_strip_repeated_cause(text, cause), describe_placeholders(text)) for text in describe_step(step, subject))
     next_step = _render(incident, [sentence for part in parts for sentence in part])
-    options = (_render(incident, [option]) for option in iter_options(step, facts, subject) if option)
+    done, offers = _render(incident, describe_work(subject)), [*filter(None, iter_options(step, facts, subject))]
+    offers += describe_switches(incident, " ".join((done, next_step, *offers)))
+    options = (_render(incident, [option]) for option in offers)
     return Summary(
         problem=_render(incident, describe_problem(subject), _MAX_PROBLEM_LENGTH),
         cause=cause,
-        done=_render(incident, describe_work(subject)),
+        done=done,
         next=next_step,
         subject=select_subject(subject),
         options=tuple(option for option in dict.fromkeys(options) if not _is_repeated(option, next_step)),

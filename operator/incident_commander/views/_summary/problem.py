@@ -32,7 +32,11 @@ def describe_problem(subject: Subject) -> list[str]:
     """State the symptom, what users get now, and what the failing requests or pods have in common."""
     sentences = _describe_symptom(subject)
     scope = subject.lead.explanation.scope if subject.lead and subject.lead.explanation else ""
-    return sentences if scope in sentences[0] else [sentences[0], scope, *sentences[1:]]
+    sentences = sentences if scope in sentences[0] else [sentences[0], scope, *sentences[1:]]
+    if (harm := subject.incident.status.severe_harm) is None:
+        return sentences
+    # This comes second, because a long problem is shortened from its end.
+    return [sentences[0], f"it is Critical because {harm.message} at {harm.at:%H:%M}Z", *sentences[1:]]
 
 
 def _describe_symptom(subject: Subject) -> list[str]:

@@ -1,0 +1,14 @@
+"""The measurement that made an Incident Critical."""
+
+from __future__ import annotations
+
+from incident_commander.api.meta import Model, Text, Timestamp
+
+
+class SevereHarm(Model):
+    """The harm that made the Incident Critical under escalateSevereHarm. It is never withdrawn."""
+
+    at: Timestamp
+    """Time of the measurement."""
+    message: Text
+    """The measurement."""

@@ -1,0 +1,66 @@
+"""The definition of severe harm. Pure."""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta
+
+from incident_commander.api._failure import OutageMode
+from incident_commander.api.detection import DetectedFailure, is_detected, is_regression
+from incident_commander.api.incident import Incident
+from incident_commander.coordinator._attention.impact import iter_periods
+from incident_commander.coordinator._failure.identity import list_firing, observe_symptoms
+from incident_commander.evidence._service.comparison import Aspect, Trend, compare_service
+from incident_commander.evidence._service.history import ServiceHistory
+from incident_commander.evidence._service.pods import MEASURED_KINDS, measure_state
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.healthy_runs import estimate_healthy_run
+from incident_commander.evidence.kube.owners import Objects, list_pods
+from incident_commander.history.words.story import opened_at
+from incident_commander.ports import Object
+from incident_commander.verification._service.harm import measure_latest
+
+_MAX_ERROR_RATIO, _MIN_REQUESTS = 0.5, 20
+_BASELINE_WINDOW = timedelta(minutes=5)
+CHRONIC_AFTER = timedelta(hours=1)
+
+
+def describe_outage(incident: Incident, target: Object, related: Objects, now: datetime) -> str:
+    """Describe a target that has no ready pod, unless its pods are only starting or have long been down."""
+    name, kind = f"{fields.text(target, 'kind')}/{fields.name(target)}", fields.text(target, "kind")
+    detected = {alert.name for alert in list_firing(incident) if is_detected(alert) and not is_regression(alert)}
+    # The detector has ruled out routine churn, but its alert lingers while a fix replaces the pods.
+    detected = set() if incident.status.execution.attempts else detected
+    if kind not in MEASURED_KINDS:
+        return f"{name} had no ready endpoint" if DetectedFailure.NO_ENDPOINTS in detected else ""
+    state = measure_state(target, related, now)
+    if state.serving or not state.desired:
+        return ""
+    if detected:
+        return f"{name} had 0 of {state.desired} pods serving"
+    is_down = observe_symptoms(incident, target, related, now).identity.mode is OutageMode.DOWN
+    down_since = max((_estimate_failure_start(pod, now) for pod in list_pods(target, related)), default=now)
+    is_chronic = down_since < (opened_at(incident) or now) - CHRONIC_AFTER
+    return f"{name} had 0 of {state.desired} pods serving" if is_down and not is_chronic else ""
+
+
+def describe_failing_requests(history: ServiceHistory, start: datetime) -> str:
+    """Describe how most of the last minute's requests failed, if clearly fewer did in a period since ``start``."""
+    present = measure_latest(history)
+    failing = {
+        counts.source
+        for counts in present.target.requests
+        if counts.requests >= _MIN_REQUESTS and counts.error_ratio > _MAX_ERROR_RATIO
+    }
+    periods = iter_periods(history, start, history.now - timedelta(minutes=1), _BASELINE_WINDOW) if failing else ()
+    increases = [
+        difference
+        for before in periods
+        for difference in compare_service(before, present).select(Trend.WORSE)
+        if difference.aspect is Aspect.ERRORS and difference.source in failing
+    ]
+    return increases[-1].message.replace(" fails ", " failed ", 1) if increases else ""
+
+
+def _estimate_failure_start(pod: Object, now: datetime) -> datetime:
+    run = estimate_healthy_run(pod)
+    return run.end if run else fields.created(pod) or now

@@ -1,0 +1,46 @@
+"""Measure the harm of Incidents that may become Critical."""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+from incident_commander.api.incident import Incident
+from incident_commander.coordinator._attention.facts import POLL_INTERVAL
+from incident_commander.coordinator._attention.impact import LOOKBACK
+from incident_commander.coordinator._failure.tracking import read_related
+from incident_commander.coordinator._paging.gather import try_read_service
+from incident_commander.coordinator._severity.decision import is_enabled, may_escalate
+from incident_commander.coordinator._severity.harm import CHRONIC_AFTER, describe_failing_requests, describe_outage
+from incident_commander.coordinator.gather import CoordinatorContext
+from incident_commander.coordinator.view import View
+from incident_commander.history.words.story import began_at
+from incident_commander.ports import Object
+from incident_commander.ports.cache import TTLCache
+
+_MAX_INCIDENTS = 4096
+
+
+class HarmWatch:
+    """Measures each Incident that may become Critical once per poll interval."""
+
+    def __init__(self, context: CoordinatorContext) -> None:
+        self._context = context
+        self._readings: TTLCache[str, str] = TTLCache(context.clock.now, _MAX_INCIDENTS)
+
+    async def read(self, view: View) -> str:
+        """Describe the target's severe harm, or return an empty string. Raises ``ClusterError``."""
+        uid = view.incident.metadata.uid
+        if view.target_object is None or not (is_enabled(view) and may_escalate(view.incident)):
+            return ""
+        if (harm := self._readings.get(uid)) is None:
+            harm = await self._measure(view.incident, view.target_object, view.now)
+            self._readings.put(uid, harm, view.now + POLL_INTERVAL)
+        return harm
+
+    async def _measure(self, incident: Incident, target: Object, now: datetime) -> str:
+        cluster, metrics = self._context.cluster, self._context.metrics
+        if outage := describe_outage(incident, target, await read_related(cluster, target), now):
+            return outage
+        start = max((began_at(incident) or now) - LOOKBACK, now - CHRONIC_AFTER)
+        history = await try_read_service(cluster, metrics, incident.spec.target_ref, start, now)
+        return describe_failing_requests(history, start) if history else ""

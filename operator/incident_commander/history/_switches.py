@@ -1,0 +1,140 @@
+"""The switches that were off, and delayed or blocked an Incident's fix. Pure.
+
+Modes Observe and Approve are not among them: the scorecard judges those by the results of the fixes.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Literal
+
+from incident_commander.api._approval_reason import DELETES_LOCAL_DATA, MAX_REASON_LENGTH
+from incident_commander.api.incident import Incident, Outcome
+from incident_commander.api.names import LABEL_MANAGED
+from incident_commander.api.policy import Mode
+from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import RejectedPlan
+from incident_commander.history._current import describe_correction, list_rejected_plans
+from incident_commander.history.reports.verdicts import has_changes
+from incident_commander.history.words.story import began_at
+
+SwitchEffect = Literal["Blocked", "Delayed"]
+SwitchPlace = Literal["Chart", "Policy", "Label"]
+
+
+@dataclass(frozen=True, slots=True)
+class Switch:
+    """A setting, with the value that would have helped. Scores store the name, so never reword it."""
+
+    place: SwitchPlace
+    name: str
+
+    @property
+    def key(self) -> str:
+        """The setting without its value."""
+        return re.split("[=:]", self.name)[0]
+
+
+@dataclass(frozen=True, slots=True)
+class Obstacle:
+    """The switches that had to be on together, and the consequence of their being off."""
+
+    switches: tuple[Switch, ...]
+    effect: SwitchEffect
+    consequence: str
+
+
+_USER_EDITS = Switch("Policy", "spec.userEdits: Override")
+_APPROVAL_SWITCHES = {
+    r"spec\.revertHarmfulEdits": Switch("Policy", "spec.revertHarmfulEdits: true"),
+    r"spec\.restoreLastWorkingState": Switch("Policy", "spec.restoreLastWorkingState: true"),
+    r"spec\.workers\.automaticFixes": Switch("Policy", "spec.workers.automaticFixes: true"),
+    r"spec\.approval\.forMeasuredHarm": Switch("Policy", "spec.approval.forMeasuredHarm: false"),
+    f"^replacing the pods {DELETES_LOCAL_DATA}": Switch("Policy", "spec.limits.deleteEmptyDirData: true"),
+    "^the plan (reverts an edit of|counteracts) ": _USER_EDITS,
+}
+"""The waiver of each part of ``Plan.approval_reason``."""
+_REFUSAL_SWITCHES: dict[str, Switch] = {
+    "NotOptedIn": Switch("Label", f"{LABEL_MANAGED}=true"),
+    "PreventionDisabled": Switch("Policy", "spec.prevention: Approve"),
+}
+_CHART_VALUE = re.compile(r"\b(?:actions\.\w+|fixProposals\.enabled|executor\.revertObjects)=true")
+_PLACES: dict[SwitchPlace, str] = {
+    "Chart": "the chart value `{}`",
+    "Policy": "`{}` in the RemediationPolicy",
+    "Label": "the label `{}`",
+}
+
+
+def list_obstacles(incident: Incident) -> list[Obstacle]:
+    """Return what switches cost the Incident, in the order in which it happened."""
+    if describe_correction(incident):
+        return []  # A fix for the wrong cause would not have helped.
+    obstacles = (_find_late_detection(incident), _find_refusal(incident), _find_waivable_approval(incident))
+    return [obstacle for obstacle in obstacles if obstacle is not None]
+
+
+def describe_obstacle(obstacle: Obstacle) -> str:
+    """State the consequence, and the settings to change."""
+    settings = " and ".join(_PLACES[switch.place].format(switch.name) for switch in obstacle.switches)
+    return f"{obstacle.consequence}; to change that, set {settings}"
+
+
+def _has_fix(incident: Incident) -> bool:
+    plan = incident.status.plan
+    return has_changes(incident) or (plan is not None and not plan.only_asks)
+
+
+def _find_late_detection(incident: Incident) -> Obstacle | None:
+    """Return the wait for an alert rule, if a fix could have followed the detection."""
+    status, late, alerted_at = incident.status, incident.status.late_detection, began_at(incident)
+    if late is None or alerted_at is None or not _has_fix(incident) or status.outcome is Outcome.RECOMMENDED:
+        return None
+    switches = (
+        *([Switch("Chart", "detector.enabled=true")] if late.needs_chart_value else []),
+        *([Switch("Policy", "spec.detection: Watch")] if late.needs_policy else []),
+    )
+    minutes = round((alerted_at - late.released_at).total_seconds() / 60)
+    return Obstacle(switches, "Delayed", f"detection was off, so the failed release waited {minutes} min for an alert")
+
+
+def _find_refusal(incident: Incident) -> Obstacle | None:
+    """Return the switches that ruled out the best fix that fitted, unless another fix took its place."""
+    if _has_fix(incident):
+        return None
+    for rejected in list_rejected_plans(incident):
+        if switches := tuple(_iter_refusal_switches(incident, rejected)):
+            return Obstacle(switches, "Blocked", f"a switch that is off blocked Runbook {rejected.runbook}")
+    return None
+
+
+def _iter_refusal_switches(incident: Incident, rejected: RejectedPlan) -> Iterator[Switch]:
+    yield from (Switch("Policy", f"spec.actions: [..., {action}]") for action in rejected.missing_actions or ())
+    # Any other ActionDisabled is reported before the planner knows whether the Runbook fits.
+    if rejected.reason == Reason.ACTION_DISABLED and rejected.message.startswith("step "):
+        yield from (Switch("Chart", name) for name in _CHART_VALUE.findall(rejected.message))
+    if rejected.reason in _REFUSAL_SWITCHES and incident.status.mode != Mode.OBSERVE:
+        yield _REFUSAL_SWITCHES[rejected.reason]
+
+
+def _find_waivable_approval(incident: Incident) -> Obstacle | None:
+    """Return the waivers with which mode Auto would have asked for no approval, unless a user rejected the plan."""
+    status, plan = incident.status, incident.status.plan
+    was_requested = plan is not None and status.approval is not None and status.approval.plan_digest == plan.digest
+    if plan is None or not was_requested or status.mode != Mode.AUTO or status.outcome is Outcome.REJECTED:
+        return None
+    if not plan.approval_reason or len(plan.approval_reason) >= MAX_REASON_LENGTH or plan.fix_proposal:
+        return None
+    waivers = [_find_waiver(reason) for reason in plan.approval_reason.split("; ")]
+    is_applied = any(attempt.plan_digest == plan.digest for attempt in status.execution.attempts)
+    # An edit is deliberate until a user has approved its revert.
+    if None in waivers or (_USER_EDITS in waivers and not is_applied):
+        return None
+    effect: SwitchEffect = "Blocked" if status.outcome is Outcome.EXPIRED else "Delayed"
+    return Obstacle(tuple(dict.fromkeys(filter(None, waivers))), effect, "the fix needed approval in mode Auto")
+
+
+def _find_waiver(reason: str) -> Switch | None:
+    return next((switch for pattern, switch in _APPROVAL_SWITCHES.items() if re.search(pattern, reason)), None)

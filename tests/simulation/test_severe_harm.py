@@ -1,0 +1,85 @@
+"""With escalateSevereHarm, measured severe harm reaches the routes for Critical, once, and widens nothing."""
+
+from dataclasses import replace
+
+import pytest
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import Phase
+from incident_commander.api.notification_policy import NotificationPolicy
+from incident_commander.api.policy import Mode
+from incident_commander.api.statement import Severity
+from incident_commander.notifier.policies import build_default_policy
+from incident_commander.notifier.schedule import Rules
+from incident_commander.views._summary import summarise
+from incident_rehearsal.behaviour import UNPUBLISHED_TAG
+from incident_rehearsal.campaign.steps import Behave, Edit, Release
+from incident_rehearsal.campaign.workload import fail_probes
+from incident_rehearsal.system import build_policy
+from tests.simulation import test_release_watch as releases
+from tests.simulation.test_detection import CRASHING, Shop
+
+
+def build_shop(*traits, escalates=True, policies=()):
+    """Build a shop in mode Approve whose pager is routed only Critical Incidents."""
+    own = build_policy(Mode.APPROVE, name="severe", detection="Watch", escalate_severe_harm=escalates)
+    shop = Shop(*traits, policies=[own, *policies])
+    notify = [{"destination": "pager", "events": ["ApprovalRequired", "Escalated"]}]
+    route = {"metadata": {"name": "critical"}, "spec": {"match": {"severities": ["Critical"]}, "notify": notify}}
+    shop.system.rules = Rules((NotificationPolicy.model_validate(route),), build_default_policy(()))
+    return shop, shop.system.destinations["pager"]
+
+
+@pytest.mark.parametrize(
+    ("steps", "harm"),
+    [
+        (CRASHING, "Deployment/web had 0 of 2 pods serving"),
+        ([Release(UNPUBLISHED_TAG)], "Deployment/web had 0 of 2 pods serving"),
+        ([Edit({"spec": {"selector": {"app": "wbe"}}}, "Service")], "Service/web had no ready endpoint"),
+    ],
+)
+async def test_an_outage_pages_once_as_critical_and_says_why(steps, harm):
+    shop, pager = build_shop("recreate")
+    (incident,) = await shop.inject(steps, 200)
+    (page,) = pager.notices
+    assert (page.event, page.severity, incident.spec.severity) == ("ApprovalRequired", "Critical", Severity.WARNING)
+    assert f"It is Critical because {harm}" in page.summary.problem
+
+
+@pytest.mark.parametrize(("traits", "escalates"), [(["recreate"], False), ([], True)])
+async def test_an_incident_stays_a_warning_without_the_setting_or_while_old_pods_serve(traits, escalates):
+    shop, pager = build_shop(*traits, escalates=escalates)
+    (incident,) = await shop.inject(CRASHING, 100)
+    assert (incident.severity, incident.status.phase) == (Severity.WARNING, Phase.AWAITING_APPROVAL)
+    assert pager.notices == []
+
+
+@pytest.mark.parametrize("mode", [Mode.APPROVE, Mode.OBSERVE])
+async def test_harm_that_becomes_severe_later_pages_then(mode):
+    shop, pager = build_shop(policies=[build_policy(mode, name="mode", detection="Watch")])
+    await shop.inject(CRASHING, 80)
+    (incident,) = await shop.inject([Behave(fail_probes(), scope="running")], 240)
+    assert incident.severity is Severity.CRITICAL
+    assert [notice.severity for notice in pager.notices] == ["Critical"]
+
+
+async def test_a_policy_for_critical_incidents_does_not_begin_to_apply():
+    shop, _ = build_shop("recreate")
+    shop.world.edit(kinds.REMEDIATION_POLICY, None, "severe", spec=_restrict_to_warnings(shop))
+    (incident,) = await shop.inject(CRASHING, 100)
+    assert (incident.severity, incident.status.mode) == (Severity.CRITICAL, Mode.APPROVE)
+    assert not incident.status.execution.attempts
+
+
+def _restrict_to_warnings(shop):
+    spec = shop.world.api.get(kinds.REMEDIATION_POLICY, None, "severe")["spec"]
+    return spec | {"match": {"severities": ["Warning"]}}
+
+
+@pytest.mark.parametrize(("ratio", "severity"), [(1.0, Severity.CRITICAL), (0.2, Severity.WARNING)])
+async def test_a_regression_is_critical_if_most_requests_fail(monkeypatch, ratio, severity):
+    monkeypatch.setitem(releases.TAGS, "errors", replace(releases.HEALTHY, error_ratio=ratio))
+    shop = releases.Shop(escalate_severe_harm=True)
+    (incident,) = await shop.release("errors", 120)
+    assert (incident.severity, incident.status.phase) == (severity, Phase.VERIFYING)
+    assert ("of requests (0% before) at" in summarise(incident).problem) is (severity is Severity.CRITICAL)
