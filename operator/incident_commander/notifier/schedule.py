@@ -347,6 +347,7 @@ def _reroute(
     ):
         failure = incident.status.failure
         is_undiagnosed = failure is not None and failure.identity.severity is not incident.spec.severity
+        is_undiagnosed |= bool(incident.status.severe_harm and failure and failure.suspected)
         yield raised + _DIAGNOSIS_WAIT if is_undiagnosed else raised, entry, event
     elif resumed is not None and desired.state is PageState.TRIGGERED and not triggered:
         yield max(resumed, entry.at), entry, event

@@ -35,7 +35,8 @@ def describe_outage(incident: Incident, target: Object, related: Objects, now: d
     state = measure_state(target, related, now)
     if state.serving or not state.desired:
         return ""
-    if detected:
+    failure = incident.status.failure
+    if detected and (failure is None or failure.identity.mode is OutageMode.DOWN):  # It reported this very outage.
         return f"{name} had 0 of {state.desired} pods serving"
     is_down = observe_symptoms(incident, target, related, now).identity.mode is OutageMode.DOWN
     down_since = max((_estimate_failure_start(pod, now) for pod in list_pods(target, related)), default=now)
