@@ -64,6 +64,12 @@ _CONCEPTS = {
     **dict.fromkeys(("severity", "alertseverity", "priority", "criticality", "urgency"), "severity"),
 }
 """Concepts by label name, after removing separators, the layer prefix and a ``name`` suffix."""
+_OWN_NAMESPACE_CONCEPTS = {
+    f"{label}namespace": f"{concept} namespace"
+    for label, concept in (*_CONCEPTS.items(), ("claim", "persistentvolumeclaim"))
+    if concept in ("persistentvolumeclaim", "deployment", "statefulset", "daemonset", "rollout", "cronjob")
+}
+"""Labels such as ``pvc_namespace``, which give the namespace of one named object."""
 _UNPREFIXED_CONCEPTS = {"name": "named", "job": "scraped", "servicename": "application", "servicenamespace": "place"}
 """Unprefixed labels that do not name the Kubernetes kind they resemble.
 
@@ -85,6 +91,7 @@ def parse_label_name(name: str) -> ParsedLabel | None:
     rest = stripped.removeprefix(prefix)
     concept = None if prefix else _UNPREFIXED_CONCEPTS.get(rest)
     concept = concept or _CONCEPTS.get(rest) or _CONCEPTS.get(rest.removesuffix("name"))
+    concept = concept or _OWN_NAMESPACE_CONCEPTS.get(rest)
     if prefix == "kubernetes" and rest == "name":
         concept = "service"
     if concept is None:

@@ -89,7 +89,7 @@ class Candidates:
 
 def get_candidates(labels: Mapping[str, str]) -> Candidates:
     """Return the objects that the labels name."""
-    subject = _drop_exporter_labels(labels)
+    subject = _apply_own_namespace(_drop_exporter_labels(labels))
     namespace = subject.get("namespace") or subject.get("place", "")
     if not _LABEL.fullmatch(namespace):
         namespace = ""
@@ -149,6 +149,15 @@ def _infer_from_expression(alert: Alert, labelled: Candidates) -> Candidates:
     first, *others = inferred
     guesses = tuple(ref for ref in (*first.refs, *first.guesses) if ref.namespace == first.namespace)
     return replace(labelled, namespace=first.namespace, guesses=() if others else guesses)
+
+
+def _apply_own_namespace(subject: dict[str, str]) -> dict[str, str]:
+    """Prefer an object's own namespace label. If it differs, the plain namespace and its objects are the reporter's."""
+    for concept in _WORKLOADS:
+        namespace = subject.get(f"{concept} namespace", "")
+        if concept in subject and _LABEL.fullmatch(namespace) and namespace != subject.get("namespace"):
+            return {"namespace": namespace, concept: subject[concept], "node": subject.get("node", "")}
+    return subject
 
 
 def _iter_namespaced_refs(labels: Mapping[str, str], namespace: str) -> Iterator[TargetRef]:

@@ -279,3 +279,19 @@ class TestHostileLabels:
     def test_no_label_breaks_it(self, labels: dict[str, str]) -> None:
         for ref in get_candidates(labels).refs:
             assert "/" not in ref.name
+
+
+@pytest.mark.parametrize(
+    ("label", "namespace_label", "kind"),
+    [
+        ("pvc", "pvc_namespace", "PersistentVolumeClaim"),
+        ("persistentvolumeclaim", "claim_namespace", "PersistentVolumeClaim"),
+        ("deployment", "deploymentNamespace", "Deployment"),
+    ],
+)
+def test_an_object_with_its_own_namespace_label_is_sought_there(label: str, namespace_label: str, kind: str) -> None:
+    reporter = {"namespace": "agents", "pod": "reporter-0", "service": "reporter"}
+    candidates = get_candidates({**reporter, label: "media", namespace_label: "shop"})
+    assert candidates.namespace == "shop"
+    assert [(ref.kind, ref.namespace, ref.name) for ref in candidates.refs] == [(kind, "shop", "media")]
+    assert get_candidates({**reporter, namespace_label: "shop"}) == get_candidates(reporter)
