@@ -18,7 +18,7 @@ from incident_commander.evidence.redaction.echoes import MIN_ECHO_LENGTH, hide_e
 from incident_commander.evidence.redaction.names import holds_secret
 from incident_commander.evidence.redaction.outbound import map_text
 from incident_commander.evidence.redaction.redactor import Redactor
-from incident_commander.evidence.redaction.settings import HIDDEN_VALUE
+from incident_commander.evidence.redaction.settings import HIDDEN_VALUE, find_opaque_tokens
 from incident_commander.evidence.redaction.tenancy import OTHER_NAMESPACE, SHARED_NAMESPACES
 from incident_commander.ports import Object
 
@@ -50,7 +50,8 @@ class Scrubber:
             (fields.text(v, "name"), fields.text(v, "value")) for c in containers for v in fields.items(c, "env")
         ]
         secrets = {value for name, value in settings if len(value) >= MIN_ECHO_LENGTH and holds_secret(name, value)}
-        secrets |= {token for _, value in settings for token in _TOKEN.findall(value) if _OPAQUE.search(token)}
+        tokens = (token for _, value in settings for token in find_opaque_tokens(value))
+        secrets |= {token for token in tokens if _TOKEN.fullmatch(token) and _OPAQUE.search(token)}
         self._secrets = sorted((s for s in secrets if s not in self._identifiers), key=len, reverse=True)
 
     def scrub(self, value: T) -> T:

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 
 from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.redaction.named import INNER, MARK, OPENING
+from incident_commander.evidence.redaction.names import PROXY_VARIABLE
 
 _UP_TO = r"(?=[\w-]{0,20}\s)[^|;\r\n]{0,200}?\s"
 _OPTION_VALUE = (
@@ -76,7 +77,10 @@ STATEMENTS: tuple[tuple[str, str], ...] = (
         r"(?P<secret>(?=[A-Z0-9+/]{0,400}[a-z])(?![A-Za-z]?[a-z]{1,40}(?![A-Za-z0-9+/=]))[A-Za-z0-9+/]{8,4000}={0,2})",
         "auth",
     ),
-    (r"(?:[?&]|,\s?)(?:sig|signature|Signature)=(?P<secret>(?!\ue000)[^\s&\"'<>]{8,400})", "sig=|signature="),
+    (
+        rf"(?:[?&]|,\s?)(?:sig|signature|Signature)=(?P<secret>(?!\ue000|{PROXY_VARIABLE}(?![^\s&;\"']))[^\s&\"'<>]{{8,400}})",
+        "sig=|signature=",
+    ),
     (r"://(?P<secret>(?=[A-Za-z_-]{0,400}\d)[A-Za-z0-9_-]{20,400})@", "://"),
     (r"thin:[^\s/:@]{1,64}/(?P<secret>(?!\ue000)[^\s@\"']{1,200})@", "thin:"),
     (r"(?<![A-Za-z0-9+/])eyJhdXRo[A-Za-z0-9+/]{10,20000}={0,2}", "eyjhdxro"),

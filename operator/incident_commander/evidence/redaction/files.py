@@ -15,6 +15,11 @@ FILE_FORMATS: tuple[tuple[str, str], ...] = (
     # HAProxy
     (r"stats\s{1,8}auth\s{1,8}[^\s:]{1,64}:(?P<secret>(?!\ue000)\S{1,400})", "stats auth"),
     (r"insecure-password\s{1,8}(?P<secret>(?!\ue000)\S{1,400})", "insecure-password"),
+    # nginx variables that are named for a credential
+    (
+        rf"\bset\s{{1,8}}\$\w{{0,64}}?(?:{NAME}|ticket|_key)\s{{1,40}}[\"']?(?P<secret>{NO_VALUE}[^\s\"';$][^\"';\r\n]{{2,400}})",
+        "set $",
+    ),
     # PHP constants
     (
         rf"define\(\s?['\"]\w{{0,64}}?{NAME}['\"],\s{{0,20}}['\"](?P<secret>{NO_VALUE}[^\r\n]{{1,400}}?)['\"]\s?\)",

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from incident_commander.evidence.redaction.names import ALONE, ANYWHERE
+from incident_commander.evidence.redaction.names import ALONE, ANYWHERE, PROXY_VARIABLE
 
 ESCAPED = r"\\{0,64}"
 """The backslashes before a quote in nested JSON or code: 1, 3, 7 and so on, by depth."""
@@ -18,7 +18,7 @@ The group is atomic, so an unterminated string takes linear time.
 
 _NAME_SUFFIX = (
     r"(?i:s?(?:[_-](?:value|base(?:64)?|b64|hash|old|new|previous|current|next|live|test|prod|production|staging|dev"
-    r"|[hre]s\d{3}|\d{1,2}))?)"
+    r"|[hre]s\d{3}|\d{1,2})|\d{1,2}(?=\s{0,3}=|:\s))?)"
 )
 
 
@@ -43,9 +43,18 @@ _WORDS = (
 _VALUE_END = r"(?=[\s\"'&;,)}\]\\<]|[:.!?](?:\s|$)|$)"
 NO_VALUE = (
     rf"(?!(?i:{_WORDS}|x{{3}}\S{{0,99}}){_VALUE_END})"
+    rf"(?!{PROXY_VARIABLE}{_VALUE_END})"
     rf"(?!\ue000)(?!\$(?:[({{]|[A-Z][A-Z0-9_]{{1,60}}{_VALUE_END}))(?!\*{{2}})(?!<)(?!\d{{1,6}}{_VALUE_END})"
 )
 """Lookahead that rejects ordinary words, redaction markers, references, masks and small numbers."""
+
+_OWN_LINE = (
+    r"[ \t]{0,3}\r?\n\s{0,3}(?:[#;]\s|\[[\w .-]{1,80}\]"
+    r"|[\"']?[A-Za-z_][\w.-]{0,80}[\"']?(?:[ \t]{1,40}=|=[^\s=]|:(?:\s|$))|[A-Z][A-Z0-9]{0,40}_[A-Z0-9_]{1,40}=)"
+)
+"""A line break before a comment, a section or another setting, none of which is the value of an empty setting."""
+_GAP = rf"(?!{_OWN_LINE})\s{{0,3}}"
+"""Between a separator and its value."""
 
 _QUOTED = rf"{OPENING}(?P<secret>{NO_VALUE}{INNER}{{1,4000}})"
 """A quoted value, up to its closing quote."""
@@ -63,19 +72,22 @@ REST = (
 
 NAMED: tuple[str, ...] = (
     # "password":"x"   'password': 'x'   \"password\":\"x\"
-    rf"{NAME}{MARK}{_VALUE}\s{{0,3}}[:=]>?+\s{{0,3}}{_QUOTED}",
+    rf"{NAME}{MARK}{_VALUE}\s{{0,3}}[:=]>?+{_GAP}{_QUOTED}",
     # password="x y"   password: 'x y'
-    rf"{NAME}\s{{0,3}}[:=]>?\s{{0,3}}{_QUOTED}(?:(?P=quote)|$)",
+    rf"{NAME}\s{{0,3}}[:=]>?{_GAP}{_QUOTED}(?:(?P=quote)|$)",
     # password=x   ?token=x&   --password=x   Pwd=x;   secret_key = x   [password] => x
-    rf"{NAME}\]?\s{{0,3}}=>?+\s{{0,3}}(?P<secret>{NO_VALUE}[^\s\"'&;,)}}\]]{REST}{{2,4000}})",
+    rf"{NAME}\]?\s{{0,3}}=>?+{_GAP}(?P<secret>{NO_VALUE}[^\s\"'&;,)}}\]]{REST}{{2,4000}})",
     # --password x   "--password","x"
     rf"--(?:[A-Za-z]{{1,20}}-){{0,3}}{NAME}(?:\s{{1,3}}[\"']?|{MARK},\s{{0,3}}{MARK})"
     rf"(?P<secret>{NO_VALUE}(?!-)(?:[^\s\"'\\]|\\(?!{ESCAPED}[\"'])){{3,4000}})",
     # password: x   Pass:x
-    rf"(?:{_PASSWORD}\s{{0,2}}:\s{{0,3}}(?!\w{{2,20}}://)|[pP](?<![A-Za-z].)(?i:ass):)"
+    rf"(?:{_PASSWORD}\s{{0,2}}:{_GAP}(?!\w{{2,20}}://)|[pP](?<![A-Za-z].)(?i:ass):)"
     rf"(?P<secret>{NO_VALUE}[^\s\"',;)}}\]]{REST}{{2,400}})",
+    # db_pass: x   DBPASS: x   alone in a line, because "first pass: done" is prose
+    rf"(?m:^)[ \t-]{{0,99}}+(?=[\w.-]{{1,64}}(?i:pass|pwd?)\d{{0,2}}:)[\w.-]{{1,64}}?{NAME}:[ \t]{{1,40}}+"
+    rf"(?!\w{{2,20}}://|/)(?P<secret>{NO_VALUE}[^\s\"'\[{{|>&*!]\S{{2,400}})(?=[ \t\r]{{0,99}}(?:#|\n|$))",
     # token: x, where x is not a lowercase word or an identifier
-    rf"{NAME}\s{{0,2}}:\s{{0,3}}(?P<secret>{NO_VALUE}(?=(?:[^\s\"',;)}}\]:]{{0,60}}[A-Z0-9+/]))"
+    rf"{NAME}\s{{0,2}}:{_GAP}(?P<secret>{NO_VALUE}(?=(?:[^\s\"',;)}}\]:]{{0,60}}[A-Z0-9+/]))"
     r"(?![A-Za-z]{1,40}=)[^\s\"',;)}\]:]{8,4000})",
     # "tokens":["x","y"]   passwords: [x, y]
     rf"{NAME}(?<!secrets)(?<!credentials){MARK}?\s{{0,3}}[:=]\s{{0,3}}\["
@@ -131,7 +143,7 @@ PROSE_SECRETS: tuple[tuple[str, str], ...] = (
 
 AMBIGUOUS_NAME = (
     r"(?P<name>(?:key|KEY|Key|auth|AUTH|Auth|cookie|COOKIE|Cookie|SIGNING|ENCRYPTION|HMAC|HS\d{3})s?(?:_[A-Z0-9]{1,10})?)"
-    rf"{MARK}?{_VALUE}\s{{0,3}}(?:=>?+|:)\s{{0,3}}{MARK}?"
+    rf"{MARK}?{_VALUE}\s{{0,3}}(?:=>?+|:){_GAP}{MARK}?"
     rf"(?P<secret>{NO_VALUE}[^\s\"'&;,)}}\]\\]{REST}{{2,4000}})"
 )
 AMBIGUOUS_NAME_HINTS = (

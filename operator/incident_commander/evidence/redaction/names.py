@@ -8,19 +8,29 @@ from functools import lru_cache
 
 from incident_commander._lazy import compile_lazily
 
+_WORDS_BEFORE_PASS = (
+    "by", "com", "encom", "sur", "over", "under", "tres", "low", "high", "band", "all", "multi", "single", "one",
+    "two", "first", "second", "last", "render", "must", "should", "soft", "hard", "tests", "on", "no",
+)  # fmt: skip
+"""Prefixes that make an ordinary word of "pass". After any other, as in ``DBPASS``, it means a password."""
+_JOINED_PASS = "pass(?<=[A-Za-z]pass)" + "".join(
+    rf"(?<!{word}pass)" if word == "by" or len(word) > 4 else rf"(?<!(?<![A-Za-z]){word}pass)"
+    for word in _WORDS_BEFORE_PASS
+)
+_DIRECTORY = r"(?![\"']?[:=]\s?[\"']?/[\w./-]{0,200}(?:[\s\"',;]|$))"
+"""Excludes the working directory, as in ``PWD=/srv/shop``."""
+
 ANYWHERE = (
     "password", "passwd", "passphrase", "passcode", "bindpw", "rootpw", "requirepass", "adminpw", "token",
     "credentials?", "secret(?<!existing.secret)(?<!existingsecret)(?<!pull.secret)(?<!pullsecret)(?<!tls.secret)",
     "api[_-]?key", "access[_-]?key(?:[_-]?id)?", "secret[_-]?key", "private[_-]?key", "encryption[_-]?key",
     "signing[_-]?key", "master[_-]?key", "account[_-]?key", "auth[_-]?key", "license[_-]?key", "client-key-data",
-    "session[_-]?id", "x-amz-signature", "x-goog-signature",
+    "session[_-]?id", "x-amz-signature", "x-goog-signature", _JOINED_PASS, f"pwd?(?!s){_DIRECTORY}",
 )  # fmt: skip
 """Sensitive names, which also match as the suffix of a longer name."""
 
-_DIRECTORY = r"(?![\"']?[:=]\s?[\"']?/[\w./-]{0,200}(?:[\s\"',;]|$))"
-"""Excludes the working directory, as in ``PWD=/srv/shop``."""
 ALONE = ("pass", f"pwd?{_DIRECTORY}", "psk", "csrf", "xsrf", "otp", "salt", "pepper", "jsessionid", "phpsessid")
-"""Sensitive names that must be whole words, so that "compass" and "bypass" do not match."""
+"""Sensitive names that match as whole words."""
 
 _TRANSLATIONS = ("passwort", "kennwort", "mot_?de_?passe", "contrase[nñ]a", "(?<!de)senha", "wachtwoord")
 """Translations of "password"."""
@@ -63,10 +73,18 @@ _SIGNING = compile_lazily(r"signing|encryption|hs|sha")
 _ALGORITHM = compile_lazily(
     r"(?:hmac-?)?(?:sha-?|[hrep]s)(?:1|256|384|512)|a(?:es-?)?(?:128|192|256)(?:-?(?:gcm|cbc|ctr|kw))?|ed25519", re.I
 )
-_PASSWORD = compile_lazily(r"(?:passw(?:or)?d|passphrase|passwort|kennwort|(?:^|[^A-Za-z])(?:pass|pwd?))$", re.I)
+PROXY_VARIABLE = (
+    r"\$(?:(?:arg|http|cookie|upstream|sent_http|jwt|ssl|request|remote)_[a-z0-9_]{1,60}"
+    r"|(?:[a-z]{1,20}_){0,3}(?:token|ticket)|(?:[a-z]{1,20}_){1,3}(?:key|id|secret|password))"
+)
+"""A variable of nginx: one that it defines for a request, or one that is named for the credential that it holds."""
+_PASSWORD = compile_lazily(
+    rf"(?:passw(?:or)?d|passphrase|passwort|kennwort|(?:^|[^A-Za-z])pass|{_JOINED_PASS}|pwd?)$", re.IGNORECASE
+)
 _HARMLESS = compile_lazily(
     r"|true|false|null|none|yes|no|on|off|enabled|disabled|required|optional|\d{1,6}(?:ms|s|m|h|d|[kmg]i?b?)?|/[\w./-]*"
-    r"|\$\([\w.-]+\)|\$\{[\w.:-]+\}|(?:arn:aws|vault:|op://|ref\+\w+:)\S*",
+    r"|\$\([\w.-]+\)|\$\{[\w.:-]+\}|(?:arn:aws|vault:|op://|ref\+\w+:)\S*"
+    rf"|(?-i:{PROXY_VARIABLE})(?:&[\w-]+=\S*)?",
     re.IGNORECASE,
 )
 """Values that are not secrets: empty, booleans, numbers, durations, paths and references."""

@@ -9,7 +9,7 @@ from incident_commander.evidence.kube import fields
 from incident_commander.evidence.redaction._references import ReferenceRedactor, uses_references
 from incident_commander.evidence.redaction.commands import find_command_secrets
 from incident_commander.evidence.redaction.names import holds_secret
-from incident_commander.evidence.redaction.redactor import Redactor
+from incident_commander.evidence.redaction.redactor import Redactor, hide_wrapped_secrets
 from incident_commander.evidence.trim import trim_managed_fields
 from incident_commander.ports import Object
 
@@ -130,6 +130,9 @@ def _follows_flag(arguments: list[Any], index: int) -> bool:
 def _redact_string(text: str, redactor: Redactor) -> str:
     if len(text) < 6:
         return text
-    redacted = "\n".join(redactor.lines(text.split("\n"))) if "\n" in text else redactor.text(text)
+    if "\n" in text:
+        redacted = "\n".join(redactor.lines(hide_wrapped_secrets(text, redactor).split("\n")))
+    else:
+        redacted = redactor.text(text)
     # The redactor also replaces the two private-use characters that it needs, which a restore would not notice.
     return redacted if "[REDACTED:" in redacted else text

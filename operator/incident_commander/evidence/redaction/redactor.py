@@ -8,6 +8,7 @@ import re
 import string
 from collections.abc import Iterable, Iterator
 
+from incident_commander.evidence.redaction._encoded import ENCODED_RUN, WRAPPED_RUN, WrappedRunScanner, decode_text
 from incident_commander.evidence.redaction.multiline import MultilineSecretScanner
 from incident_commander.evidence.redaction.names import indicates_secret
 from incident_commander.evidence.redaction.patterns import (
@@ -71,7 +72,7 @@ class Redactor:
     def text(self, text: str) -> str:
         """Redact secrets and e-mail addresses from a text. Idempotent."""
         hidden = _Redactions(self)
-        text = _SENTINELS.sub("\ufffd", text)
+        text = hide_wrapped_secrets(_SENTINELS.sub("\ufffd", text), self)
         if "[REDACTED:" in text:
             text = _MARKER.sub(lambda match: hidden.store(match[0]), text)
         if "PRIVATE KEY" in text:
@@ -87,11 +88,11 @@ class Redactor:
                 continue
             if pattern.outline is None or not text.isascii() or pattern.outline.search(lowered):
                 text = hidden.matches(pattern, text)
-        return hidden.expand(text)
+        return _hide_encoded_secrets(ENCODED_RUN, hidden.expand(text), self)
 
     def lines(self, lines: Iterable[str]) -> Iterator[str]:
         """Redact a sequence of lines, including secrets such as private keys that span several."""
-        key_lines, scanner = 0, MultilineSecretScanner()
+        key_lines, scanner, wrapped = 0, MultilineSecretScanner(), WrappedRunScanner(_encodes_secret)
         for line in lines:
             if key_lines:
                 key_lines += 1
@@ -99,13 +100,29 @@ class Redactor:
                     key_lines = 0
                 continue
             key_start, span = _BEGIN.search(line), scanner.secret(line)
-            if span and not key_start:
-                start, end = span
-                yield line[:start] + self.hide(line[start:end], "named") + line[end:]
+            encoded_span = wrapped.find_secret(line)
+            if (secret_span := span or encoded_span) and not key_start:
+                start, end = secret_span
+                yield line[:start] + self.hide(line[start:end], "named" if span else "encoded") + line[end:]
                 continue
             yield self.text(line)
             if key_start and not _END.search(line, key_start.end()):
                 key_lines = 1
+
+
+def hide_wrapped_secrets(text: str, redactor: Redactor) -> str:
+    """Replace each encoded file that spans several lines and has a credential with one marker."""
+    return _hide_encoded_secrets(WRAPPED_RUN, text, redactor) if "\n" in text or "\\n" in text else text
+
+
+def _hide_encoded_secrets(runs: re.Pattern[str], text: str, redactor: Redactor) -> str:
+    return runs.sub(lambda run: redactor.hide(run[0], "encoded") if _encodes_secret(run[0]) else run[0], text)
+
+
+def _encodes_secret(run: str) -> bool:
+    """Return True if base64 decodes to a text with a credential, which may itself be encoded."""
+    lines = decode_text(run).splitlines()
+    return any("[REDACTED:" in line for line in Redactor(keep_emails=True).lines(lines))
 
 
 def _may_name_secret(lowered: str) -> bool:

@@ -42,6 +42,10 @@ _DESCRIPTIVE_NAME = compile_lazily(
 )
 _IDENTIFIER = compile_lazily(r"[A-Za-z0-9][\w./-]{0,62}")
 _SENSITIVE_NAME = compile_lazily(r"(?:^|[^a-z])(?:pin|code|seed|login|auth|creds?|webhook)(?:$|[^a-z])", re.IGNORECASE)
+_COUNT = compile_lazily(r"\d{1,3}|\d{1,6}(?:ms|[smhd])")
+_QUANTITY_NAME = compile_lazily(r"(?:ttl|age|interval|seconds|secs|ms|lifetime|expiry|delay|window)$", re.IGNORECASE)
+_CODE_NAME = compile_lazily(r"(?:pin|code|seed)[\W\d_]*$", re.IGNORECASE)
+_ADDRESS = compile_lazily(rf"{_PATH}|{_HOST}\.[a-z]+:\d{{2,5}}|https?://{_HOST}(?::\d{{1,5}})?(?P<path>{_PATH})?")
 _URL = compile_lazily(
     rf"(?P<scheme>(?:jdbc:)?[a-z][a-z0-9+]*://)(?P<login>\S*@)?(?P<host>{_HOST}(?::\d{{1,5}})?)(?P<rest>[/?;][^\s@]*)?"
 )
@@ -52,8 +56,19 @@ _ASSIGNMENT = compile_lazily(
 _STRUCTURE = compile_lazily(r"[\s{}\[\](),;|>-]*")
 _TOKEN = compile_lazily(r"[A-Za-z0-9]{8,}")
 _WORD = compile_lazily(r"(?:[A-Z]?[a-z]{1,20}+(?>(?:[A-Z]{1,5}+[a-z]{2,20}+)*)|[A-Z]{1,20}+)\d{0,2}|\d+[A-Za-z]{0,3}")
+_SHORT_WORDS = (
+    "as|at|by|ca|db|fs|gb|gc|id|if|in|io|ip|is|kb|mb|ms|no|ns|of|ok|on|or|os|to|ui|up|us"
+    "|base64|ec2|http[23]|i18n|ipv[46]|k8s|log4j2?|md5|oauth2|s3|sha(?:1|256|512)|utf8|v[1-9]|x509"
+)
+_CAPITALISED_WORDS = "|".join(word.capitalize() for word in _SHORT_WORDS.split("|"))
+_SETTING_NAME = compile_lazily(
+    rf"(?=.*[a-z]{{3}})(?:[a-z]{{3,20}}+(?!\d)|{_SHORT_WORDS})?"
+    rf"(?>[A-Z][a-z]{{2,20}}+(?!\d)|{_CAPITALISED_WORDS}){{1,10}}(?:[A-Z]{{2,5}})?"
+)
+"""Camel case with the short words and abbreviations that settings use, as in ``http2IdleTimeoutMs``."""
 _CAMEL_CASE = compile_lazily(r"(?>(?:[A-Z]{0,6}+[a-z]{3,20}+){1,6})[A-Z]{0,5}")
-_UPSTREAM_DIRECTIVE = compile_lazily(r"(?:proxy|grpc|fastcgi|uwsgi|scgi|memcached)_pass\s+[\w$:/.-]+;")
+_UPSTREAM_DIRECTIVE = compile_lazily(r"(?:proxy|grpc|fastcgi|uwsgi|scgi|memcached)_pass\s+[\w$:/.-]+(?:\?[^\s;]*)?;")
+_TRAILING_COMMENT = compile_lazily(r"(?<=[\s;])(?:#|//\s)\s*+(?=\S)")
 _VARIABLE_OR_STATUS = compile_lazily(r"\$[A-Z][A-Z_]*|[1-5]\d\d")
 _POSSIBLE_SECRET = compile_lazily(NO_VALUE)
 _USERINFO_PASSWORD = compile_lazily(r"(?<=\w:)(?<!REDACTED:)(?![$\[{])[^\s:/@]{1,256}+(?=@(?!sha256:))")
@@ -62,7 +77,11 @@ _SETTING = compile_lazily(r"""(?<![\w.$/{-])(?=([\w.-]{1,80}+)["']?(\s*+[=:]\s*+
 
 def find_opaque_tokens(text: str) -> list[str]:
     """Return the alphanumeric runs that are neither words nor numbers, as generated credentials are."""
-    return [token for token in _TOKEN.findall(text) if not _WORD.fullmatch(token)]
+    return [token for token in _TOKEN.findall(text) if not _is_word(token)]
+
+
+def _is_word(token: str) -> bool:
+    return bool(_WORD.fullmatch(token) or _SETTING_NAME.fullmatch(token))
 
 
 def is_harmless(name: str, value: str) -> bool:
@@ -70,11 +89,25 @@ def is_harmless(name: str, value: str) -> bool:
     if len(value) > MAX_HARMLESS_LENGTH or holds_secret(name, value) or find_opaque_tokens(value):
         return False
     if _SENSITIVE_NAME.search(name) and not _DESCRIPTIVE_NAME.search(name) and not value.isalpha():
-        return not value
+        return not value or _is_count_or_address(name, value)
     descriptive = _DESCRIPTIVE_NAME.search(name) is not None
     parts = value.replace(",", " ").split()
     allowed = all(_HARMLESS.fullmatch(part) or (descriptive and _IDENTIFIER.fullmatch(part)) for part in parts)
     return allowed and _REDACTOR.text(value) == value
+
+
+def _is_count_or_address(name: str, value: str) -> bool:
+    """Return True for the values that are harmless under a name such as ``AUTH_URL`` or ``LOGIN_ATTEMPTS``."""
+    if _CODE_NAME.search(name):
+        return False
+    if address := _ADDRESS.fullmatch(value):
+        return not _is_webhook_path(name, address["path"] or "") and _REDACTOR.text(value) == value
+    return bool(_COUNT.fullmatch(value) or (value.isdigit() and _QUANTITY_NAME.search(name)))
+
+
+def _is_webhook_path(name: str, url_path: str) -> bool:
+    """Return True for the path in a webhook's URL, which is often its only credential."""
+    return "webhook" in name.lower() and not _DESCRIPTIVE_NAME.search(name) and url_path not in ("", "/")
 
 
 def mask_value(name: str, value: str) -> str:
@@ -88,7 +121,8 @@ def mask_value(name: str, value: str) -> str:
         return HIDDEN_VALUE
     rest = url["rest"] or ""
     login = "[REDACTED:url-password]@" if url["login"] else ""
-    return f"{url['scheme']}{login}{url['host']}{rest if is_harmless(name, rest) else f'/{HIDDEN_VALUE}'}"
+    is_shown = is_harmless(name, rest) and not _is_webhook_path(name, rest)
+    return f"{url['scheme']}{login}{url['host']}{rest if is_shown else f'/{HIDDEN_VALUE}'}"
 
 
 def mask_config(name: str, text: str) -> str:
@@ -105,8 +139,12 @@ def _mask_line(name: str, line: str) -> str:
     match = _ASSIGNMENT.fullmatch(line)
     if match is None or find_opaque_tokens(match["key"]):
         return mask_value(name, line)
+    key = "upstream" if _UPSTREAM_DIRECTIVE.match(line, match.start("key")) else match["key"]
+    comment = _TRAILING_COMMENT.search(line, match.start("value"))
+    if comment and is_harmless(key, line[match.start("value") : comment.start()].strip("\"',; \t")):
+        return line[: comment.end()] + HIDDEN_VALUE
     value = match["value"].strip("\"',; \r")
-    masked = value if _STRUCTURE.fullmatch(value) else mask_value(match["key"], value)
+    masked = value if _STRUCTURE.fullmatch(value) else mask_value(key, value)
     return line if masked == value else match["head"] + masked
 
 
@@ -119,7 +157,7 @@ def mask_credentials(name: str, text: str) -> str:
         return mask_value(name, text)
     text = "\n".join(map(_mask_sensitive_setting, _REDACTOR.lines(text.split("\n"))))
     text = _USERINFO_PASSWORD.sub(HIDDEN_VALUE, text)
-    return _TOKEN.sub(lambda m: m[0] if _WORD.fullmatch(m[0]) or _CAMEL_CASE.fullmatch(m[0]) else HIDDEN_VALUE, text)
+    return _TOKEN.sub(lambda m: m[0] if _is_word(m[0]) or _CAMEL_CASE.fullmatch(m[0]) else HIDDEN_VALUE, text)
 
 
 def has_secret_setting(text: str) -> bool:
@@ -142,7 +180,7 @@ def _mask_sensitive_setting(line: str) -> str:
         name, separator, value = match.groups()
         is_first = _STRUCTURE.fullmatch(line, 0, match.start())
         is_prose = not (is_first or separator.strip() or value.isdigit() or _POSSIBLE_SECRET.match(value))
-        if is_prose or _VARIABLE_OR_STATUS.fullmatch(value):
+        if is_prose or _VARIABLE_OR_STATUS.fullmatch(value) or (value == "=" and not line[match.end(3) :].strip()):
             continue
         is_sensitive = _is_sensitive if is_first or (separator.strip() and name.isupper()) else holds_secret
         if is_sensitive(name, value) and not _UPSTREAM_DIRECTIVE.match(line, match.start()):
@@ -157,7 +195,7 @@ def mask_free_text(name: str, text: str) -> str:
     redacted: str = redact_value(text, _REDACTOR)
     if _MARKER.fullmatch(redacted):
         return redacted
-    return _TOKEN.sub(lambda token: token[0] if _WORD.fullmatch(token[0]) else HIDDEN_VALUE, redacted)
+    return _TOKEN.sub(lambda token: token[0] if _is_word(token[0]) else HIDDEN_VALUE, redacted)
 
 
 def mask_field(path: Sequence[str], value: Any, replace: Callable[[str, str], Any] = lambda _, masked: masked) -> Any:
