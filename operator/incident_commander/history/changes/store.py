@@ -24,6 +24,7 @@ from incident_commander.api.role import Role
 from incident_commander.errors import AlreadyExists, NotFound
 from incident_commander.evidence.kube import fields
 from incident_commander.history.changes._retention import select_carry_over
+from incident_commander.history.changes._rewriting import Rewrite, plan_redaction
 from incident_commander.history.changes.journal import Key, Known
 from incident_commander.history.changes.packing import (
     Named,
@@ -131,14 +132,15 @@ class Store:
         return sum(self._sizes)
 
     async def load(self, *, keep_emails: bool = True) -> None:
-        """Load the stored journal, and erase its e-mail addresses unless ``keep_emails``. Raises ``ClusterError``."""
+        """Load the stored journal. Raises ``ClusterError``.
+
+        Credentials that an earlier release missed are erased, and so are e-mail addresses unless ``keep_emails``.
+        """
         self.known, self.until, self.complete_since, self._next = {}, None, None, 0
         stored = await read_parts(self._cluster, self._namespace, self._writer)
-        for name, part in () if keep_emails else zip(self._names, stored, strict=False):
-            if erased := await self._compute(partial(_erase_emails, part)):
-                body: Object = {"binaryData": {key: base64.b64encode(data).decode() for key, data in erased.items()}}
-                await self._cluster.patch(CONFIG_MAP, self._namespace, name, body, patch_type=PatchType.MERGE)
-                part.packs |= erased
+        rewrites = await self._compute(lambda: plan_redaction(v for part in stored for v in part.versions()))
+        for rewrite in rewrites if keep_emails else [erase_emails, *rewrites]:
+            await self._rewrite(stored, rewrite)
         parts = [*stored, *(Part() for _ in range(PARTS - len(stored)))]
         self.revisions, self.unwatched = parts[0].revisions, dict(get_unwatched(parts))
         self._sizes = [sum(map(len, part.packs.values())) for part in parts]
@@ -176,6 +178,14 @@ class Store:
             body: Object = {"data": data}
             await self._cluster.patch(CONFIG_MAP, self._namespace, self._names[0], body, patch_type=PatchType.MERGE)
         self.revisions = revisions
+
+    async def _rewrite(self, parts: Sequence[Part], rewrite: Rewrite) -> None:
+        """Replace the packs that ``rewrite`` changes, in the cluster and in ``parts``."""
+        for name, part in zip(self._names, parts, strict=False):
+            if changed := await self._compute(partial(_rewrite_packs, part, rewrite)):
+                body: Object = {"binaryData": {key: base64.b64encode(data).decode() for key, data in changed.items()}}
+                await self._cluster.patch(CONFIG_MAP, self._namespace, name, body, patch_type=PatchType.MERGE)
+                part.packs |= changed
 
     async def _rotate(self, now: datetime) -> None:
         """Reuse the journal's oldest ConfigMap for new writes, carrying over the versions that are still needed."""
@@ -267,14 +277,14 @@ def get_key(version: Version) -> Key:
     return Key(version.kind, version.namespace, version.name)
 
 
-def _erase_emails(part: Part) -> dict[str, bytes]:
-    """Return the replacement of each pack that has e-mail addresses, skipping corrupt packs."""
-    erased = {}
+def _rewrite_packs(part: Part, rewrite: Rewrite) -> dict[str, bytes]:
+    """Return the replacement of each pack that ``rewrite`` changes, skipping corrupt packs."""
+    changed = {}
     for serial, packed in part.packs.items():
         with suppress(ValueError):
-            if (replacement := erase_emails(packed)) != packed:
-                erased[serial] = replacement
-    return erased
+            if (replacement := rewrite(packed)) != packed:
+                changed[serial] = replacement
+    return changed
 
 
 def _parse_unwatched(text: str) -> dict[str, datetime]:
