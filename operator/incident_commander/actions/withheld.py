@@ -70,11 +70,21 @@ def count_shared_items(left: Sequence[object], right: Sequence[object]) -> tuple
 
 def refer_around_edit(text: str, other: str, salt: str) -> Reference | str:
     """Like ``refer_to_shared_lines``, but repeated lines cannot make the lines before or after the edit literal."""
+    return refer_around_edits([(text, other)], salt)
+
+
+def refer_around_edits(sections: Sequence[tuple[str, str]], salt: str) -> Reference | str:
+    """Apply ``refer_around_edit`` to consecutive sections of a text, each paired with its counterpart."""
+    text = "\n".join(section for section, _ in sections)
+    parts = [part for section, other in sections for part in _list_parts_around_edit(section, other, salt)]
+    return text if parts == text.split("\n") else {KEY: parts}
+
+
+def _list_parts_around_edit(text: str, other: str, salt: str) -> list[Any]:
     lines, others, (head, tail) = text.split("\n"), other.split("\n"), count_shared_ends(text, other)
     first, last = lines[:head], lines[len(lines) - tail :]
     edited = _list_parts(lines[head : len(lines) - tail], others[head : len(others) - tail], salt)
-    parts = _list_parts(first, first, salt) + edited + _list_parts(last, last, salt)
-    return text if parts == lines else {KEY: parts}
+    return _list_parts(first, first, salt) + edited + _list_parts(last, last, salt)
 
 
 def _digest_lines(lines: list[str], salt: str) -> dict[str, object]:

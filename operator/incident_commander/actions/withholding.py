@@ -13,6 +13,7 @@ import jsonpointer
 
 from incident_commander.actions import withheld
 from incident_commander.actions._patch.merge import iter_leaves
+from incident_commander.actions._patch.text import split_at_credentials
 from incident_commander.actions._restore.span import get_span
 from incident_commander.actions.fields import decode, encode, pointer
 from incident_commander.api.plan import ActionName, FieldValue, Operation, Step, Undo
@@ -92,8 +93,13 @@ def _withhold(step: Step, field: _Field, opposite: dict[str, object]) -> _Field:
             return text
         if has_source or text in withheld.iter_strings(other):
             return withheld.build_digest_reference(text, salt)
-        refer_to_lines = withheld.refer_around_edit if step.is_patch else withheld.refer_to_shared_lines
-        return refer_to_lines(text, other, salt) if isinstance(other, str) else text
+        if not isinstance(other, str):
+            return text
+        if not step.is_patch:
+            return withheld.refer_to_shared_lines(text, other, salt)
+        if step.target.kind != "ConfigMap":
+            return withheld.refer_around_edit(text, other, salt)
+        return withheld.refer_around_edits(split_at_credentials(field.path.rpartition("/")[2], text, other), salt)
 
     value = decode(field.value)
     masked = mask_field(_name_path(step, field.path), value, refer)

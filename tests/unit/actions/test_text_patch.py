@@ -98,3 +98,58 @@ async def test_the_client_infers_the_type_and_stores_no_credential():
     assert (await screen("menu")).steps[0].patch_type == "text"
     with pytest.raises(InvalidRequest, match="credential"):
         await screen("password")
+
+
+def edit_several(text, *edits):
+    live = {**build_live("ConfigMap"), "data": {"app.yml": text, "limits": "rate: 5\n"}}
+    return patch(json.dumps([dict(zip(("key", "old", "new"), e, strict=True)) for e in edits]), live, "text"), live
+
+
+def test_several_edits_around_a_credential_are_one_step_with_one_undo():
+    edits = [("app.yml", "port: 80", "port: 81"), ("app.yml", "log:", "logs:"), ("limits", "rate: 5", "rate: 6")]
+    step, live = edit_several(FILE, *edits)
+    edited = {"app.yml": FILE.replace("80", "81").replace("log:", "logs:"), "limits": "rate: 6\n"}
+    for operations, source, result in (
+        (step.operations, live["data"], edited),
+        (step.undo.operations, edited, live["data"]),
+    ):
+        assert {o.path.removeprefix("/data/"): withheld.resolve(decode(o.value), source) for o in operations} == result
+    assert confirm(step, live) == step
+    assert SECRET not in step.model_dump_json()
+
+
+def test_lines_that_move_across_a_credential_do_not_put_it_into_the_plan():
+    block = "a: 1\nb: 2\nc: 3"
+    text = f"x: 0\n{block}\npassword: |\n  {SECRET}\ny: 0\n"
+
+    def plan(guess):
+        step, _ = edit_several(text, ("app.yml", block, f"z:\n  {guess}"), ("app.yml", "y: 0", f"{block}\ny: 0"))
+        return step.model_dump_json()
+
+    assert SECRET not in plan("angelfish")
+    assert plan(SECRET) == plan("angelfish").replace("angelfish", SECRET)
+
+
+@pytest.mark.parametrize(
+    ("edits", "message"),
+    [
+        ([], "1 to 16 edits"),
+        ([("app.yml", "log:", "log:")] * 17, "1 to 16 edits"),
+        ([("app.yml", "port: 80", "port: 81"), ("app.yml", "port: 80", "port: 82")], "edit 2: .* not 0 times"),
+        ([("app.yml", "port: 80", "port: 81"), ("app.yml", "log:", "token: abcdef12")], "credential"),
+    ],
+)
+def test_one_bad_edit_refuses_them_all(edits, message):
+    with pytest.raises(Refusal, match=message):
+        edit_several(FILE, *edits)
+
+
+async def test_the_client_infers_the_type_of_a_list_and_screens_each_edit():
+    async def screen(key):
+        edits = [{"key": "a", "old": "b", "new": "c"}, {"key": key, "old": SECRET, "new": "angelfish"}]
+        request = FixRequest(steps=[{"target": "cm/web", "patch": edits}], reason="test")
+        return await screen_fix(None, "shop", request.to_spec("bot"))
+
+    assert (await screen("menu")).steps[0].patch_type == "text"
+    with pytest.raises(InvalidRequest, match="credential"):
+        await screen("password")

@@ -15,7 +15,7 @@ from incident_commander.actions._patch.document import refuse_credential
 from incident_commander.actions._patch.merge import iter_leaves, merge, merge_strategically, prune, refuse_patch
 from incident_commander.actions._patch.rendered import adopt_adjusted_resources, omit_placeholders
 from incident_commander.actions._patch.table import PATCHABLE_KINDS
-from incident_commander.actions._patch.text import apply_edit
+from incident_commander.actions._patch.text import apply_edits
 from incident_commander.actions._patch.unchanged import fill_unchanged
 from incident_commander.actions._restore.diff import is_within
 from incident_commander.actions.fields import pointer, read, same
@@ -36,7 +36,7 @@ _IDENTITY = ("/apiVersion", "/kind", "/metadata/name", "/metadata/namespace", "/
 def apply_patch(live: Object, patch: Any, patch_type: PatchType) -> Object:
     """Return the patched object, before defaulting. Raises ``Refusal``."""
     if patch_type is PatchType.TEXT:
-        return apply_edit(live, patch)
+        return apply_edits(live, patch)
     expected: Any = list if patch_type is PatchType.JSON else dict
     if not isinstance(patch, expected):
         raise refuse_patch("type json takes a list of operations, and the other types take an object")

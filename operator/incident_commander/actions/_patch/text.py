@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterator
-from itertools import compress
+from itertools import compress, pairwise
 from typing import Any
 
 from incident_commander.actions._patch.document import refuse_credential
@@ -19,14 +19,27 @@ from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.evidence.redaction.settings import HIDDEN_VALUE, mask_credentials
 from incident_commander.ports import Object
 
+MAX_EDITS = 16
 _UNMATCHABLE = "\ud800"
 """Stands for a redacted line. ``parse_patch`` refuses this character."""
 
 
-def parse_edit(patch: Any) -> tuple[str, str, str]:
-    """Return the key, old lines and new lines of a parsed text patch. Raises ``Refusal``."""
+def is_text_patch(patch: Any) -> bool:
+    """Return True if a parsed patch is meant as one edit or a list of edits."""
+    return any("old" in fields.mapping(edit) for edit in (patch if isinstance(patch, list) else [patch]))
+
+
+def parse_edits(patch: Any) -> list[tuple[str, str, str]]:
+    """Return the key, old lines and new lines of each edit in a parsed text patch. Raises ``Refusal``."""
+    edits = patch if isinstance(patch, list) else [patch]
+    if not 1 <= len(edits) <= MAX_EDITS:
+        raise refuse_patch(f"type text takes 1 to {MAX_EDITS} edits, not {len(edits)}")
+    return [_parse_edit(edit) for edit in edits]
+
+
+def _parse_edit(patch: Any) -> tuple[str, str, str]:
     if not isinstance(patch, dict) or {k: type(v) for k, v in patch.items()} != {"key": str, "old": str, "new": str}:
-        raise refuse_patch("type text takes an object with exactly three strings: key, old and new")
+        raise refuse_patch("type text takes an object with exactly three strings (key, old and new), or a list of them")
     key, old, new = patch["key"], patch["old"].removesuffix("\n"), patch["new"].removesuffix("\n")
     if not old.strip():
         raise refuse_patch("old is blank; to insert lines, put a neighbouring line in both old and new")
@@ -35,12 +48,24 @@ def parse_edit(patch: Any) -> tuple[str, str, str]:
     return key, old, new
 
 
-def apply_edit(live: Object, patch: Any) -> Object:
-    """Return the ConfigMap with the lines replaced. Raises ``Refusal``.
+def apply_edits(live: Object, patch: Any) -> Object:
+    """Return the ConfigMap with each edit applied to the result of the previous one. Raises ``Refusal``."""
+    edits = parse_edits(patch)
+    for number, edit in enumerate(edits, 1):
+        try:
+            live = _apply_edit(live, *edit)
+        except Refusal as refusal:
+            if len(edits) == 1:
+                raise
+            raise Refusal(refusal.reason, f"edit {number}: {refusal}") from None
+    return live
+
+
+def _apply_edit(live: Object, key: str, old: str, new: str) -> Object:
+    """Return the ConfigMap with the lines replaced.
 
     Only whole lines match, so a value cannot be probed piece by piece, and the plan stores only the proposer's text.
     """
-    key, old, new = parse_edit(patch)
     if live["kind"] != "ConfigMap":
         raise refuse_patch(f"type text needs a ConfigMap, not {reference(live)}")
     if key not in (data := fields.strings(live, "data")):
@@ -66,7 +91,7 @@ def omit_safe_edits(live: Object, result: Object) -> Object:
     safe = {
         key: text
         for key, text in old.items()
-        if new.get(key, text) != text and _has_same_redactions(key, text, new[key], *count_shared_ends(text, new[key]))
+        if new.get(key, text) != text and _list_redacted_lines(key, text) == _list_redacted_lines(key, new[key])
     }
     return {**result, "data": {**result["data"], **safe}} if safe else result
 
@@ -78,6 +103,36 @@ def require_redacted_lines(live: Object, result: Object) -> None:
             old, new = (Counter(compress(side.split("\n"), list_redactions(key, side))) for side in (text, edited))
             if old - new:
                 raise refuse_credential(f"data.{key}")
+
+
+def split_at_credentials(key: str, text: str, other: str) -> list[tuple[str, str]]:
+    """Split two versions of a file into pairs of parts, so that no part has edits on both sides of a credential."""
+    sides = [side.split("\n") for side in (text, other)]
+    hidden = [_find_redacted_indexes(key, side) for side in (text, other)]
+    if len(hidden[0]) != len(hidden[1]):
+        return [(text, other)]
+    head, tail = count_shared_ends(text, other)
+    anchors = [
+        indexes
+        for indexes in zip(*hidden, strict=True)
+        if any(head <= index < len(lines) - tail for index, lines in zip(indexes, sides, strict=True))
+    ]
+    # A part begins with its credential's line, which the shared beginning of the pair then covers.
+    bounds = [(0, 0), *anchors, (len(sides[0]), len(sides[1]))]
+    return [
+        ("\n".join(sides[0][start[0] : end[0]]), "\n".join(sides[1][start[1] : end[1]]))
+        for start, end in pairwise(bounds)
+        if start[0] < end[0]
+    ]
+
+
+def _find_redacted_indexes(key: str, text: str) -> list[int]:
+    return [index for index, view in enumerate(list_redactions(key, text)) if view]
+
+
+def _list_redacted_lines(key: str, text: str) -> list[tuple[str, tuple[str, str]]]:
+    """Return each line that has a credential, with its redacted forms."""
+    return [(line, view) for line, view in zip(text.split("\n"), list_redactions(key, text), strict=True) if view]
 
 
 def _has_same_redactions(key: str, before: str, after: str, head: int, tail: int) -> bool:

@@ -9,6 +9,7 @@ from typing import Annotated, Any, Self
 from pydantic import ConfigDict, Field, WithJsonSchema, model_validator
 
 from incident_commander.actions._patch.document import KUBECTL_PATCH, STORED_PATCH, load_patch, parse_patch
+from incident_commander.actions._patch.text import is_text_patch
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import (
     MAX_PATCH_LENGTH,
@@ -21,7 +22,6 @@ from incident_commander.api._fix_proposal import (
 from incident_commander.api.meta import Model, ShortText
 from incident_commander.api.plan import ACTION_TRAITS, ActionName, PromQLCheck
 from incident_commander.errors import Refusal
-from incident_commander.evidence.kube import fields
 
 _ACTIONS = [name.value for name, traits in ACTION_TRAITS.items() if traits.is_proposable]
 _SHORT_NAMES = {
@@ -57,7 +57,7 @@ class FixStep(_Input):
     patch: dict[str, Any] | list[dict[str, Any]] | str | None = None
     """As for kubectl patch: an object with only the fields to change, or a list of JSON Patch operations."""
     patch_type: PatchType | None = None
-    """Default: json for a list, text for {key, old, new}, otherwise strategic, which merges lists by name."""
+    """Default: text for one or a list of {key, old, new}, json for another list, otherwise strategic."""
     revert: ShortText | None = None
     """The 12-digit hexadecimal ID of a recorded change to the target."""
     action: Annotated[ActionName, WithJsonSchema({"type": "string", "enum": [*_ACTIONS]})] | None = None
@@ -81,7 +81,7 @@ class FixStep(_Input):
         if len(text) > MAX_PATCH_LENGTH:
             raise ValueError(f"the patch exceeds {MAX_PATCH_LENGTH} characters; send only the fields that change")
         is_list = text.lstrip().startswith(("[", "- "))
-        inferred = PatchType.JSON if is_list else PatchType.TEXT if _is_text_patch(text) else PatchType.STRATEGIC
+        inferred = PatchType.TEXT if _is_text_patch(text) else PatchType.JSON if is_list else PatchType.STRATEGIC
         return ProposedStep(
             target=_parse_target(self.target),
             patch=text or None,
@@ -142,7 +142,7 @@ def _disambiguate(text: str) -> str:
 
 def _is_text_patch(text: str) -> bool:
     try:
-        return "old" in fields.mapping(parse_patch(text))
+        return is_text_patch(parse_patch(text))
     except Refusal:
         return False  # Screening reports the error.
 

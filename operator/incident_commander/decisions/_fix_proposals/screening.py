@@ -7,7 +7,7 @@ from contextlib import suppress
 from typing import Any
 
 from incident_commander.actions._patch.document import parse_patch
-from incident_commander.actions._patch.text import parse_edit
+from incident_commander.actions._patch.text import parse_edits
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FixProposalSpec, PatchType, ProposedStep
 from incident_commander.decisions.errors import InvalidRequest
@@ -25,12 +25,14 @@ async def screen_fix(cluster: Cluster, namespace: str, spec: FixProposalSpec) ->
         if step.target.kind == kinds.SECRET.kind:
             raise InvalidRequest(f"{where} changes a Secret", "change Secrets with your own tools", "")
         live = await _read_referenced_target(cluster, namespace, step)
-        patch = _parse(where, text, live, is_edit=step.patch_type is PatchType.TEXT)
+        is_edit = step.patch_type is PatchType.TEXT
+        patch = _parse(where, text, live, is_edit=is_edit)
         if not isinstance(patch, dict | list):
             raise InvalidRequest(f"{where}: the patch is not an object or a list", "check its quoting", "")
         _parse(where, fields.text(patch, "metadata", "annotations", LAST_APPLIED), live)
         comments = _list_comments(text)
-        parts = await _expand_operations(cluster, namespace, step, patch) if isinstance(patch, list) else []
+        has_operations = isinstance(patch, list) and not is_edit
+        parts = await _expand_operations(cluster, namespace, step, list(patch)) if has_operations else []
         for part in parts:  # Another operation may add the variable that a value refers to.
             _parse(where, json.dumps(part | {"patch": patch} if live else part, ensure_ascii=False), live)
         rest = {"data": step.parameters, "parameters": step.parameters, "comments": comments}
@@ -62,7 +64,7 @@ def _parse(where: str, text: str, live: Object | None = None, *, is_edit: bool =
     try:
         document = parse_patch(text, live)
         if is_edit:
-            parse_edit(document)
+            parse_edits(document)
     except Refusal as refusal:
         raise InvalidRequest(redact(f"{where}: {refusal}"), "nothing was stored; correct it and retry", "") from None
     return document

@@ -72,7 +72,7 @@ class FixTools:
         A patch to a pod template needs none: [{"target": "deployment/web", "patch":
         {"spec": {"template": {"spec": {"containers": [{"name": "web", "image": "web:2"}]}}}}}].
         To edit a ConfigMap file, patch {"key": "app.yml", "old": "port: 80", "new": "port: 81"}; old is whole
-        unredacted lines that occur once.
+        unredacted lines that occur once. For several edits, patch a list of these.
         Never send a credential or a REDACTED marker. Weakening a probe is not a fix. Scale only a canary to zero.
         """
         selection = await select_steps(self.cluster, namespace, steps, author=self.author, now=self.clock.now())

@@ -68,7 +68,9 @@ def translate(incident: Incident, proposal: FixProposal, versions: Mapping[str, 
         raise Refusal("NoTarget", f"Incident {incident.key} has no workload to measure; propose the fix without it")
     targets = [resolve_target(proposal, step)[1] for step in proposal.spec.steps]
     if repeated := next((target for target in targets if targets.count(target) > 1), None):
-        raise Refusal("DuplicateTarget", f"several steps change {repeated}; combine them into one patch")
+        raise Refusal(
+            "DuplicateTarget", f"several steps change {repeated}; combine them into one patch, or one list of edits"
+        )
     _require_config_first(targets)
     steps = [
         _translate_step(step, str(number), versions.get(str(target), ()))

@@ -26,8 +26,8 @@ from incident_commander.ports import Object
 
 _MAX_PART_LENGTH = 7000
 _REDACTION_NOTE = (
-    "leave values with a REDACTED marker out of a patch. To edit a ConfigMap file, send the patch {key, old, new},"
-    " where old is whole lines that occur once and have no marker; the other lines stay as they are"
+    "leave values with a REDACTED marker out of a patch. To edit a ConfigMap file, send the patch {key, old, new}"
+    " or a list of them, where old is whole lines that occur once and have no marker; the other lines stay as they are"
 )
 _REFERENCE = re.compile(r"([A-Za-z0-9.-]+)/(?:([a-z0-9-]+)/)?([A-Za-z0-9][A-Za-z0-9_.:-]*)")
 
