@@ -126,3 +126,8 @@ def test_what_is_asked_for_figures_is_no_route() -> None:
         "scrape_configs:\n- job_name: cart\n  metrics_path: /metrics\n  static_configs: [{targets: ['cart:9102']}]"
     )
     assert extract_routes(scraped) == []
+
+
+def test_a_placeholder_without_a_default_is_retained() -> None:
+    text = "routes:\n- path: /orders\n  url: ${ORDERS_URL}\n"
+    assert "${ORDERS_URL}" in str(extract_routes(text))

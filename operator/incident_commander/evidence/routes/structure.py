@@ -209,13 +209,18 @@ def _parse_path(text: str) -> str:
     return match[0] if match is not None else ""
 
 
+def _parse_literal_url(text: str) -> str:
+    match = _URL.match(text.strip().lower())
+    return match[0] if match is not None else ""
+
+
 def _parse_url(text: str) -> str:
     """Return the scheme, host and port of a URL, preserving placeholders and their defaults."""
     variables = list_placeholder_variables(text)
     if not variables:
-        match = _URL.match(text.strip().lower())
-        return match[0] if match is not None else ""
-    default = _parse_url(expand_placeholders(text, {}))
+        return _parse_literal_url(text)
+    expanded = expand_placeholders(text, {})
+    default = _parse_url(expanded) if expanded != text else _parse_literal_url(text)
     if _WHOLE.fullmatch(text.strip()):
         return f"${{{variables[0]}:{default}}}" if default else f"${{{variables[0]}}}"
     templated = _TEMPLATED_URL.match(text.strip())
