@@ -39,11 +39,11 @@ COMMANDS: tuple[tuple[str, str], ...] = (
         rf"(?:sqlcmd|mosquitto_[a-z]{{2,3}}|ipmitool|zip){_UP_TO}-P\s{{0,3}}{_OPTION_VALUE}",
         "sqlcmd|mosquitto_|ipmitool|zip",
     ),
-    (rf"ldap[a-z]{{3,10}}{_UP_TO}-w\s{{0,3}}{_OPTION_VALUE}", "ldap"),
+    (rf"ldap[a-z_]{{3,10}}{_UP_TO}-w\s{{0,3}}{_OPTION_VALUE}", "ldap"),
     (rf"openssl{_UP_TO}-k\s{{1,3}}{_OPTION_VALUE}", "openssl"),
     (rf"-pass(?:in|out)?[\s=]{{1,3}}pass:{_OPTION_VALUE}", "pass:"),
     (
-        rf"(?<!\w)(?:requirepass|masterauth|bindpw|rootpw)\s{{1,3}}(?!(?:is|was|not|and|or|for|in|has|must)\s|\S{{1,40}}:\s){_OPTION_VALUE}",
+        rf"(?<!\w)(?:requirepass|masterauth|bindpw|rootpw)\s{{1,40}}+(?!(?:is|was|not|and|or|for|in|has|must)\s|\S{{1,40}}:\s){_OPTION_VALUE}",
         "requirepass|masterauth|bindpw|rootpw",
     ),
     (rf"-setcookie\s{{1,3}}{_OPTION_VALUE}", "-setcookie"),

@@ -4,6 +4,20 @@ from __future__ import annotations
 
 from incident_commander.evidence.redaction.named import NAME, NO_VALUE
 
+_LITERAL = rf"[\"']?+(?P<secret>{NO_VALUE}(?!off\b|[/$%{{=:]|\w{{2,20}}://)[^\s\"';]{{3,400}}+)[\"']?"
+_LINE_END = r";?[ \t\r]{0,40}(?:#|$)"
+_UPSTREAM = r"(?i:(?:proxy|grpc|fastcgi|uwsgi|scgi|memcached)_?pass)\s"
+_DIRECTIVE = (
+    rf"(?!{_UPSTREAM})(?=[\w.-]{{1,64}}(?i:passw(?:or)?d|passphrase|pass|pw|psk|secret|community|key)\s)"
+    rf"(?:[\w.-]{{1,64}}?(?:{NAME}|(?i:(?:cookie|shared)[_-]key))|r[ow]community)"
+)
+"""A compound name of a credential. A bare "password" at the start of a line is more likely to be prose."""
+_LOGIN = (
+    rf"(?!system:)(?P<user>[A-Za-z][\w.@-]{{0,63}}):"
+    rf"(?P<secret>{NO_VALUE}(?![/$%]|(?P=user)(?![^\s\"']))[^\s\"',;:]{{4,400}}+)(?!:)"
+)
+"""``user:password``, but not ``host:port``, a URL, a Kubernetes user or a user with the group of the same name."""
+
 FILE_FORMATS: tuple[tuple[str, str], ...] = (
     # (pattern, lower-case hints separated by |)
     # PgBouncer userlist.txt
@@ -14,7 +28,29 @@ FILE_FORMATS: tuple[tuple[str, str], ...] = (
     (r"(?i:user)\s\S{1,64}\s(?:on|off)\s(?:[^\s>]{1,64}\s){0,8}>(?P<secret>(?!\ue000)\S+(?:\s>\S+)*)", " >"),
     # HAProxy
     (r"stats\s{1,8}auth\s{1,8}[^\s:]{1,64}:(?P<secret>(?!\ue000)\S{1,400})", "stats auth"),
+    (r"send\s{1,8}\"?AUTH\\?\s(?P<secret>(?![\ue000$])[^\s\"\\]{1,400})", 'send auth|send "auth'),
     (r"insecure-password\s{1,8}(?P<secret>(?!\ue000)\S{1,400})", "insecure-password"),
+    # A directive and its value, separated only by space, as in Apache, nginx, HAProxy, Mosquitto and Redis
+    (rf"^[ \t]{{0,40}}+{_DIRECTIVE}[ \t]{{1,48}}+{_LITERAL}{_LINE_END}", "pass|pw |psk |secret |community |key "),
+    # A header or parameter that a proxy sets
+    (
+        rf"(?:[_-]header|_param|Header\sset|SetEnv)[ \t]{{1,48}}+"
+        rf"[\w-]{{0,64}}?{NAME}[ \t]{{1,48}}+{_LITERAL}{_LINE_END}",
+        "header |_param |setenv ",
+    ),
+    (rf"(?i:authorization)[ \t]{{1,48}}+[\"'](?:Bearer|Basic|Token)\s{_LITERAL}", "authorization "),
+    # A login as one value
+    (rf"(?i:auth(?:[_-]pair)?|login)[ \t]{{0,48}}+=[ \t]{{0,48}}+[\"']?{_LOGIN}", "auth|login"),
+    (rf"^user={_LOGIN}{_LINE_END}", "user="),
+    # Postfix lookup tables
+    (rf"=\s{{0,3}}static:{_LOGIN}", "static:"),
+    (
+        rf"^\[?[a-z0-9-]{{1,63}}(?:\.[a-z0-9-]{{1,63}}){{1,5}}\.[a-z]{{2,24}}\]?(?::\d{{2,5}})?"
+        rf"[ \t]{{1,48}}+{_LOGIN}\r?$",
+        ":",
+    ),
+    # Squid
+    (rf"cachemgr_passwd\s{{1,8}}+(?!disable\s){_LITERAL}", "cachemgr_passwd"),
     # nginx variables that are named for a credential
     (
         rf"\bset\s{{1,8}}\$\w{{0,64}}?(?:{NAME}|ticket|_key)\s{{1,40}}[\"']?(?P<secret>{NO_VALUE}[^\s\"';$][^\"';\r\n]{{2,400}})",

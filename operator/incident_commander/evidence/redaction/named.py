@@ -53,7 +53,9 @@ _OWN_LINE = (
     r"|[\"']?[A-Za-z_][\w.-]{0,80}[\"']?(?:[ \t]{1,40}=|=[^\s=]|:(?:\s|$))|[A-Z][A-Z0-9]{0,40}_[A-Z0-9_]{1,40}=)"
 )
 """A line break before a comment, a section or another setting, none of which is the value of an empty setting."""
-_GAP = rf"(?!{_OWN_LINE})\s{{0,3}}"
+_PADDING = r"(?:[ \t]{4,48}+|\s{0,3})"
+"""Space around a separator, which may align the values of a file."""
+_GAP = rf"(?!{_OWN_LINE}){_PADDING}"
 """Between a separator and its value."""
 
 _QUOTED = rf"{OPENING}(?P<secret>{NO_VALUE}{INNER}{{1,4000}})"
@@ -74,9 +76,9 @@ NAMED: tuple[str, ...] = (
     # "password":"x"   'password': 'x'   \"password\":\"x\"
     rf"{NAME}{MARK}{_VALUE}\s{{0,3}}[:=]>?+{_GAP}{_QUOTED}",
     # password="x y"   password: 'x y'
-    rf"{NAME}\s{{0,3}}[:=]>?{_GAP}{_QUOTED}(?:(?P=quote)|$)",
+    rf"{NAME}{_PADDING}(?::=|[:=]>?){_GAP}{_QUOTED}(?:(?P=quote)|$)",
     # password=x   ?token=x&   --password=x   Pwd=x;   secret_key = x   [password] => x
-    rf"{NAME}\]?\s{{0,3}}=>?+{_GAP}(?P<secret>{NO_VALUE}[^\s\"'&;,)}}\]]{REST}{{2,4000}})",
+    rf"{NAME}\]?{_PADDING}=>?+{_GAP}(?P<secret>{NO_VALUE}[^\s\"'&;,)}}\]]{REST}{{2,4000}})",
     # --password x   "--password","x"
     rf"--(?:[A-Za-z]{{1,20}}-){{0,3}}{NAME}(?:\s{{1,3}}[\"']?|{MARK},\s{{0,3}}{MARK})"
     rf"(?P<secret>{NO_VALUE}(?!-)(?:[^\s\"'\\]|\\(?!{ESCAPED}[\"'])){{3,4000}})",
@@ -84,7 +86,7 @@ NAMED: tuple[str, ...] = (
     rf"(?:{_PASSWORD}\s{{0,2}}:{_GAP}(?!\w{{2,20}}://)|[pP](?<![A-Za-z].)(?i:ass):)"
     rf"(?P<secret>{NO_VALUE}[^\s\"',;)}}\]]{REST}{{2,400}})",
     # db_pass: x   DBPASS: x   alone in a line, because "first pass: done" is prose
-    rf"(?m:^)[ \t-]{{0,99}}+(?=[\w.-]{{1,64}}(?i:pass|pwd?)\d{{0,2}}:)[\w.-]{{1,64}}?{NAME}:[ \t]{{1,40}}+"
+    rf"(?m:^)[ \t-]{{0,99}}+(?=[\w.-]{{1,64}}(?i:pass|pwd?|[_-]token)\d{{0,2}}:)[\w.-]{{1,64}}?{NAME}:[ \t]{{1,40}}+"
     rf"(?!\w{{2,20}}://|/)(?P<secret>{NO_VALUE}[^\s\"'\[{{|>&*!]\S{{2,400}})(?=[ \t\r]{{0,99}}(?:#|\n|$))",
     # token: x, where x is not a lowercase word or an identifier
     rf"{NAME}\s{{0,2}}:{_GAP}(?P<secret>{NO_VALUE}(?=(?:[^\s\"',;)}}\]:]{{0,60}}[A-Z0-9+/]))"

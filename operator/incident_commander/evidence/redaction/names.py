@@ -26,6 +26,7 @@ ANYWHERE = (
     "api[_-]?key", "access[_-]?key(?:[_-]?id)?", "secret[_-]?key", "private[_-]?key", "encryption[_-]?key",
     "signing[_-]?key", "master[_-]?key", "account[_-]?key", "auth[_-]?key", "license[_-]?key", "client-key-data",
     "session[_-]?id", "x-amz-signature", "x-goog-signature", _JOINED_PASS, f"pwd?(?!s){_DIRECTORY}",
+    "salt(?<!basalt)", "snmp[_.-]?community", "r[ow]community",
 )  # fmt: skip
 """Sensitive names, which also match as the suffix of a longer name."""
 

@@ -36,6 +36,7 @@ _NAMES = (
     "otp",
     "salt",
     "signature",
+    "community",
 )
 """Lowercase substrings, of which every sensitive name contains one."""
 _SEPARATOR = re.compile("[:=>\"']")

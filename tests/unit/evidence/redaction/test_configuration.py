@@ -128,3 +128,53 @@ def test_a_short_code_and_a_webhook_path_stay_hidden(setting):
 )
 def test_the_allow_list_applies_to_upstreams_and_before_comments(line, masked):
     assert mask_config("app.conf", f"{line}\n") == f"{masked}\n"
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "db_password             = {}",
+        "password:            {}",
+        'ann User-Password := "{}"',
+        "  MailerPassword {}",
+        "upstream_psk\t{}  # rotated yearly",
+        "session-cookie-key {}",
+        "uwsgi_param APP_SECRET {};",
+        'grpc_set_header X-Auth-Token "{}";',
+        'RequestHeader set Authorization "Bearer {}"',
+        "replication_auth = copier:{}",
+        "peer cache.example.com login=edge:{} default",
+        "user=bob:{}",
+        "relay_maps = static:mailer:{}",
+        "mail.example.com mailer:{}",
+        'HashSalt = "{}"',
+        "rocommunity {}",
+        "SNMP_COMMUNITY={}",
+        "  access_token: {}",
+        "bindpw           {}",
+        "external_acl /usr/lib/ext_ldap_group_acl -D cn=proxy -w {}",
+    ],
+)
+def test_a_credential_of_words_is_redacted_in_each_syntax(line):
+    assert "quince" not in store(f"{line.format('quince-jam')}\n")
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "server_tokens off;",
+        "fastcgi_pass php;",
+        "ProxyPass http://app:8080/",
+        "ssl_certificate_key certs/site.pem;",
+        "fastcgi_param DB_PASSWORD $db_password;",
+        'proxy_set_header Authorization "Bearer $jwt";',
+        "require_password off",
+        "auth = sso:9000",
+        "user=system:anonymous",
+        "user=www-data:www-data",
+        "db.example.com primary:5432",
+        "password rotation",
+    ],
+)
+def test_a_directive_without_a_credential_is_stored_whole(line):
+    assert store(f"{line}\n") == f"{line}\n"
