@@ -36,7 +36,7 @@ limits proposers, but not a compromised executor, which is held to the [fields o
 | `manifest`, from a repository | As with `kubectl apply`. It is refused if it would revert an edit made since the \
 last client-side apply. An outdated checkout cannot be detected, so read the diff. Without the last-applied \
 annotation, no edit is detected and no field is removed. |
-| `text` | Replaces consecutive lines of one ConfigMap entry. |
+| `text` | Replaces lines in the entries of one ConfigMap. |
 
 ## Editing a file in a ConfigMap
 
@@ -47,8 +47,16 @@ This patch changes one line of `config.yml`:
 ```
 
 `old` is one or more whole lines, and must occur exactly once. If you omit the first line's indentation, it is retained.
-An empty `new` deletes the lines. A fix can make one such edit in each ConfigMap. Only a FixProposal manifest or a
-Runbook needs to state the type.
+An empty `new` deletes the lines. Only a FixProposal manifest or a Runbook needs to state the type.
+
+To make up to 16 edits in one ConfigMap, pass a list. Each edit applies to the result of the previous one, and all are
+previewed, written and undone together. If one edit is refused, nothing changes.
+
+```json
+[{{"key": "config.yml", "old": "addr: cache:6379", "new": "addr: redis:6379"}},
+ {{"key": "config.yml", "old": "timeout: 1s", "new": "timeout: 5s"}},
+ {{"key": "limits.yml", "old": "rate: 5", "new": "rate: 50"}}]
+```
 
 A line with a recognisable credential never matches, and an edit is refused if it would change how such a line is
 redacted. The plan stores the edited lines, and salted digests in place of the lines around them.

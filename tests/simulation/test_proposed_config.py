@@ -102,3 +102,23 @@ async def test_a_higher_hpa_bound_needs_approval_to_load_a_pending_edit(bounds, 
     shop.world.apply(kind, "shop", {"metadata": {"name": "web"}, "spec": spec})
     await shop.propose({"target": kind.body(name="web"), "patch": f"spec: {{{bounds}}}"})
     assert ("would load an edit of ConfigMap/settings" in shop.incident.status.plan.approval_reason) == adds_pods
+
+
+async def test_several_edits_of_one_file_are_previewed_applied_and_undone():
+    text = "port: 80\npassword: quince-jam\nworkers: 2\n"
+    lines = [("port: 80", "port: 81"), ("workers: 2", "workers: 3")]
+    edits = json.dumps([{"key": "app.yml", "old": old, "new": new} for old, new in lines])
+    steps = PATCH | {"patch": edits, "patchType": "text"}, RESTART
+    shop = Shop()
+    shop.world.set_config("shop", "settings", {"COLOUR": "red", "app.yml": text})
+    shown = (await preview(await shop.wait(600), *steps)).steps[0].diff
+    assert "port: 81" in shown
+    assert "workers: 3" in shown
+    assert "quince" not in shown
+    status = await shop.apply(*steps)
+    assert status.verdict is FixVerdict.NO_HARM, status.message
+    data = shop.world.api.get(kinds.CONFIG_MAP, "shop", "settings")["data"]
+    assert data["app.yml"] == "port: 81\npassword: quince-jam\nworkers: 3\n"
+    shop.withdraw()
+    await shop.wait(120)
+    assert shop.world.api.get(kinds.CONFIG_MAP, "shop", "settings")["data"]["app.yml"] == text

@@ -49,6 +49,12 @@ FILE_FORMATS: tuple[tuple[str, str], ...] = (
         rf"[ \t]{{1,48}}+{_LOGIN}\r?$",
         ":",
     ),
+    # Prometheus, unless the value is the name of a Secret or a mode of the Fetch API
+    (
+        rf"^ {{1,40}}+credentials: (?!\S{{0,99}}(?:secret|cred|include|omit|same-origin)|[\[|>&*])"
+        rf"{_LITERAL}{_LINE_END}",
+        "credentials: ",
+    ),
     # Squid
     (rf"cachemgr_passwd\s{{1,8}}+(?!disable\s){_LITERAL}", "cachemgr_passwd"),
     # nginx variables that are named for a credential

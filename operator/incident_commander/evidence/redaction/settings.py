@@ -69,7 +69,7 @@ _SETTING_NAME = compile_lazily(
 _CAMEL_CASE = compile_lazily(r"(?>(?:[A-Z]{0,6}+[a-z]{3,20}+){1,6})[A-Z]{0,5}")
 _UPSTREAM_DIRECTIVE = compile_lazily(r"(?:proxy|grpc|fastcgi|uwsgi|scgi|memcached)_pass\s+[\w$:/.-]+(?:\?[^\s;]*)?;")
 _TRAILING_COMMENT = compile_lazily(r"(?<=[\s;])(?:#|//\s)\s*+(?=\S)")
-_VARIABLE_OR_STATUS = compile_lazily(r"\$[A-Z][A-Z_]*|[1-5]\d\d")
+_PLACEHOLDER_OR_STATUS = compile_lazily(r"\$[A-Z][A-Z_]*|<[a-z]+(?:[_-][a-z]+)*>|[1-5]\d\d")
 _POSSIBLE_SECRET = compile_lazily(NO_VALUE)
 _USERINFO_PASSWORD = compile_lazily(r"(?<=\w:)(?<!REDACTED:)(?![$\[{])[^\s:/@]{1,256}+(?=@(?!sha256:))")
 _SETTING = compile_lazily(r"""(?<![\w.$/{-])(?=([\w.-]{1,80}+)["']?(\s*+[=:]\s*+|\s++)["']?([^\s"',;]{1,256}))""")
@@ -180,7 +180,7 @@ def _mask_sensitive_setting(line: str) -> str:
         name, separator, value = match.groups()
         is_first = _STRUCTURE.fullmatch(line, 0, match.start())
         is_prose = not (is_first or separator.strip() or value.isdigit() or _POSSIBLE_SECRET.match(value))
-        if is_prose or _VARIABLE_OR_STATUS.fullmatch(value) or (value == "=" and not line[match.end(3) :].strip()):
+        if is_prose or _PLACEHOLDER_OR_STATUS.fullmatch(value) or (value == "=" and not line[match.end(3) :].strip()):
             continue
         is_sensitive = _is_sensitive if is_first or (separator.strip() and name.isupper()) else holds_secret
         if is_sensitive(name, value) and not _UPSTREAM_DIRECTIVE.match(line, match.start()):

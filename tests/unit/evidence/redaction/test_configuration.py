@@ -82,6 +82,7 @@ def test_a_password_name_needs_no_separator(name, form):
         "readTimeoutMs: 40\nmaxIdleInMb: 2\nhttp2MaxStreams: 9\ns3BucketId: logs\nretryOnEOF: true\n",
         "LOGIN_URL=https://sso.example.com/start\nAUTH_ATTEMPTS=3\nWEBHOOK_PATH=/hooks\nAUTH_TTL=3600\nAUTH_WAIT=5s\n",
         "proxy_pass http://api/v1?api_key=$http_x_key&page=1;\nreturn 302 /in?token=$session_token;\n",
+        '<account name="ops" password="<set-me>" group="staff"/>\n',
         "rewrite ^/(.*) /get?signature=$arg_signature last;\n",
     ],
 )
@@ -151,6 +152,7 @@ def test_the_allow_list_applies_to_upstreams_and_before_comments(line, masked):
         "rocommunity {}",
         "SNMP_COMMUNITY={}",
         "  access_token: {}",
+        "    credentials: {}",
         "bindpw           {}",
         "external_acl /usr/lib/ext_ldap_group_acl -D cn=proxy -w {}",
     ],
@@ -174,6 +176,7 @@ def test_a_credential_of_words_is_redacted_in_each_syntax(line):
         "user=www-data:www-data",
         "db.example.com primary:5432",
         "password rotation",
+        "  credentials: bucket-creds",
     ],
 )
 def test_a_directive_without_a_credential_is_stored_whole(line):
