@@ -75,7 +75,7 @@ def _extract(package: str, cache: Path) -> Path:
 
 def _read_files(root: Path, patterns: Sequence[str]) -> dict[str, str]:
     """Read the files and enable their commented-out settings, because some packages ship nothing else."""
-    files = {}
+    files: dict[str, str] = {}
     for pattern in patterns:
         if not (paths := sorted(root.glob(pattern))):
             raise FileNotFoundError(f"{root.name} has no file {pattern}; packages.toml describes Debian 12")
