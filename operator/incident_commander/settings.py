@@ -206,6 +206,8 @@ class Settings:
     """SCANNER_TOKEN_FILE: File with the token of the scanner's or detector's ServiceAccount."""
     scanner_ca_file: Path | None = field(default=None, kw_only=True)
     """SCANNER_CA_FILE: The gateway's certificate or its CA (PEM). Defaults to the public CAs."""
+    executor_read_only: bool = field(default=False, kw_only=True)
+    """EXECUTOR_READ_ONLY: The chart value ``executor.readOnly``, so that a policy's status can report it."""
     detector_enabled: bool = field(default=False, kw_only=True)
     """DETECTOR_ENABLED: The chart value ``detector.enabled``, so that an Incident can say that the detector was off."""
     detector_helm_timeout_seconds: int = field(default=300, kw_only=True)
@@ -311,6 +313,7 @@ class Settings:
             detector_helm_timeout_seconds=_parse_seconds(
                 "DETECTOR_HELM_TIMEOUT_SECONDS", text("DETECTOR_HELM_TIMEOUT_SECONDS") or "300"
             ),
+            executor_read_only=one_of("EXECUTOR_READ_ONLY", "false", "true") == "true",
             detector_enabled=one_of("DETECTOR_ENABLED", "false", "true") == "true",
             detector_helm_releases=one_of("DETECTOR_HELM_RELEASES", "false", "true") == "true",
             detector_release_analysis=one_of("DETECTOR_RELEASE_ANALYSIS", "false", "true") == "true",

@@ -191,6 +191,9 @@ securityContext:
 {{- if (.Values.detector).enabled }}
 - {name: INCIDENT_COMMANDER_DETECTOR_ENABLED, value: "true"}
 {{- end }}
+{{- if .Values.executor.readOnly }}
+- {name: INCIDENT_COMMANDER_EXECUTOR_READ_ONLY, value: "true"}
+{{- end }}
 {{- if .Values.executor.revertObjects }}
 - {name: INCIDENT_COMMANDER_REVERT_OBJECTS, value: "true"}
 {{- end }}

@@ -10,6 +10,7 @@ Rejects invalid combinations of values that values.schema.json accepts individua
   "INCIDENT_COMMANDER_CUSTOM_RESOURCE_FIELDS" "customResourceFields"
   "INCIDENT_COMMANDER_DETECTOR_ENABLED" "detector.enabled"
   "INCIDENT_COMMANDER_DISABLED_ACTIONS" "actions"
+  "INCIDENT_COMMANDER_EXECUTOR_READ_ONLY" "executor.readOnly"
   "INCIDENT_COMMANDER_REVERT_OBJECTS" "executor.revertObjects"
   "INCIDENT_COMMANDER_FIX_PROPOSALS" "fixProposals.enabled"
   "INCIDENT_COMMANDER_GATEWAY_BIND" "gateway.service.port"

@@ -17,7 +17,7 @@ from incident_commander.api.conditions import PolicyConditionType, set_condition
 from incident_commander.api.kinds import find_kind_by_name
 from incident_commander.api.meta import Condition
 from incident_commander.api.plan import ActionName
-from incident_commander.api.policy import Mode, PolicyMatch, RemediationPolicy
+from incident_commander.api.policy import GitOps, Mode, PolicyMatch, RemediationPolicy
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.api.reasons import PolicyReason
 from incident_commander.consensus.membership import MIN_MEMBERS, list_members, quorum
@@ -39,6 +39,8 @@ def review(
     now: datetime,
     disabled_actions: Collection[ActionName] = (),
     refused_queries: Mapping[str, str] = MappingProxyType({}),
+    *,
+    is_read_only: bool = False,
 ) -> list[Condition]:
     """Return the conditions ``Accepted`` (the policy is valid) and ``Effective`` (it can allow a fix).
 
@@ -57,6 +59,8 @@ def review(
         effective = _check_effective(policy, others, agents, now)
         if effective[0]:
             effective = _check_enabled_actions(policy, disabled_actions, effective)
+        if effective[0] and is_read_only:
+            effective = _check_read_only(policy, effective)
     return _update_conditions(policy.status.conditions, policy.metadata.generation, accepted, effective, now)
 
 
@@ -181,6 +185,14 @@ def _check_enabled_actions(policy: RemediationPolicy, disabled: Collection[Actio
     if set(policy.spec.actions) <= {*missing, ActionName.ESCALATE}:
         return False, PolicyReason.ACTIONS_DISABLED, message
     return verdict[0], verdict[1], f"{verdict[2]}; {message}"
+
+
+def _check_read_only(policy: RemediationPolicy, verdict: Verdict) -> Verdict:
+    """Adjust the verdict for an executor that has no write permissions, and so can only open pull requests."""
+    message = "the executor cannot write to workloads; set the chart value executor.readOnly=false"
+    if policy.spec.git_ops is GitOps.PULL_REQUEST:
+        return verdict[0], verdict[1], f"{verdict[2]}; {message}"
+    return False, PolicyReason.ACTIONS_DISABLED, message
 
 
 def _describe_override(policy: RemediationPolicy, other: RemediationPolicy) -> str:

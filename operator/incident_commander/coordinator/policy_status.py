@@ -34,7 +34,10 @@ class PolicyReviewer:
         clock: Clock,
         disabled_actions: Collection[ActionName] = (),
         metrics: Metrics | None = None,
+        *,
+        is_read_only: bool = False,
     ) -> None:
+        self._is_read_only = is_read_only
         self._queries = QueryValidator(metrics)
         self._cluster = cluster
         self._clock = clock
@@ -57,7 +60,7 @@ class PolicyReviewer:
         policies = [parse_stored_policy(body) for body in bodies]
         refused = await self._queries.refused((q for p in policies for q in p.spec.verification.promql), now)
         for name, policy in readable.items():
-            conditions = review(policy, policies, agents, now, self._disabled, refused)
+            conditions = review(policy, policies, agents, now, self._disabled, refused, is_read_only=self._is_read_only)
             generation = policy.metadata.generation
             statuses[name] = RemediationPolicyStatus(observed_generation=generation, conditions=conditions)
         for body in bodies:

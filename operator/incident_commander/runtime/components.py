@@ -106,7 +106,13 @@ def add_coordinator(process: Process) -> None:
         from incident_commander.runtime.recording import add_recording
 
         sinks = add_recording(process, cluster, lease)
-    reviewer = PolicyReviewer(cluster, process.clock, process.settings.disabled_actions, process.metrics)
+    reviewer = PolicyReviewer(
+        cluster,
+        process.clock,
+        process.settings.disabled_actions,
+        process.metrics,
+        is_read_only=process.settings.executor_read_only,
+    )
     process.repeat("policies", reviewer.review_all, lease)
     rule = Rule(process.settings.keep_days, process.settings.keep_count)
     retention = Retention(

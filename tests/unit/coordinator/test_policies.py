@@ -65,6 +65,14 @@ class TestDisabledActions:
     def test_a_policy_of_others_only_says_nothing_of_it(self) -> None:
         assert "not enabled in this installation" not in self.said("RestartRollout")[2]
 
+    @pytest.mark.parametrize(("git_ops", "expected"), [("Propose", "False"), ("PullRequest", "True")])
+    def test_a_read_only_executor_can_only_open_pull_requests(self, git_ops: str, expected: str) -> None:
+        one = policy(mode="Approve", gitOps=git_ops)
+        found = find_condition(review(one, [one], AGENTS, NOW, is_read_only=True), PolicyConditionType.EFFECTIVE)
+        assert found is not None
+        assert found.status == expected
+        assert "executor.readOnly=false" in found.message
+
 
 class TestTheQuorum:
     def test_one_that_is_weaker_than_needed_is_said_to_have_no_effect(self) -> None:
