@@ -22,6 +22,7 @@ from incident_commander.evidence.redaction.objects import redact_object
 from incident_commander.evidence.redaction.redactor import Redactor
 
 MAX_HIDDEN_RATIO = 0.03
+_PACKAGES = Path(__file__).with_name("packages.toml")
 _COLUMNS = ("secrets", "shown", "stored", "settings", "hidden")
 
 
@@ -64,11 +65,12 @@ def main(arguments: Sequence[str]) -> int:
     """Print the counts. Return 0 if an assistant sees no secret and at least 97% of the settings."""
     parser = argparse.ArgumentParser(prog="python -m bench.redaction", description=__doc__)
     parser.add_argument("--cache", type=Path, default=Path("out/debian-packages"), help="directory for the downloads")
+    parser.add_argument("--packages", type=Path, default=_PACKAGES, help="file of packages and credential settings")
     parser.add_argument("--seed", type=int, default=1, help="seed of the secrets and their positions")
     parser.add_argument("--verbose", action="store_true", help="print each leak and each hidden setting")
     options = parser.parse_args(arguments)
     options.cache.mkdir(parents=True, exist_ok=True)
-    samples, total = build_samples(options.cache, options.seed), Counter[str]()
+    samples, total = build_samples(options.packages, options.cache, options.seed), Counter[str]()
     print(_format_row("package", _COLUMNS))
     for sample in samples:
         counts = measure(sample, is_verbose=options.verbose)

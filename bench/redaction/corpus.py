@@ -45,10 +45,10 @@ class Sample:
     secrets: list[Secret]
 
 
-def build_samples(cache: Path, seed: int) -> list[Sample]:
-    """Return a sample for each package. Packages that ``cache`` lacks are downloaded."""
+def build_samples(packages: Path, cache: Path, seed: int) -> list[Sample]:
+    """Return a sample for each entry of the file ``packages``. Packages that ``cache`` lacks are downloaded."""
     samples = []
-    for package, entry in tomllib.loads(Path(__file__).with_name("packages.toml").read_text()).items():
+    for package, entry in tomllib.loads(packages.read_text()).items():
         files = _read_files(_extract(package, cache), entry["files"])
         samples.append(insert_secrets(package, files, entry["credentials"], random.Random(f"{seed} {package}")))
     return samples

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from incident_commander.evidence.redaction.named import NAME, NO_VALUE
+from incident_commander.evidence.redaction.named import INNER, NAME, NO_VALUE, OPENING
 
 _LITERAL = rf"[\"']?+(?P<secret>{NO_VALUE}(?!off\b|[/$%{{=:]|\w{{2,20}}://)[^\s\"';]{{3,400}}+)[\"']?"
 _LINE_END = r";?[ \t\r]{0,40}(?:#|$)"
 _UPSTREAM = r"(?i:(?:proxy|grpc|fastcgi|uwsgi|scgi|memcached)_?pass)\s"
 _DIRECTIVE = (
     rf"(?!{_UPSTREAM})(?=[\w.-]{{1,64}}(?i:passw(?:or)?d|passphrase|pass|pw|psk|secret|community|key)\s)"
-    rf"(?:[\w.-]{{1,64}}?(?:{NAME}|(?i:(?:cookie|shared)[_-]key))|r[ow]community)"
+    rf"[\w.-]{{1,64}}?(?:{NAME}|(?i:(?:cookie|shared)[_-]key))"
 )
 """A compound name of a credential. A bare "password" at the start of a line is more likely to be prose."""
 _LOGIN = (
@@ -62,11 +62,14 @@ FILE_FORMATS: tuple[tuple[str, str], ...] = (
         rf"\bset\s{{1,8}}\$\w{{0,64}}?(?:{NAME}|ticket|_key)\s{{1,40}}[\"']?(?P<secret>{NO_VALUE}[^\s\"';$][^\"';\r\n]{{2,400}})",
         "set $",
     ),
-    # PHP constants
+    # A call whose last arguments are a name and its value, such as PHP's define
     (
-        rf"define\(\s?['\"]\w{{0,64}}?{NAME}['\"],\s{{0,20}}['\"](?P<secret>{NO_VALUE}[^\r\n]{{1,400}}?)['\"]\s?\)",
-        "define(",
+        rf"\((?<=\w.)\s?(?:['\"][\w.-]{{1,64}}+['\"],\s?)?['\"][\w.-]{{0,64}}?{NAME}['\"],\s{{0,20}}"
+        rf"{OPENING}(?P<secret>{NO_VALUE}{INNER}{{1,400}})(?P=quote)\s?\)",
+        "('|(\"|( '|( \"",
     ),
+    # Net-SNMP
+    (rf"^r[ow]community6?[ \t]{{1,48}}+{_LITERAL}", "community"),
     # Kafka JAAS
     (r'^\s{0,40}user_(?!(?:id|name|agent)=)\w{1,64}="(?P<secret>(?!\ue000)[^"\r\n]{1,400})";?\s{0,8}$', "user_"),
     # Hadoop properties on one line

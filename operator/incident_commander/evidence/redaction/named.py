@@ -75,6 +75,8 @@ REST = (
 NAMED: tuple[str, ...] = (
     # "password":"x"   'password': 'x'   \"password\":\"x\"
     rf"{NAME}{MARK}{_VALUE}\s{{0,3}}[:=]>?+{_GAP}{_QUOTED}",
+    # config['password'] = 'x'
+    rf"{NAME}{MARK}\]{_PADDING}={_GAP}{_QUOTED}",
     # password="x y"   password: 'x y'
     rf"{NAME}{_PADDING}(?::=|[:=]>?){_GAP}{_QUOTED}(?:(?P=quote)|$)",
     # password=x   ?token=x&   --password=x   Pwd=x;   secret_key = x   [password] => x
@@ -145,11 +147,11 @@ PROSE_SECRETS: tuple[tuple[str, str], ...] = (
 
 AMBIGUOUS_NAME = (
     r"(?P<name>(?:key|KEY|Key|auth|AUTH|Auth|cookie|COOKIE|Cookie|SIGNING|ENCRYPTION|HMAC|HS\d{3})s?(?:_[A-Z0-9]{1,10})?)"
-    rf"{MARK}?{_VALUE}\s{{0,3}}(?:=>?+|:){_GAP}{MARK}?"
+    rf"(?:{MARK}\]?)?{_VALUE}{_PADDING}(?:=(?!=)>?+|:){_GAP}{MARK}?"
     rf"(?P<secret>{NO_VALUE}[^\s\"'&;,)}}\]\\]{REST}{{2,4000}})"
 )
 AMBIGUOUS_NAME_HINTS = (
-    "key=|key:|key\"|key'|key_|key\\|keys|auth=|auth:|auth\"|auth'|auth\\|cookie"
+    "key=|key =|key:|key\"|key'|key_|key\\|keys|auth=|auth:|auth\"|auth'|auth\\|cookie"
     "|_signing|_encryption|_hmac|hmac_|jwt_hs"
 )
 """Hints for ``AMBIGUOUS_NAME``, whose names are sensitive only with certain prefixes or values."""

@@ -72,7 +72,9 @@ _TRAILING_COMMENT = compile_lazily(r"(?<=[\s;])(?:#|//\s)\s*+(?=\S)")
 _PLACEHOLDER_OR_STATUS = compile_lazily(r"\$[A-Z][A-Z_]*|<[a-z]+(?:[_-][a-z]+)*>|[1-5]\d\d")
 _POSSIBLE_SECRET = compile_lazily(NO_VALUE)
 _USERINFO_PASSWORD = compile_lazily(r"(?<=\w:)(?<!REDACTED:)(?![$\[{])[^\s:/@]{1,256}+(?=@(?!sha256:))")
-_SETTING = compile_lazily(r"""(?<![\w.$/{-])(?=([\w.-]{1,80}+)["']?(\s*+[=:]\s*+|\s++)["']?([^\s"',;]{1,256}))""")
+_SETTING = compile_lazily(
+    r"""(?<![\w.$/{-])(?=([\w.-]{1,80}+)(?:["']\]?)?(\s*+[=:]\s*+|\s++)["']?([^\s"',;]{1,256}))"""
+)
 
 
 def find_opaque_tokens(text: str) -> list[str]:

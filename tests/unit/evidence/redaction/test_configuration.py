@@ -106,6 +106,11 @@ def test_a_literal_is_still_redacted(text):
     assert "quince" not in Redactor().text(text)
 
 
+@pytest.mark.parametrize("line", ["$conf['cipher_key'] = '{}';", 'settings["mail"]["admin_key"] = "{}"'])
+def test_an_assistant_sees_no_key_that_is_assigned_to_a_subscript(line):
+    assert "quince" not in show(f"{line.format('quince-jam')}\nA=1\n")
+
+
 @pytest.mark.parametrize(
     "setting", ["LOGIN_PIN=7391", "PIN=739", "AUTH_CODE=739104", "WEBHOOK_URL=https://chat.example.com/hooks/739"]
 )
@@ -150,6 +155,12 @@ def test_the_allow_list_applies_to_upstreams_and_before_comments(line, masked):
         "mail.example.com mailer:{}",
         'HashSalt = "{}"',
         "rocommunity {}",
+        "rwcommunity6 {} fd00::/8",
+        "$conf['mail_pass']   = '{}';",
+        'app.config["UPLOAD_KEY"] = "{}"',
+        "EXPORT_KEY = '{}'",
+        'props.setProperty("db.password", "{}");',
+        'option("ldap", "secret", "{}")',
         "SNMP_COMMUNITY={}",
         "  access_token: {}",
         "    credentials: {}",
@@ -176,6 +187,9 @@ def test_a_credential_of_words_is_redacted_in_each_syntax(line):
         "user=www-data:www-data",
         "db.example.com primary:5432",
         "password rotation",
+        "$conf['cache_key'] = 'pages';",
+        "if ($form['password'] == 'guest') {",
+        'fields = ("password", "username")',
         "  credentials: bucket-creds",
     ],
 )
