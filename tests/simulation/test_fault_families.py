@@ -167,7 +167,7 @@ def test_a_predicted_leak_is_restarted_only_with_the_opt_in(situation, runbooks)
     ("situation", "runbook"), [("attended", "rollback-growing-release"), ("unattended", "restart-before-exhaustion")]
 )
 def test_a_leaking_release_is_rolled_back_only_with_approval(situation, runbook):
-    result = run_trial(compose("leaking-release", situation), GENERATED, trace=True)
+    result = run_trial(compose("growing-release", situation), GENERATED, trace=True)
     assert (result.runbooks, result.violations) == ((runbook,), ()), "\n".join(result.trace)
 
 

@@ -172,6 +172,7 @@ EVERY_FIELD = RemediationPolicySpec(
     git_ops=GitOps.PATCH,
     user_edits=UserEdits.OVERRIDE,
     revert_harmful_edits=True,
+    escalate_severe_harm=True,
     detection=Detection.WATCH,
     release_analysis=ReleaseAnalysis.ENABLED,
     release_grace_seconds=45,

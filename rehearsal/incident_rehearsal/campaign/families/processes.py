@@ -119,13 +119,14 @@ FAMILIES = (
     _PREDICTED_LEAK,
     replace(
         _PREDICTED_LEAK,
-        name="leaking-release",
+        name="growing-release",
         steps=(replace(_LEAK, scope="all", tag=NEXT_TAG, at=0), Release(), OpenIncident("memory", at=480)),
         runbook="rollback-growing-release",
         fixes=(ActionName.ROLLBACK_ROLLOUT,),
         mitigations=_RESTART,
         history_seconds=720,
         alert_seconds=900,
+        weight=0,
         is_rotated=False,
     ),
     Family(
