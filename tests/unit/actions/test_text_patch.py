@@ -153,3 +153,15 @@ async def test_the_client_infers_the_type_of_a_list_and_screens_each_edit():
     assert (await screen("menu")).steps[0].patch_type == "text"
     with pytest.raises(InvalidRequest, match="credential"):
         await screen("password")
+
+
+@pytest.mark.parametrize(("old_ending", "new_ending"), [("\n", "\n"), ("\r\n", "\n"), ("\r\n", "\r\n")])
+def test_edits_take_the_line_endings_of_a_crlf_file(old_ending, new_ending):
+    edits = [("port: 80\n", "port: 81\n  host: web\n"), ("log:\n  debug: true", "log:\n  debug: false")]
+    step, live = edit_several(
+        FILE.replace("\n", "\r\n"),
+        *(("app.yml", old.replace("\n", old_ending), new.replace("\n", new_ending)) for old, new in edits),
+    )
+    (operation,) = step.operations
+    expected = FILE.replace(*edits[0]).replace(*edits[1]).replace("\n", "\r\n")
+    assert withheld.resolve(decode(operation.value), live["data"]) == expected

@@ -70,6 +70,7 @@ def _apply_edit(live: Object, key: str, old: str, new: str) -> Object:
         raise refuse_patch(f"type text needs a ConfigMap, not {reference(live)}")
     if key not in (data := fields.strings(live, "data")):
         raise refuse_patch(f"{reference(live)} has no key {key[:253]!r}; it has {', '.join(data) or 'none'}")
+    old, new = (_adopt_line_endings(text, data[key]) for text in (old, new))
     lines, redactions = data[key].split("\n"), list_redactions(key, data[key])
     visible = "\n".join(_UNMATCHABLE if hidden else line for line, hidden in zip(lines, redactions, strict=True))
     matches = list(re.finditer(rf"(?m)^(?=([ \t]*){re.escape(old)}([ \t\r]*)$)", visible))
@@ -83,6 +84,12 @@ def _apply_edit(live: Object, key: str, old: str, new: str) -> Object:
     if not _has_same_redactions(key, data[key], edited, start, len(lines) - end):
         raise _refuse_edit(key)
     return {**live, "data": {**data, key: edited}}
+
+
+def _adopt_line_endings(text: str, file: str) -> str:
+    """Join the text's lines with CRLF if the whole file uses it. The last line takes the ending of the matched one."""
+    is_crlf = 0 < file.count("\n") == file.count("\r\n")
+    return "\r\n".join(line.removesuffix("\r") for line in text.split("\n")) if is_crlf else text
 
 
 def omit_safe_edits(live: Object, result: Object) -> Object:
