@@ -15,9 +15,10 @@ from incident_commander.views._summary import summarise
 from incident_rehearsal.behaviour import UNPUBLISHED_TAG
 from incident_rehearsal.campaign.steps import Behave, Edit, Release
 from incident_rehearsal.campaign.workload import fail_probes
+from incident_rehearsal.detection import DETECTOR
 from incident_rehearsal.system import build_policy
 from tests.simulation import test_release_watch as releases
-from tests.simulation.test_detection import CRASHING, Shop
+from tests.simulation.test_detection import CRASHING, OOM, Shop
 
 
 def build_shop(*traits, escalates=True, policies=()):
@@ -83,3 +84,13 @@ async def test_a_regression_is_critical_if_most_requests_fail(monkeypatch, ratio
     (incident,) = await shop.release("errors", 120)
     assert (incident.severity, incident.status.phase) == (severity, Phase.VERIFYING)
     assert ("of requests (0% before) at" in summarise(incident).problem) is (severity is Severity.CRITICAL)
+
+
+@pytest.mark.parametrize(("down_seconds", "pages"), [(0, 1), (4000, 0)])
+async def test_starting_the_detector_does_not_page_for_a_workload_that_has_long_been_down(down_seconds, pages):
+    shop, pager = build_shop()
+    shop.system.engine.stop(DETECTOR)
+    await shop.inject([OOM, Behave(fail_probes())], down_seconds)
+    shop.system.engine.start(DETECTOR)
+    (incident,) = await shop.wait(420)
+    assert (incident.status.alert, len(pager.notices)) == ("DetectedOOMKills", pages)

@@ -36,9 +36,8 @@ def describe_outage(incident: Incident, target: Object, related: Objects, now: d
     if state.serving or not state.desired:
         return ""
     failure = incident.status.failure
-    if detected and (failure is None or failure.identity.mode is OutageMode.DOWN):  # It reported this very outage.
-        return f"{name} had 0 of {state.desired} pods serving"
-    is_down = observe_symptoms(incident, target, related, now).identity.mode is OutageMode.DOWN
+    is_reported = bool(detected) and (failure is None or failure.identity.mode is OutageMode.DOWN)
+    is_down = is_reported or observe_symptoms(incident, target, related, now).identity.mode is OutageMode.DOWN
     down_since = max((_estimate_failure_start(pod, now) for pod in list_pods(target, related)), default=now)
     is_chronic = down_since < (opened_at(incident) or now) - CHRONIC_AFTER
     return f"{name} had 0 of {state.desired} pods serving" if is_down and not is_chronic else ""
