@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from incident_commander import errors
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.notification_policy import NotificationPolicy
@@ -94,3 +95,16 @@ async def test_starting_the_detector_does_not_page_for_a_workload_that_has_long_
     shop.system.engine.start(DETECTOR)
     (incident,) = await shop.wait(420)
     assert (incident.status.alert, len(pager.notices)) == ("DetectedOOMKills", pages)
+
+
+async def test_a_failed_measurement_does_not_hold_up_the_fix(monkeypatch):
+    async def time_out(*_):
+        raise errors.Unavailable("pods")
+
+    shop, _ = build_shop("recreate")
+    with monkeypatch.context() as patched:
+        patched.setattr("incident_commander.coordinator._severity.watch.read_related", time_out)
+        (incident,) = await shop.inject(CRASHING, 100)
+    assert (incident.status.phase, incident.severity) == (Phase.AWAITING_APPROVAL, Severity.WARNING)
+    (incident,) = await shop.wait(70)
+    assert incident.severity is Severity.CRITICAL

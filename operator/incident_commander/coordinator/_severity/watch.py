@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from datetime import datetime
 
+import structlog
+
 from incident_commander.api.incident import Incident
 from incident_commander.coordinator._attention.facts import POLL_INTERVAL
 from incident_commander.coordinator._attention.impact import LOOKBACK
@@ -13,10 +15,12 @@ from incident_commander.coordinator._severity.decision import is_enabled, may_es
 from incident_commander.coordinator._severity.harm import CHRONIC_AFTER, describe_failing_requests, describe_outage
 from incident_commander.coordinator.gather import CoordinatorContext
 from incident_commander.coordinator.view import View
+from incident_commander.errors import ClusterError
 from incident_commander.history.words.story import began_at
 from incident_commander.ports import Object
 from incident_commander.ports.cache import TTLCache
 
+_log = structlog.get_logger(__name__)
 _MAX_INCIDENTS = 4096
 
 
@@ -28,7 +32,7 @@ class HarmWatch:
         self._readings: TTLCache[str, str] = TTLCache(context.clock.now, _MAX_INCIDENTS)
 
     async def read(self, view: View) -> str:
-        """Describe the target's severe harm, or return an empty string. Raises ``ClusterError``."""
+        """Describe the target's severe harm, or return an empty string if there is none or it cannot be measured."""
         uid = view.incident.metadata.uid
         if view.target_object is None or not (is_enabled(view) and may_escalate(view.incident)):
             return ""
@@ -39,7 +43,12 @@ class HarmWatch:
 
     async def _measure(self, incident: Incident, target: Object, now: datetime) -> str:
         cluster, metrics = self._context.cluster, self._context.metrics
-        if outage := describe_outage(incident, target, await read_related(cluster, target), now):
+        try:
+            related = await read_related(cluster, target)
+        except ClusterError as error:  # No phase depends on the harm, so none may wait for it.
+            _log.warning("Cannot measure severe harm; retrying", incident=incident.key, error=str(error))
+            return ""
+        if outage := describe_outage(incident, target, related, now):
             return outage
         start = max((began_at(incident) or now) - LOOKBACK, now - CHRONIC_AFTER)
         history = await try_read_service(cluster, metrics, incident.spec.target_ref, start, now)
