@@ -6,10 +6,12 @@ import pytest
 
 from incident_commander import errors
 from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Phase
 from incident_commander.api.notification_policy import NotificationPolicy
 from incident_commander.api.policy import Mode
 from incident_commander.api.statement import Severity
+from incident_commander.coordinator._severity.decision import may_escalate
 from incident_commander.notifier.policies import build_default_policy
 from incident_commander.notifier.schedule import Rules
 from incident_commander.views._summary import summarise
@@ -108,3 +110,10 @@ async def test_a_failed_measurement_does_not_hold_up_the_fix(monkeypatch):
     assert (incident.status.phase, incident.severity) == (Phase.AWAITING_APPROVAL, Severity.WARNING)
     (incident,) = await shop.wait(70)
     assert incident.severity is Severity.CRITICAL
+
+
+async def test_a_preventive_incident_leaves_the_page_to_the_incident_of_the_outage():
+    (incident,) = await build_shop()[0].inject(CRASHING, 100)
+    preventive = incident.status.model_copy(update={"cause": Cause.EXHAUSTION_PREDICTED})
+    assert may_escalate(incident)
+    assert not may_escalate(incident.model_copy(update={"status": preventive}))

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from incident_commander.api._severe_harm import SevereHarm
+from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.paging import Problem
 from incident_commander.api.statement import Severity
@@ -34,6 +35,8 @@ def is_enabled(view: View) -> bool:
 def may_escalate(incident: Incident) -> bool:
     """Return True while an alert fires about a failure that is not Critical, claimed, silenced or recovered."""
     status, problem = incident.status, incident.status.problem or Problem()
+    if status.cause == Cause.EXHAUSTION_PREDICTED:
+        return False  # The gateway opens another Incident for an outage.
     is_ongoing = bool(list_firing(incident)) and (not status.phase.terminal or is_failure_followed(incident))
     is_handled = incident.current_claim is not None or problem.silenced_since is not None
     return is_ongoing and not is_handled and incident.severity is not Severity.CRITICAL
