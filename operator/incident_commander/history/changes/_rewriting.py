@@ -64,10 +64,12 @@ def _find_exposures(versions: Iterable[Version]) -> dict[str, _Exposure]:
     """Index the contents that have an unredacted credential by their stored fingerprint."""
     redactor, seen, exposures = _CachingRedactor(), set(), {}
     for version in versions:
-        if (stored := version.content) is None or (version.uid, version.digest) in seen:
+        identity = version.uid, version.digest, bool(version.email_fields)
+        if (stored := version.content) is None or identity in seen:
             continue
-        seen.add((version.uid, version.digest))
-        if (redacted := redact_object(version.kind, stored, redactor)) == stored:
+        seen.add(identity)
+        # A stored e-mail address may turn out to be a password.
+        if (redacted := redact_object(version.kind, version.restore_emails(stored), redactor)) == stored:
             continue
         fields = [
             path

@@ -99,3 +99,33 @@ async def test_a_value_that_is_no_longer_redacted_is_not_reverted_to_its_marker(
             results.append(compute_restore(CONFIG, live, before, newest).result)
     assert results
     assert not has_marker(results)
+
+
+async def test_a_value_that_is_no_longer_redacted_is_not_a_recent_edit(monkeypatch):
+    recorder = Recorder()
+    with monkeypatch.context() as patched:
+        patched.setattr(journal, "redact_object", lambda kind, obj, _: obj | {"data": {"proxy": "[REDACTED:named]"}})
+        recorder.put(CONFIG, "it", config(proxy="return 302 /?token=$arg_t;"))
+    edited_at = recorder.now
+    recorder.put(CONFIG, "other", config(size="1"), after=3600)
+    await recorder.restart(0, 1)
+    assert list_edits(versions := await read_versions(recorder), since=edited_at) == []
+    await recorder.restart(0, 1)
+    assert await read_versions(recorder) == versions
+
+
+async def test_an_upgrade_erases_a_password_that_was_stored_as_an_address(monkeypatch):
+    def redact_address(kind, obj, _):
+        text = obj["data"]["env"]
+        return obj | {"data": {"env": text.replace("winter@shop.example", "[REDACTED:email]")}}
+
+    recorder = Recorder(store_emails=True)
+    with monkeypatch.context() as patched:
+        patched.setattr(journal, "redact_object", redact_address)
+        patched.setattr(journal, "select_email_fields", lambda _, obj, __: {"/data/env": obj["data"]["env"]})
+        for size in "12":
+            recorder.put(CONFIG, "it", config(env=f"DBPASS=winter@shop.example\nSIZE={size}"))
+        assert "winter" in await read_stored_text(recorder)
+    await recorder.restart(0, 1)
+    assert "winter" not in await read_stored_text(recorder)
+    assert [(version.gap, version.confirmed) for version in await read_versions(recorder)] == [(None, True)] * 2
