@@ -122,3 +122,24 @@ async def test_several_edits_of_one_file_are_previewed_applied_and_undone():
     shop.withdraw()
     await shop.wait(120)
     assert shop.world.api.get(kinds.CONFIG_MAP, "shop", "settings")["data"]["app.yml"] == text
+
+
+@pytest.mark.parametrize("ending", ["\n", "\r\n"])
+async def test_edits_around_a_credential_are_applied_and_undone_without_storing_it(ending):
+    text = "port: 80\npassword: swordfish\nlog: info\n".replace("\n", ending)
+    edits = [
+        {"key": "app", "old": "port: 80", "new": "port: 81"},
+        {"key": "app", "old": "log: info", "new": "log: off"},
+    ]
+    step, shop = PATCH | {"patch": json.dumps(edits), "patchType": "text"}, Shop()
+    shop.world.set_config("shop", "settings", {"COLOUR": "red", "app": text})
+    shown = repr(await preview(await shop.wait(1200), step, RESTART))
+    status = await shop.apply(step, RESTART)
+    assert status.verdict is FixVerdict.NO_HARM, status.message
+    edited = shop.world.api.get(kinds.CONFIG_MAP, "shop", "settings")["data"]["app"]
+    assert edited == text.replace("80", "81").replace("info", "off")
+    shop.withdraw()
+    await shop.wait(120)
+    assert shop.world.api.get(kinds.CONFIG_MAP, "shop", "settings")["data"]["app"] == text
+    assert "port: 81" in shown
+    assert "swordfish" not in shown + shop.incident.model_dump_json() + shop.status().model_dump_json()
