@@ -4,20 +4,24 @@ from dataclasses import replace
 
 import pytest
 
+from incident_commander import errors
 from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Phase
 from incident_commander.api.notification_policy import NotificationPolicy
 from incident_commander.api.policy import Mode
 from incident_commander.api.statement import Severity
+from incident_commander.coordinator._severity.decision import may_escalate
 from incident_commander.notifier.policies import build_default_policy
 from incident_commander.notifier.schedule import Rules
 from incident_commander.views._summary import summarise
 from incident_rehearsal.behaviour import UNPUBLISHED_TAG
 from incident_rehearsal.campaign.steps import Behave, Edit, Release
 from incident_rehearsal.campaign.workload import fail_probes
+from incident_rehearsal.detection import DETECTOR
 from incident_rehearsal.system import build_policy
 from tests.simulation import test_release_watch as releases
-from tests.simulation.test_detection import CRASHING, Shop
+from tests.simulation.test_detection import CRASHING, OOM, Shop
 
 
 def build_shop(*traits, escalates=True, policies=()):
@@ -83,3 +87,33 @@ async def test_a_regression_is_critical_if_most_requests_fail(monkeypatch, ratio
     (incident,) = await shop.release("errors", 120)
     assert (incident.severity, incident.status.phase) == (severity, Phase.VERIFYING)
     assert ("of requests (0% before) at" in summarise(incident).problem) is (severity is Severity.CRITICAL)
+
+
+@pytest.mark.parametrize(("down_seconds", "pages"), [(0, 1), (4000, 0)])
+async def test_starting_the_detector_does_not_page_for_a_workload_that_has_long_been_down(down_seconds, pages):
+    shop, pager = build_shop()
+    shop.system.engine.stop(DETECTOR)
+    await shop.inject([OOM, Behave(fail_probes())], down_seconds)
+    shop.system.engine.start(DETECTOR)
+    (incident,) = await shop.wait(420)
+    assert (incident.status.alert, len(pager.notices)) == ("DetectedOOMKills", pages)
+
+
+async def test_a_failed_measurement_does_not_hold_up_the_fix(monkeypatch):
+    async def time_out(*_):
+        raise errors.Unavailable("pods")
+
+    shop, _ = build_shop("recreate")
+    with monkeypatch.context() as patched:
+        patched.setattr("incident_commander.coordinator._severity.watch.read_related", time_out)
+        (incident,) = await shop.inject(CRASHING, 100)
+    assert (incident.status.phase, incident.severity) == (Phase.AWAITING_APPROVAL, Severity.WARNING)
+    (incident,) = await shop.wait(70)
+    assert incident.severity is Severity.CRITICAL
+
+
+async def test_a_preventive_incident_leaves_the_page_to_the_incident_of_the_outage():
+    (incident,) = await build_shop()[0].inject(CRASHING, 100)
+    preventive = incident.status.model_copy(update={"cause": Cause.EXHAUSTION_PREDICTED})
+    assert may_escalate(incident)
+    assert not may_escalate(incident.model_copy(update={"status": preventive}))
