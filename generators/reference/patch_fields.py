@@ -47,7 +47,8 @@ This patch changes one line of `config.yml`:
 ```
 
 `old` is one or more whole lines, and must occur exactly once. If you omit the first line's indentation, it is retained.
-An empty `new` deletes the lines. Only a FixProposal manifest or a Runbook needs to state the type.
+An empty `new` deletes the lines. A file with CRLF line endings retains them, whichever you send.
+Only a FixProposal manifest or a Runbook needs to state the type.
 
 To make up to 16 edits in one ConfigMap, pass a list. Each edit applies to the result of the previous one, and all are
 previewed, written and undone together. If one edit is refused, nothing changes.
