@@ -6229,21 +6229,27 @@ spec:
                       maxLength: 1024
                 lateDetection:
                   description: >-
-                    A failed release that the detector would have reported minutes before the first alert, had it been on.
+                    A harmful change that the detector would have reported minutes before the first alert, had it been on.
                   type: object
                   x-kubernetes-map-type: atomic
-                  required: [releasedAt]
+                  required: [changedAt]
                   properties:
-                    releasedAt:
-                      description: Time of the release.
+                    changedAt:
+                      description: Time of the change.
                       type: string
                       format: date-time
-                    needsChartValue:
-                      description: True if the chart value detector.enabled was off.
-                      type: boolean
-                    needsPolicy:
-                      description: 'True if the policy did not set detection: Watch.'
-                      type: boolean
+                    chartValues:
+                      description: The chart values that were off.
+                      type: array
+                      maxItems: 3
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        enum: [detector.enabled, detector.releaseAnalysis, detector.changeAnalysis]
+                    policySetting:
+                      description: The setting that the policy lacked.
+                      type: string
+                      enum: ['detection: Watch', 'releaseAnalysis: Enabled']
                 delivered:
                   description: Per notification destination, the timeline serial number up to which delivery is complete.
                   type: object

@@ -9,6 +9,7 @@ from charts.helm import CHART, NAMESPACE, HelmError, template
 from e2e.trial.installation import list_settings
 from incident_commander.api._presets import Preset, build_policy
 from incident_commander.cli.doctor._setup import format_values
+from incident_commander.settings import Settings
 from tests.chart.test_doctor_values import render
 from tests.unit.cli.doctor.stacks import discover, server
 
@@ -78,6 +79,15 @@ async def test_only_a_preset_adds_comments_and_it_keeps_the_discovered_values():
     assert format_values(preset).startswith(format_values(plain))
     assert yaml.safe_load(format_values(preset)) == preset.values
     assert "  # Forecast what will run out, in all namespaces.\n  enabled: true\n" in format_values(preset)
+
+
+async def test_the_coordinator_knows_the_switches_that_it_reports(tmp_path):
+    _, manifests = await render_preset(Preset.OBSERVE, tmp_path)
+    (pod,) = (m for m in manifests if (m["kind"], m["metadata"]["name"]) == ("Deployment", "coordinator"))
+    (container,) = pod["spec"]["template"]["spec"]["containers"]
+    settings = Settings.from_environment({env["name"]: env["value"] for env in container["env"] if "value" in env})
+    assert (settings.executor_read_only, settings.detector_enabled) == (True, True)
+    assert (settings.detector_release_analysis, settings.detector_change_analysis) == (True, True)
 
 
 def test_read_only_rejects_a_value_that_grants_writes():

@@ -1,20 +1,26 @@
 """An Incident names each switch that delayed or blocked its fix once, and the scorecard counts it."""
 
+from dataclasses import replace
+from functools import partial
 from io import StringIO
 
 import pytest
 from rich.console import Console
 
 from incident_commander.api import kinds
+from incident_commander.api._late_detection import DetectorValue
 from incident_commander.api.impact import Impact
 from incident_commander.api.incident import Outcome
 from incident_commander.api.policy import Mode
 from incident_commander.cli.render.scorecard import print_scores
+from incident_commander.coordinator.reconciler import Coordinator
+from incident_commander.coordinator.view import CoordinatorSettings
 from incident_commander.history._switches import list_obstacles
 from incident_commander.history.record import record_of
 from incident_commander.history.scorecard.gather import ScorecardData
 from incident_commander.views._summary import summarise
 from incident_commander.views.scorecard import build_scorecard
+from incident_rehearsal import system
 from incident_rehearsal.campaign.steps import Behave, Edit
 from incident_rehearsal.campaign.workload import fail_probes
 from incident_rehearsal.system import build_policy
@@ -78,3 +84,33 @@ async def test_an_approval_that_a_setting_required_is_counted():
     shop = releases.Shop(approval={"forMeasuredHarm": True, "expiresAfterSeconds": 60})
     (incident,) = await shop.release("errors", 300)
     assert_reported(incident, "forMeasuredHarm", "1 blocked, 0 delayed without spec.approval.forMeasuredHarm: false")
+
+
+@pytest.mark.parametrize("tag", ["errors", "slow"])
+async def test_a_regression_that_waited_for_an_alert_names_release_analysis(tag):
+    shop = releases.Shop(replace(releases.PROXY, for_seconds=300), release_analysis="Disabled")
+    (incident,) = await shop.release(tag, 900)
+    assert incident.status.outcome is Outcome.REMEDIATED
+    assert_reported(incident, "releaseAnalysis", "0 blocked, 1 delayed without spec.releaseAnalysis: Enabled (policy)")
+
+
+async def test_a_regression_with_a_prompt_alert_names_nothing():
+    shop = releases.Shop(replace(releases.PROXY, for_seconds=60), release_analysis="Disabled")
+    (incident,) = await shop.release("errors", 700)
+    assert incident.status.outcome is Outcome.REMEDIATED
+    assert list_obstacles(incident) == []
+
+
+async def test_a_regression_names_the_chart_values_that_were_off(monkeypatch):
+    disabled = frozenset(DetectorValue)
+    monkeypatch.setattr(
+        system, "Coordinator", partial(Coordinator, settings=CoordinatorSettings(detector_off=disabled))
+    )
+    shop = releases.Shop(replace(releases.PROXY, for_seconds=300), release_analysis="Disabled")
+    (incident,) = await shop.release("errors", 900)
+    (obstacle,) = list_obstacles(incident)
+    assert [switch.name for switch in obstacle.switches] == [
+        "detector.enabled=true",
+        "detector.releaseAnalysis=true",
+        "spec.releaseAnalysis: Enabled",
+    ]

@@ -190,6 +190,12 @@ securityContext:
 {{- end }}
 {{- if (.Values.detector).enabled }}
 - {name: INCIDENT_COMMANDER_DETECTOR_ENABLED, value: "true"}
+{{- if .Values.detector.releaseAnalysis }}
+- {name: INCIDENT_COMMANDER_DETECTOR_RELEASE_ANALYSIS, value: "true"}
+{{- end }}
+{{- if .Values.detector.changeAnalysis }}
+- {name: INCIDENT_COMMANDER_DETECTOR_CHANGE_ANALYSIS, value: "true"}
+{{- end }}
 {{- end }}
 {{- if .Values.executor.readOnly }}
 - {name: INCIDENT_COMMANDER_EXECUTOR_READ_ONLY, value: "true"}

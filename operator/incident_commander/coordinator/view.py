@@ -10,6 +10,7 @@ from typing import TypeVar
 
 from pydantic import BaseModel
 
+from incident_commander.api._late_detection import DetectorValue
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Incident
 from incident_commander.api.policy import Mode, RemediationPolicy
@@ -64,7 +65,7 @@ class CoordinatorSettings:
     """Maximum number of concurrent diagnoses."""
     operator_namespace: str = "incident-commander"
     fix_proposals: bool = False
-    has_detector: bool = True
+    detector_off: frozenset[DetectorValue] = frozenset()
 
 
 @dataclass(frozen=True, slots=True)

@@ -46,16 +46,14 @@ class Obstacle:
     consequence: str
 
 
-_USER_EDITS = Switch("Policy", "spec.userEdits: Override")
 _APPROVAL_SWITCHES = {
     r"spec\.revertHarmfulEdits": Switch("Policy", "spec.revertHarmfulEdits: true"),
     r"spec\.restoreLastWorkingState": Switch("Policy", "spec.restoreLastWorkingState: true"),
     r"spec\.workers\.automaticFixes": Switch("Policy", "spec.workers.automaticFixes: true"),
     r"spec\.approval\.forMeasuredHarm": Switch("Policy", "spec.approval.forMeasuredHarm: false"),
     f"^replacing the pods {DELETES_LOCAL_DATA}": Switch("Policy", "spec.limits.deleteEmptyDirData: true"),
-    "^the plan (reverts an edit of|counteracts) ": _USER_EDITS,
 }
-"""The waiver of each part of ``Plan.approval_reason``."""
+"""The waiver of each part of ``Plan.approval_reason``. ``userEdits: Override`` waives too much to be advised."""
 _REFUSAL_SWITCHES: dict[str, Switch] = {
     "NotOptedIn": Switch("Label", f"{LABEL_MANAGED}=true"),
     "PreventionDisabled": Switch("Policy", "spec.prevention: Approve"),
@@ -93,11 +91,11 @@ def _find_late_detection(incident: Incident) -> Obstacle | None:
     if late is None or alerted_at is None or not _has_fix(incident) or status.outcome is Outcome.RECOMMENDED:
         return None
     switches = (
-        *([Switch("Chart", "detector.enabled=true")] if late.needs_chart_value else []),
-        *([Switch("Policy", "spec.detection: Watch")] if late.needs_policy else []),
+        *(Switch("Chart", f"{value}=true") for value in late.chart_values),
+        *([Switch("Policy", f"spec.{late.policy_setting}")] if late.policy_setting else []),
     )
-    minutes = round((alerted_at - late.released_at).total_seconds() / 60)
-    return Obstacle(switches, "Delayed", f"detection was off, so the failed release waited {minutes} min for an alert")
+    minutes = round((alerted_at - late.changed_at).total_seconds() / 60)
+    return Obstacle(switches, "Delayed", f"detection was off, so the harmful change waited {minutes} min for an alert")
 
 
 def _find_refusal(incident: Incident) -> Obstacle | None:
@@ -128,9 +126,7 @@ def _find_waivable_approval(incident: Incident) -> Obstacle | None:
     if not plan.approval_reason or len(plan.approval_reason) >= MAX_REASON_LENGTH or plan.fix_proposal:
         return None
     waivers = [_find_waiver(reason) for reason in plan.approval_reason.split("; ")]
-    is_applied = any(attempt.plan_digest == plan.digest for attempt in status.execution.attempts)
-    # An edit is deliberate until a user has approved its revert.
-    if None in waivers or (_USER_EDITS in waivers and not is_applied):
+    if None in waivers:
         return None
     effect: SwitchEffect = "Blocked" if status.outcome is Outcome.EXPIRED else "Delayed"
     return Obstacle(tuple(dict.fromkeys(filter(None, waivers))), effect, "the fix needed approval in mode Auto")

@@ -44,6 +44,7 @@ _BACKLOG = 2048
 
 def add_coordinator(process: Process) -> None:
     """Add the coordinator, with its notification, audit and retention tasks."""
+    from incident_commander.api._late_detection import DetectorValue
     from incident_commander.coordinator.accounts import ImpactRecorder
     from incident_commander.coordinator.experience import Experience
     from incident_commander.coordinator.policy_status import PolicyReviewer
@@ -59,6 +60,11 @@ def add_coordinator(process: Process) -> None:
     cluster = process.cluster("coordinator").with_list_cache(LIST_CACHE_SECONDS, COORDINATOR_CACHED_KINDS)
     notifying = Notifying(process, cluster)
     experience = Experience(cluster, process.clock, process.settings.namespace)
+    detector = {
+        DetectorValue.ENABLED: process.settings.detector_enabled,
+        DetectorValue.RELEASE_ANALYSIS: process.settings.detector_release_analysis,
+        DetectorValue.CHANGE_ANALYSIS: process.settings.detector_change_analysis,
+    }
     coordinator = Coordinator(
         cluster=cluster,
         metrics=process.metrics,
@@ -66,7 +72,7 @@ def add_coordinator(process: Process) -> None:
         settings=CoordinatorSettings(
             operator_namespace=process.settings.namespace,
             fix_proposals=process.settings.fix_proposals,
-            has_detector=process.settings.detector_enabled,
+            detector_off=frozenset(value for value, is_on in detector.items() if not is_on),
         ),
         telemetry=process.telemetry,
         destinations=notifying.destinations,

@@ -11,12 +11,6 @@
   (dict "name" "INCIDENT_COMMANDER_SCANNER_TOKEN_FILE" "value" "/var/run/secrets/kubernetes.io/serviceaccount/token")
   (dict "name" "INCIDENT_COMMANDER_DETECTOR_HELM_TIMEOUT_SECONDS" "value" (.Values.detector.helmTimeoutSeconds | int | toString))
   (dict "name" "INCIDENT_COMMANDER_DETECTOR_HELM_RELEASES" "value" (toString .Values.detector.readHelmReleases)) }}
-{{- if .Values.detector.releaseAnalysis }}
-{{- $env = append $env (dict "name" "INCIDENT_COMMANDER_DETECTOR_RELEASE_ANALYSIS" "value" "true") }}
-{{- end }}
-{{- if .Values.detector.changeAnalysis }}
-{{- $env = append $env (dict "name" "INCIDENT_COMMANDER_DETECTOR_CHANGE_ANALYSIS" "value" "true") }}
-{{- end }}
 {{- if not .Values.detector.ignoreSilences }}
 {{- $alertmanager := required "detector.enabled requires notifications.alertmanagerUrl to honour silences; without Alertmanager, set detector.ignoreSilences" .Values.notifications.alertmanagerUrl }}
 {{- $env = append $env (dict "name" "INCIDENT_COMMANDER_ALERTMANAGER_URL" "value" $alertmanager) }}
