@@ -64,6 +64,8 @@ class Subject:
     resource: str
     target: Object
     has_failed: Callable[[], bool]
+    replace_pods: Callable[[], None] | None = None
+    """Ship a release that behaves the same, if the resource belongs to a pod."""
 
 
 def _transform_memory_samples(world: World, transform: Callable[[float], float]) -> None:
@@ -78,9 +80,10 @@ def _transform_memory_samples(world: World, transform: Callable[[float], float])
 
 def _prepare_memory_curve(world: World, seconds: float, noise: float, curve: Callable[[float], float]) -> Subject:
     """Prepare a healthy workload. ``curve`` maps time, in units of ``seconds``, to a fraction of its peak growth."""
-    began, growth = world.clock.now(), world.rng.uniform(0.4, 0.67)
+    growth = world.rng.uniform(0.4, 0.67)
 
     def compute_usage(_: float) -> float:
+        began = max(fields.created(release) or world.clock.now() for release in world.api.store.scan(kinds.REPLICA_SET))
         return _MEMORY_BYTES * (0.2 + growth * curve((world.clock.now() - began).total_seconds() / seconds))
 
     _transform_memory_samples(world, compute_usage)
@@ -99,7 +102,8 @@ def _prepare_memory(world: World, seconds: float, noise: float, ceiling: float =
     def was_killed() -> bool:
         return any(c["restartCount"] for pod in stage.pods() for c in fields.items(pod, "status", "containerStatuses"))
 
-    return Subject("memory", world.api.get(kinds.DEPLOYMENT, service.namespace, service.name), was_killed)
+    target = world.api.get(kinds.DEPLOYMENT, service.namespace, service.name)
+    return Subject("memory", target, was_killed, partial(service.roll_out, env={"BUILD": "2"}))
 
 
 def _prepare_volume(world: World, seconds: float, noise: float, *, rotated: bool = False) -> Subject:
@@ -193,7 +197,13 @@ class Trial:
         self.system = RehearsedSystem(world, policies=[build_policy(**defaults | spec)])
         self.subject = {**FAILURES, **CONTROLS}[case](world, self.seconds, noise)
         gateway = PredictionReceiver(world.cluster(), world.clock, GatewaySettings())
-        self._scanner = Scanner(world.metrics(), world.clock, gateway.receive, ScannerConfig(), gateway.read_limits)
+        self.warnings: list[PredictedSeries] = []
+
+        async def submit(warning: PredictedSeries) -> str:
+            self.warnings.append(warning)
+            return await gateway.receive(warning)
+
+        self._scanner = Scanner(world.metrics(), world.clock, submit, ScannerConfig(), gateway.read_limits)
         target, series = build_target_ref(self.subject.target), PredictedSeries(resource=self.subject.resource)
         self.warning = Incident(
             metadata=ObjectMeta(name="predicted", namespace=target.namespace),
@@ -242,6 +252,11 @@ async def _measure_case(case: str, seeds: range, rules: Sequence[Rule]) -> Count
         trial = build_trial()
         counts["failed with the scanner"] += await trial.run(approve=True)
         counts["predicted"] += any(incident.spec.prediction for incident in trial.system.incidents())
+        if case in CONTROLS and trial.subject.replace_pods:
+            trial.subject.replace_pods()
+            trial.warnings.clear()
+            await trial.run(approve=True)
+            counts["predicted after a release"] += bool(trial.warnings)
         counts["acted"] += trial.has_acted()
     print(f"{case}, {len(seeds)} runs:", ", ".join(f"{count} {name}" for name, count in counts.items()), flush=True)
     return counts
