@@ -1,5 +1,6 @@
 """A listed change has a command only if the command's own preview accepts it."""
 
+from dataclasses import replace
 from datetime import timedelta
 
 import pytest
@@ -8,6 +9,8 @@ from incident_commander.actions._restore.combine import combine_changes
 from incident_commander.actions._restore.compute import RestoreRefused
 from incident_commander.actions._restore.preview import check_commands
 from incident_commander.api import kinds
+from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
+from incident_commander.cli._revert.plan import list_warnings
 from incident_commander.cli.render.changes import summarize_edit
 from incident_commander.evidence.edited import list_edits
 from tests.unit.actions.recorded import History, config, workload
@@ -50,6 +53,15 @@ def test_command_names_the_entries_that_its_preview_needs(states, named):
     if named:
         restored = combine_changes(build(kinds.DEPLOYMENT, states[-1]), entries, is_autoscaled=False).result
         assert restored["spec"]["template"]["spec"]["containers"][0]["image"] == "web:1"
+
+
+@pytest.mark.parametrize(("author", "is_fix"), [(FIELD_MANAGER_EXECUTOR, True), ("kubectl-set", False)])
+def test_the_revert_of_a_fix_is_never_suggested_and_gets_a_warning(author, is_fix):
+    (change,) = list_changes(workload("web:bad"), workload("web:1"))
+    change = replace(change, version=replace(change.version, by=author))
+    restore = combine_changes(build(kinds.DEPLOYMENT, workload("web:1")), [change], is_autoscaled=False)
+    assert ("To revert it" in summarize_edit(change)) is not is_fix
+    assert any("bring the failure back" in warning for warning in list_warnings(restore, [change])) is is_fix
 
 
 def test_changes_that_cancel_each_other_out_write_nothing():

@@ -15,7 +15,7 @@ from incident_commander.actions.ownership import OwnershipKind, get_ownership
 from incident_commander.actions.rollouts import require_rolling
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
-from incident_commander.api.names import FIELD_MANAGER_REVERT
+from incident_commander.api.names import FIELD_MANAGER_EXECUTOR, FIELD_MANAGER_REVERT
 from incident_commander.errors import Refusal
 from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.edited import ObjectChange
@@ -106,6 +106,8 @@ def list_warnings(restore: Restore, changes: Sequence[ObjectChange]) -> Iterator
     yield from restore.hazards
     subject = get_subject(restore)
     owner, authors = get_ownership(subject), {c.version.by for c in changes if c.ref == reference(subject)}
+    if FIELD_MANAGER_EXECUTOR in authors:
+        yield "the operator made this change during an Incident, so reverting it can bring the failure back"
     if owner.reverts:
         yield f"{owner} manages it and may reverse this write; revert the change at its source too"
     elif owner.kind is OwnershipKind.HELM and authors & HELM_MANAGERS:

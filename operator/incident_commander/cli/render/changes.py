@@ -10,6 +10,7 @@ from rich.console import Console, ConsoleOptions, RenderResult
 from rich.padding import Padding
 from rich.text import Text
 
+from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.cli.render.text import format_age, format_time_on_day, styled
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.ports.change_history import Unavailable
@@ -43,12 +44,13 @@ class ChangesView:
 
 
 def summarize_edit(edit: ObjectChange) -> str:
-    """Summarise a change and its first two fields on one line, followed by the command that reverts it."""
+    """Summarise a change and its first two fields on one line, with the command that reverts it unless it was a fix."""
     differences = [str(difference) for difference in edit.differences]
     more = f", and {len(differences) - 2} more" if len(differences) > 2 else ""
     fields = edit.explain_missing_diff() or ", ".join(differences[:2]) + more
     summary = f"{edit.ref} {_describe_edit(edit)}{f': {fields}' if fields else ''}"
-    return f"{summary}. To revert it: {edit.revert_command}" if edit.revert_command else summary
+    is_suggested = edit.revert_command and edit.version.by != FIELD_MANAGER_EXECUTOR
+    return f"{summary}. To revert it: {edit.revert_command}" if is_suggested else summary
 
 
 def _describe_edit(edit: ObjectChange) -> str:
