@@ -3,10 +3,10 @@
 README.md:
   "make demo    # three incidents on a simulated cluster":
     runs: tests/unit/cli/test_demo.py
-  "make venv":
+  'make venv && export PATH="$PWD/.venv/bin:$PATH"':
     runs: tests/chart/test_doctor_values.py
     reason: pushing needs a registry; e2e/lifecycle builds and installs the image
-  ".venv/bin/incident-commander list -n shop":
+  "incident-commander list -n shop        # about a minute after the release":
     runs: tests/functional/docs/test_modes.py
 charts/incident-commander/README.md:
   "helm install incident-commander charts/incident-commander --namespace incident-commander --create-namespace \\":
@@ -75,7 +75,7 @@ docs/gitops.md:
   "kubectl incident pauses":
     runs: tests/unit/gitops/test_pause.py
 docs/install.md:
-  "make venv":
+  'make venv && export PATH="$PWD/.venv/bin:$PATH"':
     runs: tests/chart/test_doctor_values.py
     reason: pushing needs a registry; e2e/lifecycle builds and installs the image
 docs/investigation.md:

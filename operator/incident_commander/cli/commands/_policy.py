@@ -45,4 +45,4 @@ def print_policy(
             raise typer.BadParameter(problem, param_hint="--namespace")
     typer.echo(format_policies(preset, names), nl=False)
     if preset is not Preset.OBSERVE and not sys.stdout.isatty():  # A pipe hides the comments.
-        typer.echo(f"To allow fixes, also run: {format_label_command(names)}", err=True)
+        typer.echo(f"Fixes also need a label. If it is not set yet, run: {format_label_command(names)}", err=True)

@@ -32,7 +32,8 @@ def format_label_command(namespaces: Sequence[str]) -> str:
 
 
 def _format_prerequisites(preset: Preset, namespaces: Sequence[str]) -> str:
-    text = format_comment(f"Preset {preset}. It needs the chart values from `doctor --preset {preset}`.")
+    source = "`doctor --preset observe`" if preset is Preset.OBSERVE else "`doctor --preset approve` or `auto`"
+    text = format_comment(f"Preset {preset}. It needs the chart values from {source}.")
     if preset is Preset.OBSERVE:
         return text + format_comment("Failures are detected and fixes are recommended. No label is needed.")
     return (

@@ -198,11 +198,12 @@ def _add_monitors(setup: Setup, stack: Stack, namespace: Object) -> None:
     if "metrics" not in setup.values:
         setup.set_value("metrics.scrapeAnnotations", True)
     if stack.lacks_alert_rules:
+        message = "Prometheus has no alerting rules, so only the detector can open an Incident"
         advice = "load charts/incident-commander/rules/workloads.yaml into Prometheus"
         if "prometheusRule" in setup.values:
             setup.set_value("prometheusRule.workloads.enabled", True)
             advice = "the values add the chart's workload alerts, which also reach your Alertmanager receivers"
-        setup.findings.append(warn("Alert rules", "Prometheus has no alerting rules", advice))
+        setup.findings.append(warn("Alert rules", message, advice))
 
 
 def _match_selectors(resource: Object, prefix: str, namespace: Object) -> tuple[dict[str, str], str]:
