@@ -42,3 +42,14 @@ def test_a_name_does_not_make_a_gap_a_permission_error():
 def test_a_stored_gap_keeps_its_text_and_regains_its_fields(prefix):
     gap = Gap.of(text := f"{prefix}pods, events: Forbidden: no")
     assert (gap, gap.sources, gap.reason, gap.is_forbidden) == (text, ("pods", "events"), "Forbidden: no", True)
+
+
+def test_the_refusals_that_are_shown_do_not_depend_on_their_order_of_arrival():
+    def show(resources):
+        gaps = Gaps()
+        gaps.add("no Prometheus")
+        for resource in resources:
+            gaps.add(f"cannot list {resource}", is_forbidden=True)
+        return gaps.format_messages(2)
+
+    assert show(["pods", "jobs"]) == show(["jobs", "pods"]) == ["no Prometheus", "cannot list jobs", "and 1 more gaps"]

@@ -64,9 +64,14 @@ class Gaps:
 
     def format_messages(self, limit: int) -> list[str]:
         """Return up to ``limit`` messages about missing evidence, followed by the number omitted."""
+        # Refusals of concurrent reads arrive in any order, which must not decide those that are shown.
+        refusals = iter(sorted(self._forbidden))
+        reasons = [next(refusals) if reason in self._forbidden else reason for reason in self._by_reason]
         messages = [
-            Gap(reason, sources, is_forbidden=reason in self._forbidden) if sources else reason
-            for reason, sources in self._by_reason.items()
+            Gap(reason, sources, is_forbidden=reason in self._forbidden)
+            if (sources := self._by_reason[reason])
+            else reason
+            for reason in reasons
         ]
         shown = messages[:limit]
         if len(messages) > len(shown):
