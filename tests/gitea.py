@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import base64
 import os
+import re
 import socket
 import subprocess
 import time
@@ -20,6 +21,7 @@ from tests.conda import install_packages
 from tests.ports import free_port
 
 OWNER = "acme"
+_TOKEN = re.compile(r"^[0-9a-f]{40}$", re.MULTILINE)  # Gitea logs to the same stream.
 _SETTINGS = """
 I_AM_BEING_UNSAFE_RUNNING_AS_ROOT = true
 [server]
@@ -114,7 +116,7 @@ def run_gitea(folder: Path) -> Iterator[Gitea]:
     run("migrate")
     run(f"admin user create --username {OWNER} --email a@example.com --random-password --must-change-password=false")
     tokens = [
-        run(f"admin user generate-access-token --raw -u {OWNER} -t {name} --scopes {scopes}").split()[-1]
+        _TOKEN.findall(run(f"admin user generate-access-token --raw -u {OWNER} -t {name} --scopes {scopes}"))[-1]
         for name, scopes in (
             ("team", "all"),
             ("operator", "write:repository,write:issue"),

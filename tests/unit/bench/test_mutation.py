@@ -16,7 +16,9 @@ def test_a_disabled_guard_is_noticed_and_then_restored():
     assert "opt-in" in {violation.invariant for violation in run_mutant("guard/opt-in", trial).violations}
     baseline = run_baseline(trial)
     assert baseline.violations == ()
-    assert [name for name in baseline.trace if name.startswith("guard/")] == ["guard/opt-in", "guard/release-grace"]
+    # The policy guard denies a plan that the planner derives only to name the actions that the policy lacks.
+    guards = [name for name in baseline.trace if name.startswith("guard/")]
+    assert guards == ["guard/opt-in", "guard/policy", "guard/release-grace"]
 
 
 def test_only_passing_seeds_with_an_intervention_are_rerun():
