@@ -20,7 +20,7 @@ from incident_commander.planning._change_steps import MEASURED_HARM
 
 @dataclass(frozen=True, slots=True)
 class _Feature:
-    """What a part of the detector needs, and a delay that it would have beaten."""
+    """The settings of a part of the detector, and the shortest alert delay that counts as late."""
 
     chart_values: tuple[DetectorValue, ...]
     opt_in: DetectorOptIn

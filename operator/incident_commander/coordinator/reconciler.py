@@ -203,7 +203,8 @@ class Coordinator:
             case Read.PODS:
                 target = view.target_object or {}
                 related = await read_related(context.cluster, target)
-                released_at = self._detectable_release(target, related, view.now)
+                is_new = incident.status.started_at is None
+                released_at = self._detectable_release(target, related, view.now) if is_new else None
                 return replace(view, target_pods=related, detectable_release=released_at)
         decided = incident.model_copy(update={"status": provisional.status})
         return replace(view, outage=await self._outages.read(view, decided))

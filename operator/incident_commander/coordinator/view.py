@@ -128,7 +128,7 @@ class View:
     severe_harm: str = ""
     """The harm that makes the Incident Critical; read only if the policy sets ``escalateSevereHarm``."""
     detectable_release: datetime | None = None
-    """The time of a failing release that the detector's rules report; read with ``target_pods``."""
+    """The time of a failing release that the detector's rules report; read only before the first diagnosis."""
     readiness: Readiness = Readiness.UNREAD
     """Read only while the Incident waits for a component of the operator."""
     overtaken_by: str = ""
