@@ -30,14 +30,7 @@ def build_gitops_settings(process: Process) -> GitOpsSettings:
         raise ConfigurationError(f"{PREFIX}GITOPS_REPOSITORIES is set; also set {PREFIX}GITOPS_CREDENTIALS_DIR")
     repositories = tuple(parse_repositories(settings.gitops_repositories))
     forges = HttpForges(repositories, settings.gitops_credentials_dir, process.clock)
-
-    async def close_on_stop() -> None:
-        try:
-            await process.stop.wait()
-        finally:
-            await forges.close()
-
-    process.serve(close_on_stop)
+    process.close_on_exit(forges.close)
     max_pause = timedelta(seconds=settings.gitops_max_pause_seconds)
     return GitOpsSettings(
         forges,

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import gc
 import importlib.metadata
+import math
 import os
 import signal
 import time
@@ -90,8 +91,11 @@ class Process:
         self._traces = IncidentTraces(self._is_coordinating)
         self._listeners: list[Listener] = [self._traces] if get_tracer() else []
         self._only_open = True
-        self._leases: list[LeaseHold] = []
+        self._leases: dict[str, LeaseHold] = {}
         self._services: list[Callable[[], Coroutine[Any, Any, None]]] = []
+        self._closers: list[Callable[[], Awaitable[None]]] = [
+            client.close for client in (self.metrics, self.traces) if client is not None
+        ]
         self._starting: list[tuple[str, Callable[[], bool]]] = []
         self._connected_at: datetime | None = None
         self._watching = asyncio.Event()
@@ -99,7 +103,10 @@ class Process:
         self.stop = asyncio.Event()
 
     def cluster(self, component: str) -> KubernetesCluster:
-        """Return an API client for the component, whose ServiceAccount has the same name."""
+        """Return an API client for the component, whose ServiceAccount has the same name.
+
+        If the component has a Lease, the client writes only while that is held.
+        """
         user = f"system:serviceaccount:{self.settings.namespace}:{component}" if self._impersonate else None
         return self._base.with_identity(
             f"incident-commander/{importlib.metadata.version('incident-commander')} ({component})",
@@ -107,6 +114,7 @@ class Process:
             observe=partial(self.telemetry.requested, component),
             compact_lists=True,
             shared_kinds=(POD, REPLICA_SET),
+            lease_seconds_left=partial(self._get_lease_seconds_left, component),
         )
 
     def person(self, user: str) -> KubernetesCluster:
@@ -120,10 +128,7 @@ class Process:
     def lease(
         self, component: str, cluster: KubernetesCluster, annotations: Mapping[str, str] = MappingProxyType({})
     ) -> LeaseHold:
-        """Create the component's Lease. Acquiring it requeues all open Incidents.
-
-        From now on, ``cluster`` writes only while the Lease is held.
-        """
+        """Create the component's Lease. Acquiring it requeues all open Incidents."""
         hold = LeaseHold(
             cluster.for_leader_election(),
             self.clock,
@@ -133,8 +138,7 @@ class Process:
             changed=partial(self._on_lease_change, component),
             annotations=annotations,
         )
-        cluster.bind_to_lease(hold.seconds_left)
-        self._leases.append(hold)
+        self._leases[component] = hold
         return hold
 
     def add(
@@ -212,6 +216,10 @@ class Process:
         """Register a background service that ``run`` starts. It must keep running until ``stop`` is set."""
         self._services.append(service)
 
+    def close_on_exit(self, close: Callable[[], Awaitable[None]]) -> None:
+        """Register a client's ``close``, to be called after the work that uses the client has ended."""
+        self._closers.append(close)
+
     def delay_readiness(self, service: str, has_started: Callable[[], bool]) -> None:
         """Report unready until ``has_started`` first returns True, for at most ``MAX_STARTUP_SECONDS``.
 
@@ -233,9 +241,9 @@ class Process:
         if self._subscribers:
             await health.start()
         work = [asyncio.create_task(s.queue.run(), name=f"queue {s.queue.component}") for s in self._subscribers]
-        leases = [asyncio.create_task(lease.run(), name="lease") for lease in self._leases]
-        others = [asyncio.create_task(service(), name="server") for service in self._services]
-        others.append(asyncio.create_task(self._wait_for_stop(), name="signals"))
+        leases = [asyncio.create_task(lease.run(), name="lease") for lease in self._leases.values()]
+        work += [asyncio.create_task(service(), name="server") for service in self._services]
+        others = [asyncio.create_task(self._wait_for_stop(), name="signals")]
         if self._subscribers:
             others.append(asyncio.create_task(self._watch(), name="watch"))
         _log.info("Started", components=[s.queue.component for s in self._subscribers])
@@ -277,20 +285,24 @@ class Process:
     async def _shut_down(
         self, work: list[asyncio.Task[None]], leases: list[asyncio.Task[None]], others: list[asyncio.Task[None]]
     ) -> None:
-        """Stop the queues, finish work in progress while the Leases are held, release them, and disconnect."""
+        """Let the queues and services finish while the Leases are held, release them, and disconnect.
+
+        If work had to be cancelled, the Leases are left to expire, because the server may still store its last write.
+        """
         self.stop.set()
         for subscriber in self._subscribers:
             subscriber.queue.stop()
-        await _drain_tasks(work)
+        has_finished = await _drain_tasks(work)
         for task in leases:
             task.cancel()
         await _drain_tasks(leases)
-        await asyncio.gather(*(hold.release() for hold in self._leases))
+        if has_finished:
+            await asyncio.gather(*(hold.release() for hold in self._leases.values()))
+        else:
+            _log.warning("Work in progress was cancelled", leases_left_to_expire=list(self._leases))
         await _drain_tasks(others)
-        if self.metrics is not None:
-            await self.metrics.close()
-        if self.traces is not None:
-            await self.traces.close()
+        for close in self._closers:
+            await close()
         await self._base.close()
 
     def _on_lease_change(self, component: str, held: bool) -> None:
@@ -299,8 +311,11 @@ class Process:
             for subscriber in self._subscribers_by_lease.get(component, []):
                 subscriber.look_again()
 
+    def _get_lease_seconds_left(self, component: str) -> float:
+        return self._leases[component].seconds_left() if component in self._leases else math.inf
+
     def _is_coordinating(self) -> bool:
-        return any(lease.name == "coordinator" and lease.is_held() for lease in self._leases)
+        return "coordinator" in self._leases and self._leases["coordinator"].is_held()
 
     def _check_liveness(self) -> str:
         queues = (subscriber.queue for subscriber in self._subscribers)
@@ -317,10 +332,10 @@ class Process:
         return "" if self._watching.is_set() else "Incidents are not being watched yet"
 
 
-async def _drain_tasks(tasks: list[asyncio.Task[None]]) -> None:
-    """Wait for the tasks for the grace period, then cancel them."""
+async def _drain_tasks(tasks: list[asyncio.Task[None]]) -> bool:
+    """Wait for the tasks for the grace period, then cancel them. Return True if all had ended by then."""
     if tasks:
         await asyncio.wait(tasks, timeout=GRACE_SECONDS)
-    for task in tasks:
-        task.cancel()
+    cancelled = [task for task in tasks if task.cancel()]
     await asyncio.gather(*tasks, return_exceptions=True)
+    return not cancelled

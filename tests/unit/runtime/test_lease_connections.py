@@ -200,3 +200,16 @@ async def test_a_slow_write_continues_while_the_lease_is_renewed(leader: Leader)
     leader.api.before_write = renew_and_delay
     leader.process.clock.advance(9.95)
     await leader.write()
+
+
+async def test_every_client_of_a_component_needs_its_lease(leader: Leader) -> None:
+    earlier = leader.process.cluster("executor")
+    leader.process.lease("executor", leader.process.cluster("executor"))
+    later = leader.process.cluster("coordinator")
+    leader.process.clock.advance(10)
+
+    for client in (earlier, later):
+        with pytest.raises(Unavailable, match="Lease"):
+            await client.create(kinds.CONFIG_MAP, "shop", {})
+    await leader.process.cluster("gateway").patch(kinds.POD, "shop", "web", {}, patch_type=PatchType.MERGE)
+    assert leader.api.count_writes() == 1

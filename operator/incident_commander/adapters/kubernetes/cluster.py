@@ -80,16 +80,20 @@ class KubernetesCluster:
         observe: RequestObserver | None = None,
         compact_lists: bool = False,
         shared_kinds: Collection[Kind] = (),
+        lease_seconds_left: Callable[[], float] | None = None,
     ) -> KubernetesCluster:
         """Return a client with another identity that shares this connection pool.
 
         Without ``impersonate``, the credentials' user applies. ``observe`` is called after every request.
         ``compact_lists`` drops ``managedFields[].fieldsV1`` from listed Events, Leases and controlled pods.
         Every list of ``shared_kinds`` is still requested, but unchanged items are reused and must not be modified.
+        Writes are refused, and those in flight are aborted, whenever ``lease_seconds_left`` returns zero.
         """
         identity = replace(self._identity, user_agent=user_agent, impersonate=impersonate, compact_lists=compact_lists)
         if observe is not None:
             identity = replace(identity, observe=observe)
+        if lease_seconds_left is not None:
+            identity = replace(identity, lease_seconds_left=lease_seconds_left)
         return KubernetesCluster(self._transport, identity, shared_kinds=shared_kinds)
 
     def with_list_cache(self, seconds: float, kinds: Collection[Kind] | None = None) -> KubernetesCluster:
@@ -98,10 +102,6 @@ class KubernetesCluster:
         It also reuses the Incident from the latest watch event. See ``RecentLists`` and ``start_read_snapshot``.
         """
         return KubernetesCluster(self._transport, self._identity, RecentLists(seconds, kinds))
-
-    def bind_to_lease(self, seconds_left: Callable[[], float]) -> None:
-        """Refuse this client's writes, and abort those in flight, whenever ``seconds_left`` returns zero."""
-        self._identity = replace(self._identity, lease_seconds_left=seconds_left)
 
     def for_leader_election(self) -> KubernetesCluster:
         """Return a client for Lease requests, with a short timeout and its own connections."""
