@@ -5,6 +5,7 @@ from __future__ import annotations
 import copy
 from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 import pytest
@@ -102,6 +103,14 @@ class Shop:
     def lose_node(self) -> None:
         self.world.lose_node(self.pod()["spec"]["nodeName"])
 
+    def reboot_node(self) -> None:
+        node = self.pod()["spec"]["nodeName"]
+        for pod, container in list(self.world.kubelet.running()):
+            if pod["spec"]["nodeName"] == node:
+                self.world.clock.after(60, partial(container.terminate, 255, "Unknown"))
+        self.world.lose_node(node)
+        self.world.clock.after(60, partial(self.world.regain_node, node))
+
     def scale_beyond_room(self) -> None:
         for node in [*self.world.api.store.scan(kinds.NODE)]:
             edit(self.world, kinds.NODE, None, node["metadata"]["name"], lambda spec: spec.update(unschedulable=True))
@@ -123,6 +132,7 @@ class Shop:
         (Shop.restart, 590, Outcome.REMEDIATED, "4 of 4"),
         (Shop.end_a_container, 240, Outcome.REMEDIATED, "4 of 4"),
         (Shop.lose_node, 400, Outcome.REMEDIATED, "4 of 4"),
+        (Shop.reboot_node, 240, Outcome.REMEDIATED, "4 of 4"),
         (Shop.scale_beyond_room, 200, Outcome.INCONCLUSIVE, "was scaled (from 4 to 6 replicas)"),
         (Shop.release_badly, 200, Outcome.REMEDIATED, "the newest revision changed env"),
         (Shop.scale_to_zero, 20, Outcome.INCONCLUSIVE, "scaled to zero"),

@@ -26,7 +26,7 @@ def find_reboots(case: Case) -> dict[str, datetime]:
             fields.name(pod): at
             for pod in hosted
             for state in (fields.mapping(container.status, *_LAST_EXIT) for container in pods.containers(pod))
-            if (state.get("reason") == "Unknown" or (state.get("exitCode") == 255 and _ran_for(state) > _BOOT_TIME))
+            if (pods.was_lost(state) or (state.get("exitCode") == 255 and _ran_for(state) > _BOOT_TIME))
             and (at := fields.moment(state, "finishedAt"))
         }
         times = [at for at in lost.values() if sum(abs(at - other).total_seconds() < 60 for other in lost.values()) > 1]

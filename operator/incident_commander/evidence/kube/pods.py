@@ -217,6 +217,11 @@ def was_oom_killed(pod: Object) -> bool:
     )
 
 
+def was_lost(termination: Object) -> bool:
+    """Return True if the runtime or the kubelet lost the container, as in a reboot, and made up its exit code."""
+    return fields.text(termination, "reason") in ("Unknown", "ContainerStatusUnknown")
+
+
 def count_restarts_since(pod: Object, since: datetime) -> int:
     """Count the containers that terminated at or after ``since`` and were restarted."""
     count = 0

@@ -120,6 +120,17 @@ def test_a_reboot_is_one_past_event(age: int) -> None:
     assert {str(h.object) for h in examine(app).hypotheses if h.confidence >= 50} == {"Deployment/shop/mail"}
 
 
+@pytest.mark.parametrize(
+    ("code", "reason", "is_crash"),
+    [(255, "Unknown", False), (137, "ContainerStatusUnknown", False), (255, "Error", True)],
+)
+def test_a_container_that_its_node_lost_has_not_crashed(code: int, reason: str, is_crash: bool) -> None:
+    app, last = shop(), ended(code, reason, lived=500, since=200)
+    status = running(restarts=3, age=190, lastState=last) | {"ready": False}
+    app.pods["web"]["status"]["containerStatuses"] = [status]
+    assert any(h.analyser == "crashes" for h in examine(app).hypotheses) is is_crash
+
+
 @pytest.mark.parametrize(("lived", "is_healthy"), [(30 * 86400, True), (900, False)])
 def test_a_high_restart_count_is_a_symptom_only_after_a_short_run(lived: int, is_healthy: bool) -> None:
     app, last = shop(), ended(1, "Error", lived=lived, since=1210)

@@ -117,7 +117,7 @@ def _detect_crash(case: Case, workload: Workload, pod: Object, container: pods.C
     looping = container.waiting == "CrashLoopBackOff"
     if reason == "OOMKilled" or (code is None and not looping and not reason):
         return None
-    if not looping and (code == 0 or not case.fresh(fields.moment(state, "finishedAt"))):
+    if not looping and (code == 0 or pods.was_lost(state) or not case.fresh(fields.moment(state, "finishedAt"))):
         return None
     if _has_served_since(pod, container, state):
         return None
