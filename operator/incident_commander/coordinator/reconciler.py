@@ -109,7 +109,8 @@ class Coordinator:
         self._telemetry: Telemetry = telemetry or NullTelemetry()
         self._queue = DiagnosisQueue(self._context.settings.diagnosed_at_once)
         self._readiness = ReadinessReader(self._context, heartbeats, self._queue)
-        self._vote_cache: OrderedDict[tuple[str, int, str], str] = OrderedDict()
+        self._vote_cache: OrderedDict[tuple[str, int], dict[str, str]] = OrderedDict()
+        """Each agent's first vote, by Incident UID and round."""
         self._unreported: dict[str, _SentTransition] = {}
         """Writes whose response was lost, by ``namespace/name``, so that a deleted Incident's entry can be found."""
         self.wake: Callable[[str, str], None] | None = None
@@ -284,9 +285,8 @@ class Coordinator:
         by_agent: dict[str, list[str]] = {}
         for vote in incident.status.consensus.votes:
             by_agent.setdefault(vote.agent, []).append(vote.envelope)
-        for (seen_uid, seen_round, agent), envelope in self._vote_cache.items():
-            if (seen_uid, seen_round) == (uid, round_):
-                by_agent.setdefault(agent, []).append(envelope)
+        for agent, envelope in self._vote_cache.get((uid, round_), {}).items():
+            by_agent.setdefault(agent, []).append(envelope)
         return {agent: tuple(envelopes) for agent, envelopes in by_agent.items()}
 
     def _cache_votes(self, incident: Incident) -> None:
@@ -295,8 +295,8 @@ class Coordinator:
             return
         uid, consensus = incident.metadata.uid, incident.status.consensus
         for agent, envelope in get_votes(incident, (member.agent for member in consensus.members)).items():
-            self._vote_cache.setdefault((uid, consensus.round, agent), envelope)
-        while len(self._vote_cache) > MAX_CACHED_VOTES:
+            self._vote_cache.setdefault((uid, consensus.round), {}).setdefault(agent, envelope)
+        while sum(map(len, self._vote_cache.values())) > MAX_CACHED_VOTES:
             self._vote_cache.popitem(last=False)
 
     async def _quarantine(self, view: View, transition: Transition) -> None:
