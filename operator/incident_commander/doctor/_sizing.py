@@ -20,13 +20,11 @@ _CHECK = "Memory limits"
 _HEADROOM = 1.5
 """The advised limit as a multiple of the estimate, because real pods are larger than the benchmark's."""
 _LIMIT_STEP_MIB = 128
-_FULL_JOURNALS_MIB = 20
-"""The additional memory for reading full change journals, which the benchmark's runs did not reach."""
 
 
 @dataclass(frozen=True, slots=True)
 class MemoryUse:
-    """A component's peak memory in ``make bench-soak``, as a linear function of the cluster's pods."""
+    """A component's peak memory with full change journals, as a linear function of the cluster's pods."""
 
     base_mib: int
     mib_per_thousand_pods: float
@@ -37,12 +35,12 @@ class MemoryUse:
 
 
 MEMORY_USE: Mapping[str, MemoryUse] = {
-    "gateway": MemoryUse(103, 0.3),
-    "coordinator": MemoryUse(145 + _FULL_JOURNALS_MIB, 4.8),
-    "executor": MemoryUse(124 + _FULL_JOURNALS_MIB, 0.4),
-    "detector": MemoryUse(110, 4.4),
-    **{f"agent-{role}": MemoryUse(175 + _FULL_JOURNALS_MIB, 0.8) for role in Role if role not in WRITERS},
-    **{f"agent-{role}": MemoryUse(190 + _FULL_JOURNALS_MIB, 3.0) for role in WRITERS},
+    "gateway": MemoryUse(110, 0.3),
+    "coordinator": MemoryUse(176, 4.8),
+    "executor": MemoryUse(156, 0.4),
+    "detector": MemoryUse(120, 4.4),
+    **{f"agent-{role}": MemoryUse(217, 0.8) for role in Role if role not in WRITERS},
+    **{f"agent-{role}": MemoryUse(248, 3.0) for role in WRITERS},
 }
 """By the name of the Deployment. See "A month of churn" in bench/README.md for the measurements."""
 

@@ -32,6 +32,11 @@ def test_the_default_limits_suffice_for_the_measured_sizes(pods):
     assert the("Memory limits", run_checks(build_facts(pods, DEFAULTS))).verdict is Verdict.OK
 
 
+@pytest.mark.parametrize("name", ["agent-detection", "agent-verification"])
+def test_a_journal_writer_outgrows_256_mib_with_5000_pods(name):
+    assert [f.verdict for f in check_memory_limits(build_facts(5000, {name: "256Mi"}))] == [Verdict.WARN]
+
+
 def test_a_large_cluster_outgrows_the_detector():
     (finding,) = check_memory_limits(build_facts(80_000, {"detector": "384Mi", "gateway": "512Mi"}))
     assert finding.verdict is Verdict.WARN
