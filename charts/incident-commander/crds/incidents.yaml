@@ -1086,6 +1086,86 @@ spec:
                             Why the plan needs approval even in mode Auto. Absent if the policy's mode alone decides.
                           type: string
                           maxLength: 1024
+                        autonomy:
+                          description: Who applies the plan in mode Auto, and why.
+                          type: object
+                          x-kubernetes-map-type: atomic
+                          required: [author, decision, disruption, harm, intent, link, reason, rule, wayBack, withSafeFixes]
+                          properties:
+                            decision:
+                              description: The answer under the matching policies.
+                              type: string
+                              enum: [Withdraw, Report, Ask, AskThenApply, Apply]
+                            withSafeFixes:
+                              description: The answer under the preset auto.
+                              type: string
+                              enum: [Withdraw, Report, Ask, AskThenApply, Apply]
+                            rule:
+                              description: The deciding row of the autonomy table.
+                              type: string
+                              maxLength: 256
+                            reason:
+                              description: The deciding reason, with its evidence.
+                              type: string
+                              maxLength: 1024
+                            harm:
+                              description: 'The cost of waiting: Down, Serious, Mild, Blocked, Ended or Forecast.'
+                              type: string
+                              maxLength: 256
+                            link:
+                              description: >-
+                                How the plan's object is tied to the failure: Proven, Fitting, Timing, Shared or Refuted.
+                              type: string
+                              maxLength: 256
+                            wayBack:
+                              description: >-
+                                Whether the state that the plan leads to works with today's data and callers: Safe, Unknown
+                                or Unsafe.
+                              type: string
+                              maxLength: 256
+                            intent:
+                              description: 'Whether the reverted change may protect something: Ordinary or Protective.'
+                              type: string
+                              maxLength: 256
+                            disruption:
+                              description: 'The effect on pods that serve successfully: None, Rolling or Serving.'
+                              type: string
+                              maxLength: 256
+                            author:
+                              description: 'Who suggested the plan: Operator or Proposer.'
+                              type: string
+                              maxLength: 256
+                            concerns:
+                              description: The approval rules that apply and that no setting waives.
+                              type: array
+                              maxItems: 12
+                              x-kubernetes-list-type: atomic
+                              items:
+                                type: object
+                                x-kubernetes-map-type: atomic
+                                required: [code, message]
+                                properties:
+                                  code:
+                                    description: The rule's code.
+                                    type: string
+                                    maxLength: 256
+                                  message:
+                                    description: What the rule found.
+                                    type: string
+                                    maxLength: 1024
+                                  warns:
+                                    description: Whether this is evidence that the fix may do harm or may not help.
+                                    type: boolean
+                            safeFixes:
+                              description: >-
+                                Whether the policies set spec.safeFixes.enabled. Only then does the plan's digest cover this
+                                record.
+                              type: boolean
+                            waitSeconds:
+                              description: For AskThenApply, the time from the page's delivery to the write.
+                              type: integer
+                              minimum: 1
+                              maximum: 86400
                         revertsInvalidEdit:
                           description: >-
                             True if the plan reverts a demonstrably invalid edit, which an automatic undo must not restore.
@@ -2434,6 +2514,85 @@ spec:
                         Why the plan needs approval even in mode Auto. Absent if the policy's mode alone decides.
                       type: string
                       maxLength: 1024
+                    autonomy:
+                      description: Who applies the plan in mode Auto, and why.
+                      type: object
+                      x-kubernetes-map-type: atomic
+                      required: [author, decision, disruption, harm, intent, link, reason, rule, wayBack, withSafeFixes]
+                      properties:
+                        decision:
+                          description: The answer under the matching policies.
+                          type: string
+                          enum: [Withdraw, Report, Ask, AskThenApply, Apply]
+                        withSafeFixes:
+                          description: The answer under the preset auto.
+                          type: string
+                          enum: [Withdraw, Report, Ask, AskThenApply, Apply]
+                        rule:
+                          description: The deciding row of the autonomy table.
+                          type: string
+                          maxLength: 256
+                        reason:
+                          description: The deciding reason, with its evidence.
+                          type: string
+                          maxLength: 1024
+                        harm:
+                          description: 'The cost of waiting: Down, Serious, Mild, Blocked, Ended or Forecast.'
+                          type: string
+                          maxLength: 256
+                        link:
+                          description: >-
+                            How the plan's object is tied to the failure: Proven, Fitting, Timing, Shared or Refuted.
+                          type: string
+                          maxLength: 256
+                        wayBack:
+                          description: >-
+                            Whether the state that the plan leads to works with today's data and callers: Safe, Unknown or
+                            Unsafe.
+                          type: string
+                          maxLength: 256
+                        intent:
+                          description: 'Whether the reverted change may protect something: Ordinary or Protective.'
+                          type: string
+                          maxLength: 256
+                        disruption:
+                          description: 'The effect on pods that serve successfully: None, Rolling or Serving.'
+                          type: string
+                          maxLength: 256
+                        author:
+                          description: 'Who suggested the plan: Operator or Proposer.'
+                          type: string
+                          maxLength: 256
+                        concerns:
+                          description: The approval rules that apply and that no setting waives.
+                          type: array
+                          maxItems: 12
+                          x-kubernetes-list-type: atomic
+                          items:
+                            type: object
+                            x-kubernetes-map-type: atomic
+                            required: [code, message]
+                            properties:
+                              code:
+                                description: The rule's code.
+                                type: string
+                                maxLength: 256
+                              message:
+                                description: What the rule found.
+                                type: string
+                                maxLength: 1024
+                              warns:
+                                description: Whether this is evidence that the fix may do harm or may not help.
+                                type: boolean
+                        safeFixes:
+                          description: >-
+                            Whether the policies set spec.safeFixes.enabled. Only then does the plan's digest cover this record.
+                          type: boolean
+                        waitSeconds:
+                          description: For AskThenApply, the time from the page's delivery to the write.
+                          type: integer
+                          minimum: 1
+                          maximum: 86400
                     revertsInvalidEdit:
                       description: >-
                         True if the plan reverts a demonstrably invalid edit, which an automatic undo must not restore.
@@ -3278,6 +3437,86 @@ spec:
                             Why the plan needs approval even in mode Auto. Absent if the policy's mode alone decides.
                           type: string
                           maxLength: 1024
+                        autonomy:
+                          description: Who applies the plan in mode Auto, and why.
+                          type: object
+                          x-kubernetes-map-type: atomic
+                          required: [author, decision, disruption, harm, intent, link, reason, rule, wayBack, withSafeFixes]
+                          properties:
+                            decision:
+                              description: The answer under the matching policies.
+                              type: string
+                              enum: [Withdraw, Report, Ask, AskThenApply, Apply]
+                            withSafeFixes:
+                              description: The answer under the preset auto.
+                              type: string
+                              enum: [Withdraw, Report, Ask, AskThenApply, Apply]
+                            rule:
+                              description: The deciding row of the autonomy table.
+                              type: string
+                              maxLength: 256
+                            reason:
+                              description: The deciding reason, with its evidence.
+                              type: string
+                              maxLength: 1024
+                            harm:
+                              description: 'The cost of waiting: Down, Serious, Mild, Blocked, Ended or Forecast.'
+                              type: string
+                              maxLength: 256
+                            link:
+                              description: >-
+                                How the plan's object is tied to the failure: Proven, Fitting, Timing, Shared or Refuted.
+                              type: string
+                              maxLength: 256
+                            wayBack:
+                              description: >-
+                                Whether the state that the plan leads to works with today's data and callers: Safe, Unknown
+                                or Unsafe.
+                              type: string
+                              maxLength: 256
+                            intent:
+                              description: 'Whether the reverted change may protect something: Ordinary or Protective.'
+                              type: string
+                              maxLength: 256
+                            disruption:
+                              description: 'The effect on pods that serve successfully: None, Rolling or Serving.'
+                              type: string
+                              maxLength: 256
+                            author:
+                              description: 'Who suggested the plan: Operator or Proposer.'
+                              type: string
+                              maxLength: 256
+                            concerns:
+                              description: The approval rules that apply and that no setting waives.
+                              type: array
+                              maxItems: 12
+                              x-kubernetes-list-type: atomic
+                              items:
+                                type: object
+                                x-kubernetes-map-type: atomic
+                                required: [code, message]
+                                properties:
+                                  code:
+                                    description: The rule's code.
+                                    type: string
+                                    maxLength: 256
+                                  message:
+                                    description: What the rule found.
+                                    type: string
+                                    maxLength: 1024
+                                  warns:
+                                    description: Whether this is evidence that the fix may do harm or may not help.
+                                    type: boolean
+                            safeFixes:
+                              description: >-
+                                Whether the policies set spec.safeFixes.enabled. Only then does the plan's digest cover this
+                                record.
+                              type: boolean
+                            waitSeconds:
+                              description: For AskThenApply, the time from the page's delivery to the write.
+                              type: integer
+                              minimum: 1
+                              maximum: 86400
                         revertsInvalidEdit:
                           description: >-
                             True if the plan reverts a demonstrably invalid edit, which an automatic undo must not restore.
@@ -3556,6 +3795,15 @@ spec:
                       description: Approval deadline. An expired plan is not executed.
                       type: string
                       format: date-time
+                    appliesAt:
+                      description: >-
+                        When the plan is applied if the request gets no response. Set once its page is known to be delivered.
+                      type: string
+                      format: date-time
+                    waitCancelled:
+                      description: Why the plan is no longer applied without a response.
+                      type: string
+                      maxLength: 1024
                     decidedBy:
                       description: The user who approved or rejected the plan.
                       type: string

@@ -401,6 +401,25 @@ spec:
                       minimum: 1
                       maximum: 5
                       default: 3
+                safeFixes:
+                  description: >-
+                    Lets mode Auto decide from the measured harm and the risk of the write, instead of asking for every edit.
+                  type: object
+                  default: {}
+                  properties:
+                    enabled:
+                      description: >-
+                        Applies a fix without approval if the harm is serious, the cause fits and the way back is known to
+                        be safe. Also lets a user approve a rollback over a migration, and an owner declare a version compatible.
+                      type: boolean
+                    waitSeconds:
+                      description: >-
+                        Seconds from the delivery of a page until a safe fix that rests only on timing is applied without
+                        a response. It is never applied if this is not less than approval.expiresAfterSeconds.
+                      type: integer
+                      minimum: 60
+                      maximum: 86400
+                      default: 300
                 gitOps:
                   description: >-
                     How to treat a target that a GitOps controller would revert. Propose only recommends the plan. PullRequest

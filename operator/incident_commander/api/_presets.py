@@ -90,7 +90,7 @@ def list_chart_settings(preset: Preset, all_actions: Iterable[str]) -> list[Sett
 
 
 def list_policy_settings(preset: Preset, namespaces: Sequence[str]) -> list[Setting]:
-    """Return the fields of the preset's policy. Those that would waive an approval are spelled out as off."""
+    """Return the fields of the preset's policy."""
     can_write = preset is not Preset.OBSERVE
     actions = [action for action in ACTIONS if preset is not Preset.AUTO or action not in _SUPERVISED_ACTIONS]
     settings = [
@@ -104,12 +104,22 @@ def list_policy_settings(preset: Preset, namespaces: Sequence[str]) -> list[Sett
         Setting("escalateSevereHarm", can_write, "Make an Incident Critical if severe harm is measured."),
         Setting("gitOps", "Propose", "Only recommend changes to what Argo CD or Flux manages; see docs/gitops.md."),
     ]
+    if can_write:
+        settings += [
+            Setting(
+                "safeFixes.enabled",
+                True,
+                "In mode Auto, apply a fix if the harm is serious, the cause fits and the way back is known to be safe.",
+            ),
+            Setting(
+                "safeFixes.waitSeconds",
+                300,
+                "If only timing points to the cause, page first, and apply it after this long without a response.",
+            ),
+        ]
     if preset is Preset.AUTO:
         settings += [
-            Setting("workers.automaticFixes", False, "Ask before fixing a failure that shows only in a queue."),
-            Setting("userEdits", "RequireApproval", "Ask before overriding a user's valid edit."),
-            Setting("revertHarmfulEdits", False, "Ask even if the harm of that edit was measured."),
-            Setting("restoreLastWorkingState", False, "Ask before going back across several changes."),
+            Setting("userEdits", "RequireApproval", "Ask before reverting an edit that may protect something."),
             Setting("approval.forMeasuredHarm", False, "Set to true to ask before any rollback for errors or latency."),
         ]
     return settings

@@ -437,6 +437,10 @@ class ApprovalState(Model):
     """Digest of the plan to approve or reject."""
     expires_at: Timestamp | None = None
     """Approval deadline. An expired plan is not executed."""
+    applies_at: Timestamp | None = None
+    """When the plan is applied if the request gets no response. Set once its page is known to be delivered."""
+    wait_cancelled: Text | None = None
+    """Why the plan is no longer applied without a response."""
     decided_by: ShortText = ""
     """The user who approved or rejected the plan."""
     permissions: Annotated[list[Permission], Field(max_length=MAX_STEPS)] | None = None

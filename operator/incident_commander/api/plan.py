@@ -15,6 +15,7 @@ from pydantic import Field
 
 from incident_commander.api._approval_reason import LOG_APPROVAL_REASON as LOG_APPROVAL_REASON
 from incident_commander.api._approval_reason import parse_approval_markers
+from incident_commander.api._autonomy import Autonomy
 from incident_commander.api._jobs import PlannedJob
 from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.causes import Cause
@@ -408,6 +409,7 @@ class Plan(Model):
     """Why the plan is only a proposal."""
     approval_reason: Text | None = None
     """Why the plan needs approval even in mode Auto. Absent if the policy's mode alone decides."""
+    autonomy: Autonomy | None = None
     reverts_invalid_edit: bool | None = None
     """True if the plan reverts a demonstrably invalid edit, which an automatic undo must not restore."""
     blast_radius: BlastRadius | None = None

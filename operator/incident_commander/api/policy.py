@@ -231,6 +231,19 @@ class WorkerPolicy(Model):
     """Lets mode Auto fix a worker whose failure shows only in its queue. All other approval rules still apply."""
 
 
+class SafeFixes(Model):
+    """Lets mode Auto decide from the measured harm and the risk of the write, instead of asking for every edit."""
+
+    enabled: bool = False
+    """Applies a fix without approval if the harm is serious, the cause fits and the way back is known to be safe. Also
+    lets a user approve a rollback over a migration, and an owner declare a version compatible.
+    """
+    wait_seconds: Annotated[int, Field(ge=60, le=86400)] = 300
+    """Seconds from the delivery of a page until a safe fix that rests only on timing is applied without a response.
+    It is never applied if this is not less than approval.expiresAfterSeconds.
+    """
+
+
 class NetworkPolicies(enum.StrEnum):
     """Whether the network plugin enforces NetworkPolicies, which cannot be detected through the API.
 
@@ -292,6 +305,7 @@ class RemediationPolicySpec(Model):
     verification: VerificationPolicy = VerificationPolicy()
     approval: ApprovalPolicy = ApprovalPolicy()
     consensus: ConsensusPolicy = ConsensusPolicy()
+    safe_fixes: SafeFixes = SafeFixes()
     git_ops: GitOps = GitOps.PROPOSE
     user_edits: UserEdits = UserEdits.REQUIRE_APPROVAL
     revert_harmful_edits: bool = False

@@ -15,6 +15,8 @@ def plan_digest(plan: Plan) -> str:
     value = plan.to_json()
     value.pop("digest", None)
     value.pop("summary", None)
+    if plan.autonomy is not None and not plan.autonomy.safe_fixes:
+        del value["autonomy"]  # It then grants nothing, and earlier releases compute the same digest.
     return compute_digest(value)
 
 

@@ -26,6 +26,7 @@ from incident_commander.api.policy import (
     ReleaseAnalysis,
     RemediationPolicy,
     RemediationPolicySpec,
+    SafeFixes,
     UserEdits,
     VerificationPolicy,
     WorkerPolicy,
@@ -79,6 +80,11 @@ def select_policy(
 def get_mode(policy: RemediationPolicy | None) -> Mode:
     """Return the policy's mode, or Observe if there is no policy."""
     return policy.spec.mode if policy is not None else Mode.OBSERVE
+
+
+def allows_safe_fixes(policy: RemediationPolicy | None) -> bool:
+    """Return True if the policy opts into ``spec.safeFixes``."""
+    return policy is not None and policy.spec.safe_fixes.enabled
 
 
 def needs_approval(mode: str, plan: Plan | None) -> bool:
@@ -165,6 +171,10 @@ def _merge_specs(left: RemediationPolicySpec, right: RemediationPolicySpec) -> R
             for_measured_harm=left.approval.for_measured_harm or right.approval.for_measured_harm,
         ),
         consensus=_merge_consensus(left.consensus, right.consensus),
+        safe_fixes=SafeFixes(
+            enabled=left.safe_fixes.enabled and right.safe_fixes.enabled,
+            wait_seconds=max(left.safe_fixes.wait_seconds, right.safe_fixes.wait_seconds),
+        ),
         network_policies=NetworkPolicies.UNKNOWN
         if NetworkPolicies.UNKNOWN in (left.network_policies, right.network_policies)
         else NetworkPolicies.ENFORCED,

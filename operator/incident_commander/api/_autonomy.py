@@ -1,0 +1,68 @@
+"""The autonomy table's answer for a plan: who applies it, and the facts that decided."""
+
+from __future__ import annotations
+
+import enum
+from typing import Annotated
+
+from pydantic import Field
+
+from incident_commander.api.meta import Model, ShortText, Text
+
+MAX_CONCERNS = 12
+
+
+class AutonomyDecision(enum.StrEnum):
+    """Withdraw drops the plan. Report offers it in a notification, and Ask in a page. AskThenApply pages, and applies
+    the plan if the page gets no response. Apply needs no approval.
+
+    Ordered from least to most automatic.
+    """
+
+    WITHDRAW = "Withdraw"
+    REPORT = "Report"
+    ASK = "Ask"
+    ASK_THEN_APPLY = "AskThenApply"
+    APPLY = "Apply"
+
+
+class Concern(Model):
+    """An approval rule that applies to the plan."""
+
+    code: ShortText
+    """The rule's code."""
+    message: Text
+    """What the rule found."""
+    warns: bool = False
+    """Whether this is evidence that the fix may do harm or may not help."""
+
+
+class Autonomy(Model):
+    """Who applies the plan in mode Auto, and why."""
+
+    decision: AutonomyDecision
+    """The answer under the matching policies."""
+    with_safe_fixes: AutonomyDecision
+    """The answer under the preset auto."""
+    rule: ShortText
+    """The deciding row of the autonomy table."""
+    reason: Text
+    """The deciding reason, with its evidence."""
+    harm: ShortText
+    """The cost of waiting: Down, Serious, Mild, Blocked, Ended or Forecast."""
+    link: ShortText
+    """How the plan's object is tied to the failure: Proven, Fitting, Timing, Shared or Refuted."""
+    way_back: ShortText
+    """Whether the state that the plan leads to works with today's data and callers: Safe, Unknown or Unsafe."""
+    intent: ShortText
+    """Whether the reverted change may protect something: Ordinary or Protective."""
+    disruption: ShortText
+    """The effect on pods that serve successfully: None, Rolling or Serving."""
+    author: ShortText
+    """Who suggested the plan: Operator or Proposer."""
+    concerns: Annotated[list[Concern], Field(max_length=MAX_CONCERNS)] = []
+    """The approval rules that apply and that no setting waives."""
+    safe_fixes: bool = False
+    """Whether the policies set spec.safeFixes.enabled. Only then does the plan's digest cover this record."""
+    wait_seconds: Annotated[int, Field(ge=1, le=86400)] | None = None
+    """For AskThenApply, the time from the page's delivery to the write."""
