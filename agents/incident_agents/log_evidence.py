@@ -26,12 +26,12 @@ from incident_commander.evidence.redaction.echoes import hide_echoes
 from incident_commander.evidence.redaction.tenancy import confine_to_namespaces
 from incident_commander.planning._approval.intent import add_reported_config_error
 from incident_commander.planning.provenance import same_object
-from incident_commander.planning.replacement.downgrades import MIGRATION_FACTS
+from incident_commander.planning.replacement.downgrades import merge_migration_facts
 
 MISSING_EVIDENCE_REASONS = frozenset({VoteReason.OTHER_PLAN, "MissingFact", "NotSureEnough", "ConfigUnchanged"})
 """Objections that logs can resolve. Beside ready pods, only a logged error shows that configuration is stale."""
-_RESTRICTING_FACTS = ("unreachableHost", "outside", *MIGRATION_FACTS)
-"""Facts from logs that can only stop a plan or make it need approval."""
+_RESTRICTING_FACTS = ("unreachableHost", "outside")
+"""Facts from logs that, like those about migrations, can only stop a plan or make it need approval."""
 
 
 def redact_diagnosis(case: Case, evidence: Evidence, diagnosis: Diagnosis) -> Diagnosis:
@@ -47,14 +47,12 @@ def add_reported_facts(hypothesis: Hypothesis, reported: Diagnosis | None, *, re
     Facts that can only restrict a plan are always copied, because a restart may have erased their log. The
     configuration error can waive an approval, so an agent that has read the logs must find it there.
     """
-    facts = {
-        name: other.facts[name]
-        for other in (reported.hypotheses if reported is not None else ())
-        if (other.cause, str(other.object)) == (hypothesis.cause, str(hypothesis.object))
-        for name in _RESTRICTING_FACTS
-        if name in other.facts
-    }
-    restricted = hypothesis.model_copy(update={"facts": facts | hypothesis.facts})
+    facts = dict(hypothesis.facts)
+    for other in reported.hypotheses if reported is not None else ():
+        if (other.cause, str(other.object)) == (hypothesis.cause, str(hypothesis.object)):
+            copied = {name: other.facts[name] for name in _RESTRICTING_FACTS if name in other.facts}
+            facts = merge_migration_facts(copied | facts, other.facts)
+    restricted = hypothesis.model_copy(update={"facts": facts})
     return restricted if read_logs else add_reported_config_error(restricted, reported)
 
 

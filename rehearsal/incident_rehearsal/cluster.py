@@ -11,6 +11,7 @@ from typing import Any, Protocol, TypeVar
 from incident_commander import errors
 from incident_commander.api.kinds import Kind
 from incident_commander.ports import Object, PatchType, Propagation
+from incident_commander.ports.cluster import LOG_START
 from incident_rehearsal.apiserver import ApiServer
 from incident_rehearsal.eviction import evict
 from incident_rehearsal.faults import Call, Faults
@@ -199,13 +200,19 @@ class RehearsedCluster:
         timestamps: bool = False,
         since: datetime | None = None,
     ) -> str:
-        """See ``ports.TimedLogs``. In a world without noise, lines have no times, so ``since`` selects nothing."""
+        """See ``ports.TimedLogs``. In a world without noise, lines have no times, so ``since`` selects nothing.
+
+        The exception is ``LOG_START``, which selects the first lines.
+        """
         call, source = Call(self.user, "logs", "pods", namespace, pod, "log"), self._logs
         if isinstance(source, Kubelet) and source.noise_seed is not None:
             query = LogQuery(tail_lines, limit_bytes, timestamps, since)
             return self._send_request(
                 call, lambda: source.read_timed(namespace, pod, container, query, previous=previous)
             )
+        if since == LOG_START and isinstance(source, Kubelet):
+            head = self._send_request(call, lambda: source.read_head(namespace, pod, container, previous=previous))
+            return "".join(f"{line}\n" for line in head).encode()[:limit_bytes].decode("utf-8", "replace")
         if since is not None:
             return ""
         lines = self._send_request(call, lambda: source.read(namespace, pod, container, previous=previous))

@@ -28,6 +28,7 @@ from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.onset import add_onset
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, MAX_UNRELATED_CONFIDENCE
 from incident_agents.diagnosis.reasons.chain import add_cause_chains
+from incident_agents.diagnosis.reasons.migrations import add_way_back
 from incident_agents.diagnosis.symptoms.answering import find_serving_workloads
 from incident_agents.diagnosis.symptoms.explained_alerts import all_explained
 from incident_agents.diagnosis.symptoms.health import assess_health
@@ -89,7 +90,7 @@ def run_diagnosis(evidence: Evidence, incident: Incident | None, now: datetime) 
         if verdict is Verdict.HEALTHY:
             ranked, offer = [f for f in ranked if f.confidence > MAX_UNRELATED_CONFIDENCE], None  # the remarks
         leads, brief, explanation = build_unknown(case, verdict, message, ranked)
-        unknown = build_hypothesis(score_unknown(leads, offer), brief, explanation)
+        unknown = build_hypothesis(add_way_back(case, score_unknown(leads, offer)), brief, explanation)
         fallback = [unknown if verdict is Verdict.HEALTHY else add_onset(case, unknown)]
         verdict = Verdict.CAUSE_FOUND if offer else verdict
     offers = [offer] if offer else []

@@ -13,7 +13,7 @@ from incident_commander.evidence._symptoms.recording import encode_symptoms
 from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence.kube import fields as read
 from incident_commander.ports import Cluster, Extended, LogRef, Metrics, Object, Query, Series
-from incident_commander.ports.cluster import read_timed_log
+from incident_commander.ports.cluster import LOG_START, read_timed_log
 from incident_commander.ports.metrics import Rule, RuleSource
 
 Objects = list[Object]
@@ -74,7 +74,7 @@ class RecordingCluster(ReadOnly):
             )
         if since is None:
             self.logs_read[ref] = text
-        else:
+        elif since != LOG_START:  # A start-up is no baseline.
             self.baselines_read[ref] = max(self.baselines_read.get(ref, ""), text, key=len)
         return text
 

@@ -41,6 +41,8 @@ class Log:
     """The Unix time at which the kubelet or a log store received each line. Empty if unknown."""
     phrases: tuple[str, ...] = ()
     """If set, the log is a search result. It shows the rate only of lines that have one of these phrases."""
+    is_partial: bool = field(default=False, compare=False)
+    """True if a limit left out a part of what the kubelet or the recording has."""
 
     def select(self, keep: Sequence[bool]) -> Log:
         """Return the log with only the lines whose flag is set."""
@@ -131,6 +133,8 @@ class Evidence:
     """The namespace and those that share a group with it. Empty for a recording, or a scope without metrics."""
     shared_changes: Sequence[SharedChange] = ()
     """The changes of the target's dependencies in the other namespaces of its group."""
+    first_logs: Sequence[Log] = ()
+    """The beginning of each new image's first log, unless ``logs`` has all of it. Only used to find migrations."""
 
     def list_objects(self, kind: Kind) -> Sequence[Object]:
         """Return the objects of a kind; empty if there are none or they could not be read."""

@@ -7,7 +7,7 @@ import inspect
 from collections.abc import AsyncIterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import UTC, datetime
 from typing import Any, Protocol, cast, runtime_checkable
 
 from incident_commander.api.kinds import Kind
@@ -219,6 +219,10 @@ async def iter_prefiltered_pages(
             return
     async for page in iter_pages(cluster, kind, labels, namespace):
         yield page
+
+
+LOG_START = datetime(1970, 1, 1, tzinfo=UTC)
+"""The ``since`` that reads a log from its beginning, whatever the node's clock shows."""
 
 
 async def read_timed_log(

@@ -55,6 +55,9 @@ class Container:
     build: int = 0
     settings: dict[str, str] = field(default_factory=dict)
     """The variables and mounted files with which the current run started."""
+    first_lines: list[str] = field(default_factory=list)
+    """The beginning of the current run's log, which ``log`` drops."""
+    previous_first_lines: list[str] = field(default_factory=list)
     noise: Noise | None = None
     timed_log: RunLog | None = None
     """``log`` with times and noise, if the world has noise."""
@@ -122,7 +125,7 @@ class Container:
         self.host.event("Normal", "Created", f"Container created: {self.name}", self.name)
         self.started_at, self.settings = now, files | env
         self.counted, self.counted_at = Usage(), 0.0
-        self.log = []
+        self.log, self.first_lines = [], []
         if self.noise is not None:
             noise = Noise() if self.behaviour.start_error else self.noise
             self.timed_log = RunLog(noise, f"{name_of(self.host.pod)}/{self.restarts}", now)
@@ -188,6 +191,7 @@ class Container:
         """
         if self.timed_log:
             self.timed_log.write(self.host.clock.now(), lines, lasts_seconds)
+        self.first_lines += lines[: _MAX_LOG_LINES - len(self.first_lines)]
         self.log += lines
         del self.log[:-_MAX_LOG_LINES]
 
@@ -255,6 +259,7 @@ class Container:
             self.last_state = self.state
         self.restarts += 1
         self.previous_log, self.previous_timed_log = self.log, self.timed_log
+        self.previous_first_lines = self.first_lines
         text = f'Container image "{self.spec["image"]}" already present on machine'
         self.host.event("Normal", "Pulled", text, self.name)
         self._create()

@@ -98,6 +98,13 @@ class Kubelet:
             return []
         return list((run.previous_log or []) if previous and not _is_in_backoff(run) else run.log)
 
+    def read_head(self, namespace: str, pod: str, container: str, *, previous: bool) -> list[str]:
+        """Return the first lines of a container's log. Raises like ``read``."""
+        run = self._find_logged_container(namespace, pod, container, previous=previous)
+        if run is None:
+            return []
+        return list(run.previous_first_lines if previous and not _is_in_backoff(run) else run.first_lines)
+
     def read_timed(self, namespace: str, pod: str, container: str, query: LogQuery, *, previous: bool) -> str:
         """Return a part of a container's log with its noise. Raises like ``read``."""
         run = self._find_logged_container(namespace, pod, container, previous=previous)

@@ -17,13 +17,14 @@ from incident_agents.diagnosis._attribution.reversals import plan_revert
 from incident_agents.diagnosis._attribution.ways_back import Way
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import MAX_FACT_LENGTH, Finding, build_workload_finding
-from incident_agents.diagnosis.reasons.migrations import ROLL_FORWARD_REMEDY, describe_migration
+from incident_agents.diagnosis.reasons.migrations import ROLL_FORWARD_REMEDY, describe_way_back
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import MAX_STEPS
 from incident_commander.api.statement import Citation
 from incident_commander.evidence._causes.facts import FixResult
 from incident_commander.evidence._workloads.changes import Change, ChangeKind
+from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.mounts import pod_spec
 from incident_commander.evidence.kube.pods import all_containers
 from incident_commander.evidence.migrators import runs_migration_tool
@@ -34,6 +35,7 @@ from incident_commander.planning._change_steps import (
     UNUSUAL_EDIT,
     encode_reversals,
 )
+from incident_commander.planning.replacement.downgrades import merge_migration_facts
 
 
 def build_change_finding(
@@ -110,11 +112,12 @@ def _find_migrations(case: Case, change: Change) -> dict[str, str]:
     for edit in change.edits:
         if (edit.kind is ChangeKind.RELEASE or edit.verb == "re-created") and str(edit.object) in case.by_ref:
             workload = case.by_ref[str(edit.object)]
-            facts |= describe_migration(case, workload)
             changes_code = any(difference.key == "image" for difference in list_differences(edit))
+            containers = all_containers(pod_spec(workload.object))
+            upgraded = [fields.text(spec, "name") for spec in containers if changes_code and edit.revision is None]
+            facts = merge_migration_facts(facts, describe_way_back(case, workload, upgraded))
             is_unseen = not edit.is_current or edit.revision is None  # The checks compare the last two revisions.
-            if changes_code and is_unseen and any(map(runs_migration_tool, all_containers(pod_spec(workload.object)))):
-                facts.setdefault(
-                    "migrationUnknown", f"{workload.short_ref} runs a migration tool, and its image changed"
-                )
+            if changes_code and is_unseen and any(map(runs_migration_tool, containers)):
+                doubt = f"{workload.short_ref} runs a migration tool, and its image changed"
+                facts = merge_migration_facts(facts, {"migrationUnknown": doubt})
     return facts

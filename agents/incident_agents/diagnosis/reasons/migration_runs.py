@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from datetime import datetime, timedelta
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.symptoms.log_matches import find_last_match
 from incident_agents.diagnosis.workload import Workload, list_containers
+from incident_commander.evidence._first_starts import Upgrade, find_upgrade
 from incident_commander.evidence.addresses import parse_hosts
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.image_tags import has_floating_tag, split_image
@@ -66,6 +68,13 @@ def find_lost_migration_log(case: Case, workload: Workload) -> str:
             if was_recreated or is_unread or container.restarts > int(container.running):
                 return name
     return ""
+
+
+def find_release_upgrade(case: Case, workload: Workload, containers: Collection[str] = ()) -> Upgrade | None:
+    """Describe the images that a rollback would replace. ``containers`` have a new one according to the journal."""
+    restored = workload.served or next(iter(workload.earlier), None)
+    upgrade = find_upgrade(workload.history, restored, case.evidence.objects) if restored else None
+    return upgrade or find_upgrade(workload.history, None, case.evidence.objects, containers)
 
 
 def belongs_to_release(case: Case, job_pod: Object, workload: Workload) -> bool | None:

@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import replace
 from datetime import timedelta
 from itertools import chain
 
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding
+from incident_agents.diagnosis.reasons._migration_mentions import find_data_change
 from incident_agents.diagnosis.reasons.migration_runs import (
     belongs_to_release,
     find_lost_migration_log,
+    find_release_upgrade,
     get_release_time,
     list_release_pods,
     list_skipped_releases,
@@ -25,15 +27,17 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
+from incident_commander.evidence._first_starts import LogGap, Upgrade
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.lexicon import get_phrases
-from incident_commander.evidence.logs.matcher import Phrases
+from incident_commander.evidence.logs.matcher import Phrases, filter_lines_containing
 from incident_commander.evidence.logs.times import find_time
 from incident_commander.evidence.migrators import list_migrators
 from incident_commander.evidence.trim import iter_annotations
 from incident_commander.planning._change_steps import LAST_WORKING_STATE
+from incident_commander.planning.replacement.downgrades import FIRST_LOG_LOST, merge_migration_facts, omit_lost_log
 from incident_commander.ports import Object
 
 _DONE = Phrases((*get_phrases("Migrated"), *get_phrases("NoWayBack")))
@@ -57,14 +61,16 @@ _CODE_CHANGES = frozenset({"image", "command", "args", "volumes", "other"})
 def flag_migration(case: Case, finding: Finding) -> Finding:
     """Add ``migrated`` and roll-forward advice if the release migrated data, or ``migrationUnknown`` if it may have."""
     workload = case.by_ref.get(str(finding.object))
-    if workload is None or not workload.recent_rollout:
+    if workload is None or not (
+        workload.recent_rollout or finding.advises_rollback or "servedRevision" in finding.facts
+    ):
         return finding
     if LAST_WORKING_STATE in finding.facts and "migrated" not in finding.facts:
         return finding  # Its revert may leave the pod template alone.
     citation = _find_migration(case, workload)
     if citation is None:
-        doubt = _explain_doubt(case, workload)
-        return replace(finding, facts={"migrationUnknown": doubt, **finding.facts}) if doubt else finding
+        facts = merge_migration_facts(finding.facts, _describe_doubt(case, workload))
+        return replace(finding, facts=facts) if facts != finding.facts else finding
     excerpt = extract_message(citation.value, _MAX_QUOTE_LENGTH)
     facts = {"migrated": excerpt, **finding.facts, "avoid": _AVOID}
     if finding.advises_rollback:
@@ -75,13 +81,74 @@ def flag_migration(case: Case, finding: Finding) -> Finding:
     return replace(finding, summary=summary, evidence=(citation, *finding.evidence), facts=facts)
 
 
+def add_way_back(case: Case, finding: Finding) -> Finding:
+    """Add the migration facts to a finding that advises nothing, because a user or a model may propose a rollback."""
+    workload = case.by_ref.get(str(finding.object))
+    if workload is None or not workload.recent_rollout:
+        return finding
+    return replace(finding, facts=merge_migration_facts(finding.facts, describe_way_back(case, workload)))
+
+
 def describe_migration(case: Case, workload: Workload) -> dict[str, str]:
-    """Return the fact ``migrated`` or ``migrationUnknown`` for a return to an earlier pod template, if one applies."""
+    """Return the fact ``migrated`` or ``migrationUnknown`` if there is a sign of a migration. A lost log is none."""
+    return omit_lost_log(describe_way_back(case, workload))
+
+
+def describe_way_back(case: Case, workload: Workload, upgraded: Collection[str] = ()) -> dict[str, str]:
+    """Return the ``MIGRATION_FACTS`` for a return to an earlier pod template.
+
+    ``upgraded`` names containers with a new image, in case the workload's revisions do not show that.
+    """
     if not workload.revisions:
         return {}
     if citation := _find_migration(case, workload):
         return {"migrated": extract_message(citation.value, _MAX_QUOTE_LENGTH)}
-    return {"migrationUnknown": doubt} if (doubt := _explain_doubt(case, workload)) else {}
+    return _describe_doubt(case, workload, upgraded)
+
+
+def _describe_doubt(case: Case, workload: Workload, upgraded: Collection[str] = ()) -> dict[str, str]:
+    """Return the facts that explain why a migration cannot be ruled out although none was found."""
+    upgrade = find_release_upgrade(case, workload, upgraded)
+    mention = upgrade and case.memoize(("mention", workload.ref, *upgraded), lambda: _quote_mention(case, upgrade))
+    if doubt := mention or _explain_doubt(case, workload):
+        return {"migrationUnknown": doubt}
+    gap = upgrade and _find_log_gap(case, upgrade)
+    if not gap:
+        return {}
+    return {"migrationUnknown": gap.message} | ({FIRST_LOG_LOST: gap.message} if gap.is_lost else {})
+
+
+def _quote_mention(case: Case, upgrade: Upgrade) -> str:
+    """Quote a line in which a new image mentions a change of data, preferring its first start."""
+    for pod in upgrade.pods:
+        for log in (*_list_first_logs(case, pod), *(case.unfiltered or case).logs(pod)):
+            if log.container in upgrade.containers and (line := find_data_change(log.lines)):
+                return f"container {log.container} logged: {extract_message(line, _MAX_QUOTE_LENGTH)}"
+    return ""
+
+
+def _find_log_gap(case: Case, upgrade: Upgrade) -> LogGap | None:
+    """Return why the logs rule nothing out. An agent that requests no logs leaves that to the log readers."""
+    evidence = (case.unfiltered or case).evidence
+    if not evidence.logs and not evidence.has_unread_logs:
+        return None
+    gaps = (upgrade.loss, *(start.find_gap(evidence.logs, evidence.first_logs) for start in upgrade.starts))
+    return min(filter(None, gaps), key=lambda gap: gap.is_lost, default=None)
+
+
+def _list_first_logs(case: Case, pod: Object) -> list[Log]:
+    place = fields.namespace(pod), fields.name(pod)
+    return [log for log in case.evidence.first_logs if (log.namespace, log.pod) == place]
+
+
+def _search_logs(case: Case, pod: Object, phrases: Phrases) -> tuple[Log, str] | None:
+    """Return the last matching line of the pod's log tails, or else of its first start."""
+    candidates = (
+        (log, line)
+        for log in _list_first_logs(case, pod)
+        for line in reversed(filter_lines_containing(log.lines, phrases.texts))
+    )
+    return find_last_match(case, pod, None, phrases) or next((c for c in candidates if phrases.match(c[1])), None)
 
 
 @cached_per_case
@@ -99,7 +166,7 @@ def _find_migration(case: Case, workload: Workload) -> Citation | None:
 
 @cached_per_case
 def _explain_doubt(case: Case, workload: Workload) -> str:
-    """Return why a migration cannot be ruled out although none was found, or an empty string."""
+    """Return a sign of a migration other than a mention by the new image, or an empty string."""
     if container := find_lost_migration_log(case, workload):
         return f"container {container} runs a migration tool, and the log of its first start is unavailable"
     if any(_search_related_logs(case, workload)):
@@ -162,13 +229,13 @@ def _find_migration_line(case: Case, workload: Workload | None, pod: Object) -> 
     Fall back to a migration's start or a changed migration container's last line, unless the log then reports that
     nothing was migrated.
     """
-    if (done := find_last_match(case, pod, None, _DONE)) is not None:
+    if (done := _search_logs(case, pod, _DONE)) is not None:
         return done
     containers = [
         c.name for c in list_migrators(pod) if workload is None or _CODE_CHANGES & {*workload.changed(c.name)}
     ]
     last_lines = ((log, log.lines[-1]) for name in containers for log in case.logs(pod, name) if log.lines)
-    begun = find_last_match(case, pod, None, _BEGUN) or next(last_lines, None)
+    begun = _search_logs(case, pod, _BEGUN) or next(last_lines, None)
     if begun is None:
         return None
     log, line = begun

@@ -74,7 +74,7 @@ class RevisionHistory:
     @cached_property
     def pods(self) -> Sequence[Object]:
         """The pods that are neither finished nor terminating."""
-        return [pod for pod in self._all_pods if not pods.is_finished(pod) and not pods.is_terminating(pod)]
+        return [pod for pod in self.all_pods if not pods.is_finished(pod) and not pods.is_terminating(pod)]
 
     @cached_property
     def release_pods(self) -> Sequence[Object]:
@@ -96,7 +96,7 @@ class RevisionHistory:
         newest = self.revisions[0]
         if Observed.SERVED in self._get_record(newest.template):
             return False
-        once_ready = list(filter(may_have_served, pods_of_revision(newest, self._all_pods)))
+        once_ready = list(filter(may_have_served, pods_of_revision(newest, self.all_pods)))
         if not once_ready:
             # A completed rollout had ready pods, even if all of them have since been replaced.
             return (
@@ -124,7 +124,7 @@ class RevisionHistory:
         """Return whether the newest release ran this container, or any. None if it has no pod to show that."""
         if self.revisions and Observed.SERVED in self._get_record(self.revisions[0].template):
             return True
-        released = self._exclude_earlier(self._all_pods)
+        released = self._exclude_earlier(self.all_pods)
         selected = (c for pod in released for c in pods.containers(pod) if container in (None, c.name))
         return any(map(has_run, selected)) if released else None
 
@@ -142,7 +142,7 @@ class RevisionHistory:
 
         ``measured`` is the result of readiness metrics, which also reveal intermittent failures.
         """
-        inferred = has_served_traffic(revision, self.workload, self.revisions, self._all_pods)
+        inferred = has_served_traffic(revision, self.workload, self.revisions, self.all_pods)
         record = self._get_record(revision.template)
         if Observed.FAILED in record and not (inferred and pods_of_revision(revision, self.pods)):
             return False
@@ -190,7 +190,8 @@ class RevisionHistory:
         return edited_at is not None and released_at is not None and edited_at > released_at
 
     @cached_property
-    def _all_pods(self) -> Sequence[Object]:
+    def all_pods(self) -> Sequence[Object]:
+        """The pods of all revisions, including finished and terminating ones."""
         return list_pods(self.workload, self.objects) if self.owned_pods is None else self.owned_pods
 
     @cached_property

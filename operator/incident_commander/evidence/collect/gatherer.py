@@ -16,6 +16,7 @@ from incident_commander.evidence._symptoms.recording import decode_symptoms
 from incident_commander.evidence._workloads.dependents import list_foreign_dependencies
 from incident_commander.evidence.collect import ingress_controllers
 from incident_commander.evidence.collect._baselines import read_baselines
+from incident_commander.evidence.collect._first_logs import read_first_logs
 from incident_commander.evidence.collect._metric_reader import MetricReader
 from incident_commander.evidence.collect._object_reader import ObjectReader
 from incident_commander.evidence.collect.gaps import JOURNAL, Gaps
@@ -110,6 +111,8 @@ async def gather(
     await asyncio.gather(*reads)
     if recording is None and scope.cluster_context and not measured_alerts:
         await gathering.metrics.read_unalerted_symptoms()
+    if recording is None and scope.logs and scope.cluster_context:
+        await gathering.read_first_logs()
     evidence = gathering.evidence()
     if recording is not None or not (scope.custom or evidence.logs):
         return evidence
@@ -184,6 +187,7 @@ class _Gathering:
             cluster, metrics, self.reader, namespace, target, calls=self._calls, limits=limits, gaps=self._gaps
         )
         self._logs: list[Log] = []
+        self._first_logs: list[Log] = []
         self._has_unread_logs = False
         self._series: Mapping[str, Sequence[Series]] = {}
         self._notes: list[Note] = []
@@ -199,6 +203,7 @@ class _Gathering:
             captured_at=self._calls.started,
             objects={resource: tuple(objects) for resource, objects in self.reader.objects.items()},
             logs=tuple(self._logs),
+            first_logs=tuple(self._first_logs),
             has_unread_logs=self._has_unread_logs,
             metrics=self.metrics.measured,
             series=self._series
@@ -251,6 +256,13 @@ class _Gathering:
         names = list_foreign_dependencies(Topology(self.reader.objects), self._namespace)
         foreign = map(withhold_content, await read_matching_versions(history, since, names.__contains__))
         return sorted((*versions, *foreign), key=lambda version: version.at, reverse=True)
+
+    async def read_first_logs(self) -> None:
+        """Read the beginning of the new images' logs. Call it after ``read_logs``."""
+        if self._logs:
+            self._first_logs = await read_first_logs(
+                self.evidence(), cluster=self._cluster, calls=self._calls, limits=self._limits
+            )
 
     async def read_logs(self, recording: Recording | None) -> None:
         """Read all logs of a recording, or the most relevant current and previous logs of a live cluster."""

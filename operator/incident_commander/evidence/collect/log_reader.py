@@ -90,9 +90,14 @@ _KUBELET_ERROR = re.compile(
 )
 
 
+def is_kubelet_error(text: str) -> bool:
+    """Return True if the text is the kubelet's error for a deleted log, sent as log content."""
+    return _KUBELET_ERROR.fullmatch(text) is not None
+
+
 def _is_kubelet_error(text: str, name: str, gaps: Gaps) -> bool:
-    """Record a gap and return True if the text is the kubelet's error for a deleted log, sent as log content."""
-    if gone := _KUBELET_ERROR.fullmatch(text) is not None:
+    """Return ``is_kubelet_error``, and record a gap if it is one."""
+    if gone := is_kubelet_error(text):
         gaps.add("no longer available from the kubelet", name)
     return gone
 
@@ -108,7 +113,7 @@ def _parse_tail(source: LogRef, text: str, limits: Limits, gaps: Gaps) -> Log:
     log = parse_log(source, text, limits.log_lines)
     if long := sum(len(line) == MAX_LINE for line in log.lines):
         gaps.add(_TRUNCATED_MESSAGE, f"{format_log_name(source)} ({long:,} lines)")
-    return log if complete else replace(log, numbers=())
+    return log if complete else replace(log, numbers=(), is_partial=True)
 
 
 def parse_log(source: LogRef, text: str, max_lines: int) -> Log:
@@ -187,6 +192,7 @@ def _read_recorded_log(
         result.lines,
         result.numbers,
         times=result.times,
+        is_partial=bool(result.omitted or result.skipped_bytes),
     )
 
 

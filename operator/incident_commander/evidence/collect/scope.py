@@ -157,6 +157,10 @@ class Limits:
     """Tail lines per log."""
     log_bytes: int = 256 * 1024
     """Tail bytes per log."""
+    first_logs: int = 12
+    """Logs of new images that are read from their first start."""
+    first_log_bytes: int = 512 * 1024
+    """Bytes from the beginning of each."""
     log_file_bytes: int = 128 * 1024 * 1024
     """Bytes read per recorded log. Larger logs are sampled."""
     log_files_bytes: int = 256 * 1024 * 1024

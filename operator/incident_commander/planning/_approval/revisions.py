@@ -11,7 +11,7 @@ from incident_commander.api.statement import Hypothesis
 from incident_commander.evidence._workloads.revisions_order import identify_template, is_rollback
 from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.kube import pods
-from incident_commander.evidence.kube.revisions import Revision, list_skipped_upgrades
+from incident_commander.evidence.kube.revisions import Revision, list_skipped_upgrades, list_upgraded_containers
 from incident_commander.planning._approval.proof import has_measured_harm
 from incident_commander.planning._approval.writes import Source, Write, list_writes, read_template
 from incident_commander.planning.replacement.downgrades import (
@@ -20,6 +20,8 @@ from incident_commander.planning.replacement.downgrades import (
     Transition,
     as_revision,
     find_downgrade,
+    find_lost_log,
+    omit_lost_log,
 )
 
 
@@ -51,10 +53,25 @@ def explain_crossed_upgrade(write: Write, facts: Mapping[str, str] | None = None
 
 def explain_reported_migration(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
     """Describe a migration that the diagnosis reports or suspects, if a step of the plan may go back behind it."""
-    if hypothesis.facts.keys().isdisjoint(MIGRATION_FACTS):
+    facts = omit_lost_log(hypothesis.facts)
+    if facts.keys().isdisjoint(MIGRATION_FACTS):
         return None
-    reasons = (explain_crossed_upgrade(write, hypothesis.facts) for write in list_writes(plan, situations))
-    return next(filter(None, reasons), None)
+    return next(filter(None, (explain_crossed_upgrade(write, facts) for write in list_writes(plan, situations))), None)
+
+
+def explain_lost_first_log(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
+    """Describe the unavailable log of a new image's first start, if a step of the plan replaces that image."""
+    if not (doubt := find_lost_log(hypothesis.facts)):
+        return None
+    writes = (write for write in list_writes(plan, situations) if list_replaced_images(write))
+    return next(filter(None, (explain_crossed_upgrade(write, {"migrationUnknown": doubt}) for write in writes)), None)
+
+
+def list_replaced_images(write: Write) -> set[str]:
+    """Return the names of the containers whose image the step replaces or removes."""
+    if write.before is None or write.after is None:
+        return set()
+    return list_upgraded_containers(*(as_revision(read_template(obj)) for obj in (write.before, write.after)))
 
 
 def judge_downgrade(write: Write, facts: Mapping[str, str] | None = None) -> Downgrade | None:

@@ -68,6 +68,7 @@ _RESTORE = Waiver("restoreLastWorkingState: true", lambda spec: spec.restore_las
 _MEASURED = Waiver("approval.forMeasuredHarm: false", lambda spec: not spec.approval.for_measured_harm)
 _WORKERS = Waiver("workers.automaticFixes: true", lambda spec: spec.workers.automatic_fixes)
 _DISPOSABLE = Waiver("limits.deleteEmptyDirData: true", lambda spec: spec.limits.delete_empty_dir_data)
+_NO_SAFE_FIXES = Waiver("safeFixes.enabled: false", lambda spec: not spec.safe_fixes.enabled)
 
 RULES: tuple[WriteRule | PlanRule, ...] = (
     WriteRule(
@@ -139,6 +140,12 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         "PossibleMigration",
         "The logs cannot rule out that the reverted release migrated data, or an unknown image follows a migration.",
         lambda d: revisions.explain_reported_migration(d.plan, d.hypothesis, d.situations),
+    ),
+    PlanRule(
+        "LostFirstLog",
+        "Nothing suggests a migration, but the log of the new image's first start is unavailable.",
+        lambda d: revisions.explain_lost_first_log(d.plan, d.hypothesis, d.situations),
+        (_NO_SAFE_FIXES,),
     ),
     WriteRule(
         "Downgrade",

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from datetime import timedelta
+from functools import reduce
 
 from incident_commander.actions._restore.span import VERSIONS, Span
 from incident_commander.actions.catalogue import CATALOGUE
@@ -22,7 +23,7 @@ from incident_commander.evidence.edited import list_edits
 from incident_commander.evidence.redaction.markers import has_marker
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.planning._symptoms import confine_checks
-from incident_commander.planning.replacement.downgrades import MIGRATION_FACTS
+from incident_commander.planning.replacement.downgrades import merge_migration_facts
 from incident_commander.ports import Version
 
 RUNBOOK_NAME = "fix-proposal"
@@ -87,7 +88,7 @@ def translate(incident: Incident, proposal: FixProposal, versions: Mapping[str, 
         cause=Cause.UNKNOWN,
         confidence=0,
         summary="a fix was proposed",
-        facts={key: facts[key] for facts in diagnosed for key in MIGRATION_FACTS if key in facts},
+        facts=reduce(merge_migration_facts, diagnosed, dict[str, str]()),
         reference=build_reference(proposal),
         runbook=Runbook(metadata=ObjectMeta(name=RUNBOOK_NAME), spec=spec),
         targets=targets,

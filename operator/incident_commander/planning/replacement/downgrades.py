@@ -31,6 +31,29 @@ from incident_commander.ports import Object
 
 MIGRATION_FACTS = ("migrated", "migrationUnknown")
 """The facts of a diagnosis that show a migration by the current release, or why one cannot be ruled out."""
+FIRST_LOG_LOST = "firstLogLost"
+"""The fact that repeats ``migrationUnknown`` if there is no sign of a migration, but the first log is unavailable."""
+
+
+def find_lost_log(facts: Mapping[str, str]) -> str | None:
+    """Return the doubt about a migration if it rests only on an unavailable log."""
+    doubt = facts.get("migrationUnknown")
+    return doubt if doubt == facts.get(FIRST_LOG_LOST) else None
+
+
+def omit_lost_log(facts: Mapping[str, str]) -> dict[str, str]:
+    """Return the facts without a doubt that rests only on an unavailable log."""
+    omitted = (FIRST_LOG_LOST, "migrationUnknown") if find_lost_log(facts) else (FIRST_LOG_LOST,)
+    return {name: value for name, value in facts.items() if name not in omitted}
+
+
+def merge_migration_facts(facts: Mapping[str, str], other: Mapping[str, str]) -> dict[str, str]:
+    """Add the migration facts of ``other`` to ``facts``. A sign of a migration replaces a lost log."""
+    signs = {name: value for name, value in omit_lost_log(other).items() if name in MIGRATION_FACTS}
+    merged, lost = signs | omit_lost_log(facts), find_lost_log(facts) or find_lost_log(other)
+    if lost and "migrationUnknown" not in merged:
+        return {"migrationUnknown": lost, FIRST_LOG_LOST: lost} | merged
+    return merged
 
 
 class Direction(enum.Enum):

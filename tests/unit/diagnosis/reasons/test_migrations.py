@@ -5,6 +5,7 @@ import pytest
 from incident_agents.diagnosis.engine import diagnose
 from incident_agents.diagnosis.report.next_step import next_step
 from incident_agents.diagnosis.report.people import get_avoid_advice
+from incident_commander.planning.replacement.downgrades import omit_lost_log
 from tests.unit.diagnosis.analysers.running.test_crashes import rolled_out
 from tests.unit.diagnosis.builders import NOW, container, crash_looping, ended, evidence, incident, log, meta
 
@@ -152,7 +153,8 @@ def test_other_words_for_it_count_as_well(said):
 
 
 def verdict(web, objects, logs=()):
-    return next((name for name in ("migrated", "migrationUnknown") if name in facts(web, objects, logs)), "")
+    signs = omit_lost_log(facts(web, objects, logs))
+    return next((name for name in ("migrated", "migrationUnknown") if name in signs), "")
 
 
 @pytest.mark.parametrize(

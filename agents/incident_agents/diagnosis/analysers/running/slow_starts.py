@@ -5,15 +5,22 @@ limit.
 from __future__ import annotations
 
 import re
+from collections.abc import Collection
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from itertools import islice
+from itertools import islice, takewhile
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import Basis, estimate
+from incident_agents.diagnosis.reasons._migration_mentions import find_data_change
 from incident_agents.diagnosis.reasons.limit_origins import Origin, find_limit_origin
 from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, is_harmless_warning, rank_log_lines
-from incident_agents.diagnosis.symptoms.probe_details import FailingProbe, listening_ports, passed_before_kill
+from incident_agents.diagnosis.symptoms.probe_details import (
+    FailingProbe,
+    iter_listening_ports,
+    listening_ports,
+    passed_before_kill,
+)
 from incident_agents.diagnosis.symptoms.progress import find_progress_line
 from incident_agents.diagnosis.topology import stores
 from incident_commander.api.quantity import format_cpu
@@ -33,6 +40,7 @@ _TAIL_LINES = 8
 """Number of final log lines searched for the interrupted task."""
 _MIN_PROGRESS_LINES, _MAX_SILENCE = 4, timedelta(seconds=25)
 """This many lines, the last of them this close to the kill, indicate that startup was progressing."""
+_FINISHED = re.compile(r"\b(?:done|finished|completed?|succe\w+)\b", re.IGNORECASE)
 _SHUTDOWN_MESSAGE = re.compile(r"SIGTERM|signal 15|shutting down|terminated", re.IGNORECASE)
 
 
@@ -58,11 +66,13 @@ def explain_slow_start(case: Case, failing: FailingProbe) -> SlowStart | None:
     Return None if the container was serving, logged errors or shows no reason.
     """
     name = failing.container.name
-    if failing.probe == "readiness" or passed_before_kill(failing) or listening_ports(case, failing.pod, name):
+    if failing.probe == "readiness" or passed_before_kill(failing):
         return None
     log = next((log for log in case.logs(failing.pod, name) if log.lines), None)
     if log is None or _has_logged_errors(case, failing):
         return None
+    if listening := list(iter_listening_ports(case, failing.pod, name)):
+        return _find_task_behind_open_port(failing, log, {line for _, _, line in listening})
     limit_origin = find_limit_origin(case, failing.workload, failing.pod, failing.container, "cpu")
     if limit_origin is not None and limit_origin.before is not None:
         return _describe_throttled_start(failing, limit_origin)
@@ -108,6 +118,15 @@ def _describe_throttled_start(failing: FailingProbe, limit_origin: Origin) -> Sl
         limit_origin.citations,
         avoid="a restart: startup will be just as slow",
     )
+
+
+def _find_task_behind_open_port(failing: FailingProbe, log: Log, listening: Collection[str]) -> SlowStart | None:
+    """Find a migration that began after the port was opened, and that is still the last thing in the log."""
+    later = takewhile(lambda line: line not in listening, reversed(log.lines[-_TAIL_LINES:]))
+    last = next((line for line in later if not _SHUTDOWN_MESSAGE.search(line[:500])), "")
+    if _MIGRATION.match(last) and find_data_change([last]) and not _FINISHED.search(last[:500]):
+        return _describe_interrupted_task(failing, log, last, migrates=True)
+    return None
 
 
 def _find_interrupted_task(failing: FailingProbe, log: Log) -> SlowStart | None:
