@@ -4,6 +4,7 @@ import type { Schemas } from "../api/client";
 import { Badge } from "../design/Badge";
 import { Button } from "../design/Button";
 import { capitalize, formatTime } from "../design/format";
+import { Notice } from "../design/Notice";
 import { Ago } from "../live/Ago";
 import "./changes.css";
 
@@ -11,7 +12,7 @@ export function ChangeList({ items }: { items: Schemas["ChangeView"][] }) {
   return (
     <ul className="divided changes">
       {items.map(
-        ({ id, at, object, description, differences, isRelated, isWithheld, revertCommand, obstacle }, index) => (
+        ({ id, at, object, description, differences, isRelated, isWithheld, revertCommand, caution, obstacle }, index) => (
           <li key={`${id}-${index}`} className="change">
             <p className="small">
               {formatTime(at)}{" "}
@@ -31,6 +32,7 @@ export function ChangeList({ items }: { items: Schemas["ChangeView"][] }) {
               ) : (
                 differences.map((line, index) => <pre key={index}>{line}</pre>)
               )}
+              {caution && <Notice tone="warn">{caution}</Notice>}
             </div>
             {revertCommand && <Command text={revertCommand} label={`Copy the revert command for ${object}`} />}
             {obstacle && <p className="muted small">Cannot be reverted. {capitalize(obstacle)}.</p>}

@@ -39,6 +39,7 @@ export function CauseCard({ incident }: { incident: Schemas["IncidentDetail"] })
               Error: leading.error?.value,
               Why: leading.link,
               "Check with": leading.confirmingCommand && <code>{leading.confirmingCommand}</code>,
+              Caution: leading.caution,
               Advice: leading.remedy,
             }}
           />

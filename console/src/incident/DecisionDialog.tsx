@@ -21,7 +21,7 @@ interface Props {
 }
 
 export function DecisionDialog({ pending, onDone, onClose }: Props) {
-  const { summary, plan, attempts, snooze } = pending.incident;
+  const { summary, plan, attempts, snooze, overview } = pending.incident;
   const { action, effect, warnings, planDigest } = pending.decision;
   const user = useMe().data?.name;
   const approvedPlan = action === "Approve" ? plan : null;
@@ -51,6 +51,7 @@ export function DecisionDialog({ pending, onDone, onClose }: Props) {
             ))}
           </pre>
         )}
+        {approvedPlan && overview?.caution && <Notice tone="warn">{overview.caution}</Notice>}
         {warnings.map((warning) => (
           <Notice key={warning} tone="warn">
             {capitalize(warning)}
@@ -60,7 +61,7 @@ export function DecisionDialog({ pending, onDone, onClose }: Props) {
           items={{
             Namespace: summary.namespace,
             "Blast radius": approvedPlan?.blastRadius,
-            "Needs approval": approvedPlan?.approvalReason,
+            "Needs approval": approvedPlan && overview?.reason,
             "Plan digest": planDigest && <code>{planDigest}</code>,
             "Recorded as": user,
           }}

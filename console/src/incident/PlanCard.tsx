@@ -10,7 +10,7 @@ import { ProposedFix } from "./ProposedFix";
 import { RepositoryChange } from "./RepositoryChange";
 
 export function PlanCard({
-  incident: { plan, rejectedPlans, nextSteps, summary },
+  incident: { plan, rejectedPlans, nextSteps, summary, autonomy },
 }: {
   incident: Schemas["IncidentResponse"];
 }) {
@@ -33,12 +33,14 @@ export function PlanCard({
           <Facts
             items={{
               "Blast radius": capitalize(plan.blastRadius),
-              "Needs approval": capitalize(plan.approvalReason),
+              "Needs approval": !autonomy && capitalize(plan.approvalReason),
+"Preset auto": autonomy && capitalize(autonomy.underAuto),
               Verification: `Must stay healthy for ${formatDuration(plan.settleSeconds)}, within ${formatDuration(plan.verificationSeconds)}`,
               Runbook: !plan.fixProposal && plan.runbook,
               FixProposal: plan.fixProposal?.name,
             }}
           />
+          {autonomy && <AutonomyDetails autonomy={autonomy} />}
         </>
       ) : (
         <p className="muted">No fix is proposed.</p>
@@ -56,5 +58,21 @@ export function PlanCard({
         </details>
       )}
     </Card>
+  );
+}
+
+function AutonomyDetails({ autonomy }: { autonomy: Schemas["AutonomyView"] }) {
+  return (
+    <details>
+      <summary>Who applies this plan</summary>
+      <Facts
+        items={{
+          "In mode Auto": `${humanize(autonomy.decision)}: ${autonomy.reason}`,
+          Rule: autonomy.rule,
+          ...autonomy.facts,
+          Concerns: autonomy.concerns.length > 0 && autonomy.concerns.map((text) => <p key={text}>{text}</p>),
+        }}
+      />
+    </details>
   );
 }

@@ -1,9 +1,10 @@
 import type { Schemas } from "../api/client";
 import { CodeText } from "../design/CodeText";
 import { Facts } from "../design/Facts";
+import { Notice } from "../design/Notice";
 import { ToneIcon } from "../design/ToneIcon";
 import { Countdown } from "../live/Countdown";
-import { getDisplayTone, PhaseBadge } from "./badges";
+import { getDisplayTone, PhaseBadge, RequestCountdown } from "./badges";
 import { Decisions } from "./Decisions";
 import { PhaseTrail } from "./PhaseTrail";
 
@@ -18,7 +19,7 @@ export function Verdict({ incident }: { incident: Schemas["IncidentResponse"] })
           {summary.headline}
         </h2>
         <div className="row">
-          {summary.approveBy && <Countdown label="Expires in" until={summary.approveBy} />}
+          <RequestCountdown incident={summary} />
           {summary.phase === "Verifying" && verification?.deadline && (
             <Countdown tone="info" label="Result within" until={verification.deadline} />
           )}
@@ -34,6 +35,12 @@ export function Verdict({ incident }: { incident: Schemas["IncidentResponse"] })
                 Cause: overview.cause,
                 Done: <CodeText text={overview.done} />,
                 Opinion: overview.opinion,
+                Why: overview.reason && <CodeText text={overview.reason} />,
+                Caution: overview.caution && (
+                  <Notice tone="warn">
+                    <CodeText text={overview.caution} />
+                  </Notice>
+                ),
                 Next: (
                   <strong>
                     <CodeText text={overview.next} />

@@ -2,6 +2,7 @@ import { RefreshCw } from "lucide-react";
 import type { Schemas } from "../api/client";
 import { Badge } from "../design/Badge";
 import { ToneIcon, type Tone } from "../design/ToneIcon";
+import { Countdown } from "../live/Countdown";
 
 type Summary = Schemas["IncidentSummary"];
 
@@ -26,4 +27,10 @@ export function PhaseBadge({ incident }: { incident: Summary }) {
       {incident.label}
     </Badge>
   );
+}
+
+/** The time until an unanswered request is applied, or else until it expires. */
+export function RequestCountdown({ incident: { appliesAt, approveBy } }: { incident: Summary }) {
+  if (appliesAt) return <Countdown label="Applied in" until={appliesAt} />;
+  return approveBy && <Countdown label="Expires in" until={approveBy} />;
 }

@@ -2,14 +2,13 @@ import { ArrowRight } from "lucide-react";
 import { Link } from "wouter";
 import { incidentPath } from "../api/client";
 import { Badge } from "../design/Badge";
-import { PhaseBadge, SeverityBadge } from "../incident/badges";
-import { Countdown } from "../live/Countdown";
+import { PhaseBadge, RequestCountdown, SeverityBadge } from "../incident/badges";
 import type { HeldRow } from "./useHeldOrder";
 
 export function AttentionItem({ incident, isRemoved }: HeldRow) {
   const { approveBy, claimedBy } = incident;
   const title = incident.target || incident.name;
-  const status = approveBy ? <Countdown label="Expires in" until={approveBy} /> : <PhaseBadge incident={incident} />;
+  const status = approveBy ? <RequestCountdown incident={incident} /> : <PhaseBadge incident={incident} />;
   return (
     <li className="row">
       <div className="attention-text">

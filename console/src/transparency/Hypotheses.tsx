@@ -19,6 +19,7 @@ export function Hypotheses({ incident: { hypotheses, gaps } }: { incident: Schem
                 </p>
               </div>
               <Confidence percent={hypothesis.confidence} />
+              {hypothesis.caution && <p className="small">Caution: {hypothesis.caution}</p>}
               {hypothesis.remedy && <p className="small">{hypothesis.remedy}</p>}
               <EvidenceDetails citations={hypothesis.evidence} />
             </li>

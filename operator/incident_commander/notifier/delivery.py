@@ -21,7 +21,7 @@ from incident_commander.notifier.digest_pages import DigestPages
 from incident_commander.notifier.last_change import last_changes
 from incident_commander.notifier.ledger import Ledger, Mark
 from incident_commander.notifier.messages import build_digest, build_notice, digest_recovery
-from incident_commander.notifier.pages import is_page_outdated
+from incident_commander.notifier.pages import OFFERED, is_page_outdated
 from incident_commander.notifier.schedule import (
     Rules,
     ScheduledNotification,
@@ -171,7 +171,7 @@ class Delivery:
     async def _build_message(self, incident: Incident, call: ScheduledNotification) -> _Message:
         """Build the message for a scheduled notification, with its deduplication key."""
         key = f"{incident.metadata.uid}/{call.serial}{call.key_suffix}"
-        history = self._history if call.event in ACTIONABLE_EVENTS else None
+        history = self._history if call.event in (*ACTIONABLE_EVENTS, OFFERED) else None
         changed = await last_changes(history, incident) if history is not None else ()
         notice = build_notice(incident, call.serial, call.event, self._clock.now(), self._links, changed)
         if call.effect is PageState.TRIGGERED and is_page_outdated(

@@ -33,6 +33,7 @@ from incident_commander.evidence.kube.fields import parse_moment
 from incident_commander.guards.past_attempts import may_have_written
 from incident_commander.history._attempts import AttemptState, get_attempt_state, has_undoable_change
 from incident_commander.history._current import describe_correction
+from incident_commander.history._request import find_wait
 from incident_commander.history.attention import find_waiting_page, needs_attention
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.reports.verdicts import get_closure, is_mitigated
@@ -51,9 +52,11 @@ from incident_commander.history.words.text import format_age
 from incident_commander.notifier._proposed_fix import add_proposed_fix, defuse_markup
 from incident_commander.notifier.links import expand_links
 from incident_commander.notifier.pages import (
+    OFFERED,
     RECOVERED,
     REMINDER,
     SILENCED,
+    is_unpaged,
     last_phase_entry,
     page_effect,
     paging_event,
@@ -66,10 +69,10 @@ _MAX_EVIDENCE_LINES, _MAX_CHANGE_LINES, _MAX_TEXT_LENGTH = 2, 3, 160
 _MAX_CAUSE_LENGTH = 280
 _MAX_DIGEST_LINES = 8
 """The number of Incidents listed in a digest."""
-_OPEN_PLAN_EVENTS = (Event.APPROVAL_REQUIRED, Event.RECOMMENDED, Event.ACTING, REMINDER)
+_OPEN_PLAN_EVENTS = (Event.APPROVAL_REQUIRED, Event.RECOMMENDED, Event.ACTING, REMINDER, OFFERED)
 """Events for which the votes on the plan are still relevant."""
 _ESCALATION_EVENTS = (Event.ESCALATED, Event.ENDED, REMINDER)
-_SUMMARISED_EVENTS = (*Event, REMINDER)
+_SUMMARISED_EVENTS = (*Event, REMINDER, OFFERED)
 """The other events add one fact to a thread, such as a recovery or a report."""
 _PREFERRED_EVIDENCE = (CitationKind.LOG, CitationKind.EVENT, CitationKind.METRIC, CitationKind.ALERT)
 """The kinds of evidence that are easiest to read, best first. Object fields are the fallback."""
@@ -106,6 +109,9 @@ def build_notice(
     ):
         plan = plan if status.consensus.round > status.earlier_rounds else None  # It was made for an earlier failure.
     is_current = entry in (last_phase_entry(incident), next((e for e in reversed(status.timeline) if e.phase), None))
+    if event == Event.ACTING and status.phase is Phase.VERIFYING:  # The write usually ends before this is sent.
+        is_current = not any(e.phase is Phase.EXECUTING and (e.serial or 0) > serial for e in status.timeline)
+    wait = find_wait(incident) if is_current else None
     expires_at = status.approval.expires_at if status.approval is not None and is_current else None
     act_by = expires_at if entry.phase is Phase.AWAITING_APPROVAL else None
     message = _build_message(
@@ -171,6 +177,8 @@ def build_notice(
         blast_radius=describe_blast_radius(plan) if open_plan else "",
         links=(*git_links, *expand_links(incident, links)),
         decisions=tuple(_list_decisions(incident, act_by)) if is_current and event != RECOVERED else (),
+        informational=is_unpaged(incident, entry) and event in (OFFERED, Event.ENDED),
+        wait_seconds=int(wait.total_seconds()) if wait else 0,
     )
     if plan is not None and plan_text:
         notice = add_proposed_fix(notice, incident, plan, now)

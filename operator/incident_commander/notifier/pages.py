@@ -11,10 +11,13 @@ from incident_commander.api.notification_policy import ACTIONABLE_EVENTS
 from incident_commander.api.notification_policy import NotificationEvent as Event
 from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.reasons import Reason
+from incident_commander.history._request import is_report
 from incident_commander.history.attention import find_page_entry, get_phase_serial
 from incident_commander.intake.severity import get_highest_severity, get_severity
 
 REMINDER, RECOVERED, SILENCED = "Reminder", "Recovered", "Silenced"
+OFFERED = "Offered"
+"""Replaces the event of a plan for mild harm, so that it does not page."""
 USER_DECISIONS = (Outcome.REJECTED, Outcome.ROLLED_BACK)
 """Outcomes with which a user closes an Incident. They imply nothing about the workload's health."""
 ATTENTION_REASONS = (Reason.PAUSE_NEEDS_ATTENTION, Reason.CLAIM_BLOCKS_FIX, Reason.FIX_OVERDUE)
@@ -106,6 +109,12 @@ def page_effect(event: str, entry: TimelineEntry) -> PageState | None:
     if event in (Event.CLAIMED, SILENCED):
         return PageState.ACKNOWLEDGED
     return PageState.RESOLVED if event == RECOVERED else None
+
+
+def is_unpaged(incident: Incident, entry: TimelineEntry) -> bool:
+    """Return True if the entry offers a plan for mild harm, or lets it expire."""
+    is_about_plan = entry.reason == Reason.APPROVAL_REQUIRED or entry.outcome in (Outcome.RECOMMENDED, Outcome.EXPIRED)
+    return is_about_plan and is_report(incident)
 
 
 def paging_event(entry: TimelineEntry) -> Event | None:

@@ -11,8 +11,8 @@ from typing import Any
 from pydantic import ValidationError
 
 from incident_commander.api._attention import AttentionReason, AttentionState
+from incident_commander.api._autonomy import AutonomyDecision
 from incident_commander.api._forwarding import list_own_alerts
-from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import AlertStatus, DestinationStatus, Incident, Outcome, Phase, TimelineEntry
 from incident_commander.api.names import LABEL_MUTED
 from incident_commander.api.notification_policy import (
@@ -28,6 +28,7 @@ from incident_commander.api.notification_policy import (
 from incident_commander.api.notification_policy import NotificationEvent as Event
 from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.reasons import Reason
+from incident_commander.history._request import is_unattended
 from incident_commander.history.attention import find_waiting_page
 from incident_commander.history.timeline import last_serial, list_entries_after
 from incident_commander.intake.severity import get_highest_severity
@@ -261,6 +262,10 @@ def _route_policy(
     ]
     rerouted = [*_reroute(policy, incident, destination, state)]
     for index, (occurred_at, entry, event) in enumerate([*scheduled, *rerouted]):
+        if pages.is_unpaged(incident, entry):
+            if entry.outcome is Outcome.EXPIRED:
+                continue  # The offer has said that it expires.
+            event = pages.OFFERED
         at = _await_impact(incident, event, occurred_at)
         first = next_delivery_time(spec.quiet_hours, severity, at)
         due = next_delivery_time(spec.quiet_hours, severity, max(at, now))
@@ -329,10 +334,12 @@ def _update_page(
 def _reroute(
     policy: NotificationPolicy, incident: Incident, destination: str, state: DestinationStatus
 ) -> Iterator[tuple[datetime, TimelineEntry, str]]:
-    """Trigger a page that is missing or outdated after a higher severity, a resume or an early rejection."""
+    """Trigger a page that is missing or outdated after a higher severity, a resume, a rejection or an offer."""
     entry, desired = pages.last_phase_entry(incident), pages.desired_page(incident)
     event = pages.paging_event(entry) if entry is not None else None
     if entry is None or desired is None or event is None or _is_recovering(incident):
+        return
+    if pages.is_unpaged(incident, entry):
         return
     spec, severity = policy.spec, incident.severity
     if spec.match.outcomes and entry.outcome is not None and entry.outcome not in spec.match.outcomes:
@@ -351,8 +358,19 @@ def _reroute(
         yield raised + _DIAGNOSIS_WAIT if is_undiagnosed else raised, entry, event
     elif resumed is not None and desired.state is PageState.TRIGGERED and not triggered:
         yield max(resumed, entry.at), entry, event
-    elif pages.delivered_page(state, desired) is PageState.NOT_PAGED and pages.was_rejected_unannounced(incident):
+    elif pages.delivered_page(state, desired) is PageState.NOT_PAGED and (
+        pages.was_rejected_unannounced(incident) or _was_only_offered(incident, entry, state, desired)
+    ):
         yield entry.at, entry, event
+
+
+def _was_only_offered(
+    incident: Incident, entry: TimelineEntry, state: DestinationStatus, desired: pages.DesiredPage
+) -> bool:
+    """Return True if the destination got a plan for mild harm without a page, and the page table now wants one."""
+    autonomy = incident.status.plan.autonomy if incident.status.plan else None
+    is_mild = autonomy is not None and autonomy.decision is AutonomyDecision.REPORT
+    return is_mild and desired.state is PageState.TRIGGERED and state.at is not None and state.at >= entry.at
 
 
 def _routed_at(policy: NotificationPolicy, incident: Incident, entry: TimelineEntry) -> datetime:
@@ -403,8 +421,8 @@ def _iter_new_events(
         if outcomes and entry.outcome is not None and entry.outcome not in outcomes:
             continue
         event = next((event for event in events if event in notify.events), None)
-        if Event.ACTING in events and {*ACTIONABLE_EVENTS} <= {*notify.events} and _is_automatic_rollback(incident):
-            event = Event.ACTING  # The owners would otherwise assume that their release is running.
+        if Event.ACTING in events and {*ACTIONABLE_EVENTS} <= {*notify.events} and is_unattended(incident):
+            event = Event.ACTING  # Nothing else tells the owners that their workload was changed.
         if {*ACTIONABLE_EVENTS} <= {*notify.events} and notify.follow_up and _leaves_unverified_fix(incident, entry):
             event = Event.ENDED  # Nothing else reports the outage, whose cause may return.
         redundant = state.page is PageState.RESOLVED and entry.outcome is Outcome.SELF_HEALED
@@ -419,14 +437,6 @@ def _leaves_unverified_fix(incident: Incident, entry: TimelineEntry) -> bool:
     """Return True if the entry closes the Incident with a fix that stays applied without credit."""
     is_unverified = entry.phase is Phase.CLOSED and entry.reason == Reason.VERIFICATION_INCONCLUSIVE
     return is_unverified and incident.status.verification is not None
-
-
-def _is_automatic_rollback(incident: Incident) -> bool:
-    """Return True if the plan rolls back a release without an approval or a merge."""
-    plan, approval = incident.status.plan, incident.spec.approval
-    if plan is None or plan.delivery is Delivery.PULL_REQUEST or (approval and approval.plan_digest == plan.digest):
-        return False
-    return any(step.restores_revision for step in plan.steps)
 
 
 def _iter_failovers(
@@ -457,7 +467,7 @@ _AWAITING_USER_PHASES = (Phase.AWAITING_APPROVAL, Phase.AWAITING_MERGE, Phase.ES
 def _get_unresolved_entry(incident: Incident) -> TimelineEntry | None:
     """Return the timeline entry that reminders and escalation steps refer to, if they apply."""
     last = pages.last_phase_entry(incident)
-    if last is None or _is_recovering(incident):
+    if last is None or _is_recovering(incident) or pages.is_unpaged(incident, last):
         return None
     declined = last.outcome in pages.USER_DECISIONS and not pages.predates_page_tracking(incident)
     is_blocked = (attention := incident.status.attention) and attention.reason == AttentionReason.FIX_BLOCKED

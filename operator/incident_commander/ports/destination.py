@@ -21,22 +21,32 @@ class Summary:
     """A user's other options, one sentence each."""
     opinion: str | None = None
     """A language model's unchecked second opinion on the plan that awaits approval. It has no commands."""
+    reason: str | None = None
+    """The one reason why the plan needs a user, or why it is applied without one."""
+    caution: str | None = None
+    """The evidence against the offered fixes. Show it wherever ``next`` or ``options`` are shown."""
 
     @property
     def rows(self) -> tuple[tuple[str, str], ...]:
         """The labelled parts that precede the next step."""
+        optional = ("Opinion", self.opinion), ("Why", self.reason), ("Caution", self.caution)
         rows = ("Problem", self.problem), ("Cause", self.cause), ("Done", self.done)
-        return (*rows, ("Opinion", self.opinion)) if self.opinion else rows
+        return (*rows, *((label, text) for label, text in optional if text))
+
+    @property
+    def steps(self) -> tuple[str, ...]:
+        """The caution, the next step and the options, for an output without ``rows``."""
+        return (*([f"Caution: {self.caution}"] if self.caution else []), self.next, *self.options)
 
     @property
     def advice(self) -> str:
-        """The next step, followed by the options."""
-        return " ".join((self.next, *self.options))
+        """The reason, followed by ``steps``."""
+        return " ".join(filter(None, (self.reason, *self.steps)))
 
 
 @dataclass(frozen=True, slots=True)
 class Escalation(Summary):
-    """The summary of an escalated Incident. Its next step includes the options."""
+    """The summary of an escalated Incident. Its next step includes the caution and the options."""
 
     @classmethod
     def of(cls, summary: Summary) -> Escalation:
@@ -50,6 +60,7 @@ class Notice:
 
     ``event``: ``ApprovalRequired``, ``Escalated``, ``Recommended``, or one of those that only a ``NotificationPolicy``
     asks for: ``Opened``, ``Acting``, ``Undone``, ``Claimed``, ``Reminder``, ``Ended``, ``Digest``.
+    ``Offered`` replaces ``ApprovalRequired`` and ``Recommended`` for mild harm, and must not page.
     ``Silenced`` acknowledges a page, and ``Recovered`` resolves one that outlasted its Incident.
     ``act_by``: the deadline for a decision.
     """
@@ -88,7 +99,7 @@ class Notice:
     blast_radius: str = ""
     """Everything the plan affects, in one line."""
     informational: bool = False
-    """True for a digest in which no Incident needs a human. It must not page."""
+    """True for a digest in which no Incident needs a human, and for a fix for mild harm. It must not page."""
     cluster: str = ""
     """The installation's ``clusterLabels``, such as ``cluster=east``."""
     new_failure: bool = False
@@ -107,6 +118,8 @@ class Notice:
     """Set if the notice is about the Incident's current state. Show it instead of the three fields it replaces:
     ``message``, ``wanted`` and ``escalation``.
     """
+    wait_seconds: int = 0
+    """If set, the plan is applied this long after the request's first page, unless a user stops it."""
 
 
 class Destination(Protocol):

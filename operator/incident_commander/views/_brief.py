@@ -39,6 +39,8 @@ def build_brief(detail: IncidentDetail) -> dict[str, Any]:
         "problem": overview and overview.problem,
         "done": overview and overview.done,
         "opinion": overview and overview.opinion,
+        "reason": overview and overview.reason,
+        "caution": overview and overview.caution,
         "next": overview and overview.next,
         "message": detail.message,
         "decisions": [f"{e['at']} {e['actor']}: {e['message']}" for e in timeline if e["reason"] in _USER_REASONS],

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from incident_commander.api._cautions import list_cautions
 from incident_commander.api._certainty import (
     read_certainty,
     read_confirming_command,
@@ -34,7 +35,9 @@ from incident_commander.history.words.git import GitFact, iter_git_facts
 from incident_commander.history.words.links import list_alert_links
 from incident_commander.history.words.plans import undo_rows
 from incident_commander.history.words.story import began_at, build_readable_timeline, describe_status
+from incident_commander.history.words.text import join_sentences
 from incident_commander.ports.destination import Escalation, Summary
+from incident_commander.views._autonomy import AutonomyView, build_autonomy_view
 from incident_commander.views._summary import summarise
 from incident_commander.views._suspect_path import PathNodeView, build_path
 from incident_commander.views.blockers import list_rejected_plans
@@ -62,6 +65,8 @@ class HypothesisView(Model):
     """Why the cause explains the failure, or why it does not."""
     confirming_command: str = ""
     """A read-only command whose output would confirm the cause."""
+    caution: str = ""
+    """The evidence against a rollback, and the fixes to avoid."""
 
 
 class AttemptView(Model):
@@ -127,7 +132,7 @@ class IncidentDetail(Model):
     rule_matches: list[RuleMatch] | None = None
     insights: list[Insight] | None = None
     next_steps: list[str] = []
-    """The next step and the options of a finished Incident that needs attention. Commands are in backticks."""
+    """The caution, next step and options of a finished Incident that needs attention. Commands are in backticks."""
     links: list[LinkView] = []
     notes: list[Note] = []
     closure: Closure | None = None
@@ -138,6 +143,8 @@ class IncidentDetail(Model):
     """The problem, its cause, the operator's work and the next step, in any phase."""
     path: list[PathNodeView] | None = None
     """The objects from the alert to the suspect. Absent without a suspect, and in Incidents of earlier releases."""
+    autonomy: AutonomyView | None = None
+    """How it was decided who applies the plan. Absent in Incidents of earlier releases."""
 
 
 def build_detail(
@@ -152,7 +159,7 @@ def build_detail(
         message=describe_status(incident),
         overview=overview,
         escalation=Escalation.of(overview) if is_open and status.phase is Phase.ESCALATED else None,
-        next_steps=[overview.next, *overview.options] if is_open else [],
+        next_steps=list(overview.steps) if is_open else [],
         links=[LinkView(label=label, url=url) for label, url in (*list_alert_links(incident), *links)],
         notes=spec.notes or [],
         closure=get_closure(incident),
@@ -164,6 +171,7 @@ def build_detail(
         snooze=spec.snooze,
         hypotheses=[_build_hypothesis_view(incident, hypothesis) for hypothesis in status.hypotheses],
         path=build_path(incident) or None,
+        autonomy=build_autonomy_view(incident),
         gaps=status.gaps,
         rule_matches=status.rule_matches,
         insights=list_insights(incident) or None,
@@ -212,6 +220,7 @@ def _build_hypothesis_view(incident: Incident, hypothesis: Hypothesis) -> Hypoth
         error=find_error(hypothesis, ""),
         link=hypothesis.explanation.link if hypothesis.explanation else "",
         confirming_command=read_confirming_command(hypothesis),
+        caution=join_sentences(list_cautions([hypothesis])),
     )
 
 

@@ -16,6 +16,7 @@ from incident_commander.history.reports.surroundings import ReportContext
 from incident_commander.history.words.citations import describe_source
 from incident_commander.history.words.seen_before import describe_trial, summarise_successes
 from incident_commander.ports import Recalled, Similar
+from incident_commander.views._change_advice import ChangeAdvice, advise_on_change, describe_revert_risks
 from incident_commander.views.base import View
 from incident_commander.views.document import PlotBlock, build_plot_block
 from incident_commander.views.incident_report import list_markers
@@ -55,7 +56,11 @@ class ChangeView(View):
     """Whether the object is the target, its configuration, or part of the diagnosis."""
     id: str = ""
     revert_command: str = ""
-    """The command that previews the revert and asks for confirmation. Empty if there is an obstacle."""
+    """The command that previews the revert and asks for confirmation. Empty if there is an obstacle, and on an
+    Incident's page if the change is not a suspect.
+    """
+    caution: str = ""
+    """The evidence against the revert, such as a migration."""
     obstacle: str = ""
     """The reason that the change cannot be reverted."""
     is_withheld: bool = False
@@ -119,19 +124,22 @@ def build_changes(incident: Incident, edits: Sequence[ObjectChange], gaps: Seque
     related = {edit.ref for edit in select_related_edits(edits, incident)}
     selected = sorted(edits, key=lambda edit: edit.ref not in related)[:_MAX_ITEMS]
     items = [
-        _build_change(edit, is_related=edit.ref in related)
+        _build_change(edit, advise_on_change(edit, edits, incident), is_related=edit.ref in related)
         for edit in sorted(selected, key=lambda edit: edit.version.at, reverse=True)
     ]
     return redact_for_audience(ChangeList(items=items, gaps=[*gaps, *_note_omitted(edits, "changes")]), incident)
 
 
-def build_namespace_changes(edits: Sequence[ObjectChange], gaps: Sequence[str]) -> ChangeList:
-    """Build a namespace's redacted timeline."""
+def build_namespace_changes(
+    edits: Sequence[ObjectChange], gaps: Sequence[str], incidents: Sequence[Incident] = ()
+) -> ChangeList:
+    """Build a namespace's redacted timeline, with what its ``incidents`` know against each revert."""
     omitted = [f"showing the newest {_MAX_CHANGES} of {len(edits)} changes"] if len(edits) > _MAX_CHANGES else []
-    return redact(ChangeList(items=list(map(_build_change, edits[:_MAX_CHANGES])), gaps=[*gaps, *omitted]))
+    items = [_build_change(e, ChangeAdvice(True, describe_revert_risks([e], incidents))) for e in edits[:_MAX_CHANGES]]
+    return redact(ChangeList(items=items, gaps=[*gaps, *omitted]))
 
 
-def _build_change(edit: ObjectChange, *, is_related: bool = False) -> ChangeView:
+def _build_change(edit: ObjectChange, advice: ChangeAdvice, *, is_related: bool = False) -> ChangeView:
     return ChangeView(
         at=edit.version.at,
         object=edit.ref,
@@ -139,7 +147,8 @@ def _build_change(edit: ObjectChange, *, is_related: bool = False) -> ChangeView
         differences=_list_differences(edit),
         is_related=is_related,
         id=edit.id,
-        revert_command=edit.revert_command,
+        revert_command=edit.revert_command if advice.is_suspect else "",
+        caution=advice.caution,
         obstacle=edit.obstacle,
         is_withheld=bool(edit.version.withheld),
     )

@@ -225,8 +225,7 @@ def _build_summary(incident: Incident, past: Sequence[Similar]) -> Iterator[tupl
         label = "Recommended" if status.outcome in _RECOMMENDED else "Planned, not applied"
         yield label, "; ".join(describe_step(step) for step in status.plan.steps)
     yield "Done", summary.done
-    if summary.opinion:
-        yield "Opinion", summary.opinion
+    yield from (row for row in summary.rows if row[0] in ("Opinion", "Why", "Caution"))
     yield "Next step", summary.next
     if past:
         yield "Seen before", "; ".join(text for _, text in iter_similar_rows(past))

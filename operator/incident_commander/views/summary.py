@@ -10,6 +10,7 @@ from incident_commander.api.meta import Model, Timestamp
 from incident_commander.api.outcomes import Tone
 from incident_commander.api.statement import Certainty, Severity
 from incident_commander.history._current import describe_correction
+from incident_commander.history._request import get_apply_time
 from incident_commander.history.attention import label_state, needs_attention
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.reports.verdicts import (
@@ -61,6 +62,8 @@ class IncidentSummary(Model):
     """How certain the cause is. Absent before the diagnosis."""
     is_ongoing: bool = False
     """Whether an alert about a present failure is firing, and no recovery has been verified."""
+    applies_at: Timestamp | None = None
+    """When the plan is applied if its request gets no response."""
 
 
 def build_summary(incident: Incident) -> IncidentSummary:
@@ -88,6 +91,7 @@ def build_summary(incident: Incident) -> IncidentSummary:
         opened_at=opened_at(incident),
         finished_at=status.finished_at,
         approve_by=status.approval.expires_at if status.approval and status.phase is Phase.AWAITING_APPROVAL else None,
+        applies_at=get_apply_time(incident),
         needs_attention=needs_human,
         is_open=needs_human or not status.phase.terminal,
         headline=build_headline(incident),

@@ -1,6 +1,8 @@
 """`kubectl incident revert` on a simulated cluster."""
 
+import asyncio
 import json
+import re
 from datetime import timedelta
 from pathlib import Path
 from types import SimpleNamespace
@@ -15,9 +17,11 @@ from incident_commander.cli._revert import recovery, work
 from incident_commander.cli._revert.recovery import Result, report_revert
 from incident_commander.errors import ClusterError, Invalid
 from incident_commander.evidence._service.history import ServiceHistory, WorkloadHistory
+from incident_commander.ports import PatchType
 from incident_commander.verification._service.baseline import measure_usual
 from incident_commander.verification._service.harm import Change
 from incident_commander.verification._service.revert import observe_revert
+from incident_rehearsal.objects import kube_time
 from tests.unit.cli.test_changes import Night
 from tests.unit.verification.test_service import WRITE, build_pods, serve, step
 
@@ -292,3 +296,60 @@ def test_repeating_an_interrupted_revert_returns_field_ownership(site, monkeypat
     assert executor_paths(site.world.api.get(kinds.CONFIG_MAP, "shop", "settings"))
     assert "nothing to change" in site.revert(change, "--undo-file", "again.json", code=1)
     assert not executor_paths(site.world.api.get(kinds.CONFIG_MAP, "shop", "settings"))
+
+
+MIGRATION = "Applying schema deltas for v72"
+
+
+def diagnose(site, cause="CrashAfterRollout", **facts):
+    """Store an escalated Incident whose alerts have stopped, with a hypothesis about web."""
+    now, web = kube_time(site.world.clock.now()), kinds.DEPLOYMENT.body(namespace="shop", name="web")
+    metadata = {"name": "web", "creationTimestamp": now}
+    site.world.apply(kinds.INCIDENT, "shop", {"metadata": metadata, "spec": {"targetRef": web}})
+    status = {
+        "phase": "Escalated",
+        "hypotheses": [{"cause": cause, "object": web, "confidence": 90, "summary": "it fails", "facts": facts}],
+        "timeline": [{"at": now, "actor": "coordinator", "reason": "CauseFound"}],
+    }
+    change = site.world.cluster().patch(
+        kinds.INCIDENT, "shop", "web", {"status": status}, patch_type=PatchType.MERGE, subresource="status"
+    )
+    asyncio.run(change)
+    site.world.clock.advance(5)
+
+
+@pytest.mark.parametrize(
+    ("fact", "lead"), [("migrated", 'This release migrated data: "'), ("migrationUnknown", "may have migrated data: ")]
+)
+def test_a_migration_is_quoted_before_the_revert_of_its_release_is_confirmed(site, fact, lead):
+    site.edit(BAD)
+    site.release("2")
+    release, edit = site.find_ids("deploy/web")[0], site.find_ids("cm")[0]
+    diagnose(site, **{fact: MIGRATION})
+    output = site.says(release, command="revert", code=1)
+    assert lead + MIGRATION in output
+    assert "Reverted" not in output
+    assert all(MIGRATION in " ".join(site.says("deploy/web", *flags).split()) for flags in ([], ["-o", "json"]))
+    assert MIGRATION not in site.says(edit, "--dry-run", command="revert")
+    site.release("missing")
+    assert MIGRATION not in site.says(site.find_ids("deploy/web")[0], "--dry-run", command="revert")
+
+
+@pytest.mark.parametrize(
+    ("cause", "facts", "is_offered"),
+    [
+        ("CrashAfterRollout", {}, True),
+        ("CrashAfterRollout", {"migrationUnknown": MIGRATION}, True),
+        ("CrashAfterRollout", {"migrated": MIGRATION}, False),
+        ("JobFailed", {}, False),
+    ],
+)
+def test_a_page_has_a_revert_command_only_for_a_suspect(site, cause, facts, is_offered):
+    site.edit(BAD)
+    site.release("2")
+    release = site.find_ids("deploy/web")[0]
+    diagnose(site, cause, **facts)
+    page = " ".join(site.says("web", command="show").split())
+    assert "ConfigMap/shop/settings changed" in page
+    assert re.findall(r"incident revert (\w+)", page) == [release] * is_offered
+    assert (MIGRATION in page.partition(" Changed ")[2]) is ("migrationUnknown" in facts)

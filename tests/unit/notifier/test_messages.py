@@ -36,10 +36,8 @@ def test_a_plan_that_waits_says_the_cause_what_to_decide_until_when_and_who_agre
     notice = told(board.incident, "ApprovalRequired")
     assert (notice.message, notice.plan) == ("it hangs (suspected)", "RestartRollout of web")
     command = "`kubectl incident approve inc -n shop`"
-    assert (
-        notice.summary.next
-        == f"Approve or reject by {board.status.deadline:%H:%M} UTC, or the plan expires: {command}."
-    )
+    default = "Without a response, the plan expires and nothing is written."
+    assert notice.summary.next == f"Approve or reject by {board.status.deadline:%H:%M} UTC: {command}. {default}"
     assert notice.act_by == board.status.deadline
     assert notice.votes == "6 of 6 approve, 4 needed"
     assert notice.decisions == ("Approve", "Reject", "Claim", "Snooze")

@@ -126,7 +126,7 @@ def test_an_approval_has_no_competing_revert_and_each_caution_is_a_sentence():
     entry = TimelineEntry(at=NOW, actor="c", reason="ApprovalRequired", phase=Phase.AWAITING_APPROVAL, serial=1)
     plan = plan.model_copy(update={"approval_reason": reason})
     waiting = incident(Phase.AWAITING_APPROVAL, hypotheses=[CHANGE], plan=plan, timeline=[entry])
-    assert summarise(waiting).next.endswith(" Caution: it may not help. The policy requires 1.")
+    assert summarise(waiting).caution == "It may not help. The policy requires 1."
     notice = build_notice(waiting, 1, "ApprovalRequired", NOW)
     assert (notice.revert_commands, REVERT in build_content(notice).text()) == ((REVERT,), False)
 

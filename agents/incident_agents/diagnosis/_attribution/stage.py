@@ -33,7 +33,7 @@ from incident_agents.diagnosis._attribution.traffic import describe_affected_gro
 from incident_agents.diagnosis._attribution.workers import find_queue, iter_queue_findings
 from incident_agents.diagnosis._failure.failure import find_failure
 from incident_agents.diagnosis.case import Case, cached_per_case
-from incident_agents.diagnosis.finding import Finding, Key
+from incident_agents.diagnosis.finding import MAX_FACT_LENGTH, Finding, Key
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, explains
 from incident_commander.api.causes import Cause
 from incident_commander.api.hypothesis_check import HypothesisCheck
@@ -187,7 +187,8 @@ def _add_runner_up(case: Case, finding: Finding, best: Suspect, suspects: Sequen
     if (change := find_runner_up(case, best, suspects)) is None:
         return finding
     other = build_change_finding(case, change, confidence=0, summary="", evidence=(), measured=False).facts
-    next_remedy = {NEXT_REMEDY: other["remedy"]} if "revertCommand" in other else {}
+    remedy = ("That release may have migrated data. " if "migrationUnknown" in other else "") + other["remedy"]
+    next_remedy = {NEXT_REMEDY: remedy} if "revertCommand" in other and len(remedy) <= MAX_FACT_LENGTH else {}
     return replace(finding, facts={**finding.facts, **next_remedy})
 
 

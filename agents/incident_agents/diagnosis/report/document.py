@@ -142,6 +142,8 @@ class RootCause(Cause):
     """A shell command that performs the next step or shows more detail, if there is one."""
     avoid: str = ""
     """Tempting actions that do not help or cause harm. Empty if none are known."""
+    caution: str | None = None
+    """The evidence that the release migrated data, or may have. Show it beside `command`."""
     who: str = ""
     """The responsible party: the object's team or owner, or the cluster or database administrator."""
     to_change: ToChange | None = None
@@ -238,6 +240,8 @@ class DiagnosisReport(_Part):
     """The next step for the first hypothesis or, without one, for the most relevant clue."""
     avoid: str = ""
     """Actions to avoid for the first hypothesis."""
+    caution: str | None = None
+    """The evidence that the first hypothesis's release migrated data, or may have."""
     who: str = ""
     """The party responsible for fixing the first hypothesis."""
     ruled_out: list[Question]
@@ -276,6 +280,7 @@ def build_document(report: Report) -> DiagnosisReport:
         clues=_convert_citations(report.clues),
         do=causes[0].do if causes else lead,
         avoid=causes[0].avoid if causes else "",
+        caution=causes[0].caution if causes else None,
         who=causes[0].who if causes else "",
         ruled_out=[_convert_check(e) for e in report.ruled_out if e.is_conclusive],
         not_examined=[_convert_check(e) for e in report.ruled_out if not e.is_conclusive],
@@ -307,7 +312,7 @@ def _convert_root(root: Root) -> RootCause:
     ]
     step = root.next_step
     action = {"do": step.text, "command": step.command} if step is not None else {}
-    guidance = {"avoid": root.avoid, "who": root.owner}
+    guidance = {"avoid": root.avoid, "caution": root.caution or None, "who": root.owner}
     links = {"explains": effects, "toChange": _convert_to_change(root)}
     return RootCause.model_validate({**_convert_cause(root.cause).to_json(), **links, **action, **guidance})
 

@@ -15,6 +15,7 @@ from incident_agents.diagnosis.report.people import get_avoid_advice, get_respon
 from incident_agents.diagnosis.report.ruled_out import Examined, filter_inconclusive, list_empty_checks
 from incident_agents.diagnosis.report.to_change import ToChange, add_location, to_change
 from incident_agents.diagnosis.verdict import Verdict
+from incident_commander.api._cautions import describe_migration
 from incident_commander.api._certainty import (
     read_certainty,
 )
@@ -39,6 +40,11 @@ class Root:
     """The party responsible for the fix."""
     to_change: ToChange | None = None
     """The object to change, if it differs from the cause's object."""
+
+    @property
+    def caution(self) -> str:
+        """The evidence that a rollback may meet migrated data, or an empty string."""
+        return describe_migration([self.cause])
 
 
 @dataclass(frozen=True, slots=True)

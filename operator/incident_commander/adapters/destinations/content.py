@@ -55,6 +55,7 @@ _EVENTS: Mapping[str, tuple[str, Stage]] = {
     "Opened": ("New incident", Stage.CALL),
     "Reminder": ("Still waiting", Stage.CALL),
     "Digest": ("Digest", Stage.CALL),
+    "Offered": ("Fix available", Stage.CHANGE),
     "Acting": ("Applying fix", Stage.CHANGE),
     "Undone": ("Fix undone", Stage.CHANGE),
     "Claimed": ("Claimed", Stage.TAKEN),
@@ -78,13 +79,15 @@ _USER_DECISIONS = ("Rejected", "RolledBack")
 def classify_notice(notice: Notice) -> tuple[str, Stage]:
     """Return the notification's title and stage. An outcome that still needs action does not resolve a page."""
     event = notice.event
-    if event == "Ended":
+    if event == "Ended" and not notice.informational:
         event = "Escalated" if notice.phase == "Escalated" else _UNRESOLVED_OUTCOME_EVENTS.get(notice.outcome, event)
     title, stage = _EVENTS.get(event, (str(event), Stage.CALL))
     if event == "Ended":
         return _OUTCOME_LABELS.get(notice.outcome, title), Stage.TAKEN if notice.outcome in _USER_DECISIONS else stage
-    if notice.informational:
+    if notice.informational and event != "Offered":
         return title, Stage.OVER if notice.phase in _FINISHED_PHASES else Stage.CHANGE
+    if notice.wait_seconds and stage is Stage.CALL:
+        return "Will fix unless stopped", stage
     return title, stage
 
 
@@ -92,14 +95,14 @@ def classify_notice(notice: Notice) -> tuple[str, Stage]:
 class Content:
     """A notification as at most ``MAX_LINES`` lines of plain text, plus the author, diff and reason of a proposed fix.
 
-    Each destination escapes its own markup.
+    A request always keeps its plan, even as an additional line. Each destination escapes its own markup.
     """
 
     stage: Stage
     tone: Tone
     verdict: str
     message: str
-    """The cause or result, in a sentence or two. A summary has three lines."""
+    """The cause or result, in a sentence or two. A summary has a line for each of its rows."""
     next_step: str
     """The next step for on-call or for the operator; may be empty."""
     facts: tuple[tuple[str, str], ...]
@@ -168,13 +171,15 @@ def build_content(notice: Notice, *, buttons: bool = False) -> Content:
     )
     used_lines = 1 + len(message.splitlines()) + sum(map(bool, (next_step, links, footer))) + len(command_lines)
     used_lines += len(options)
+    trimmed = _trim_facts(facts, max(bool(notice.plan and notice.act_by), MAX_LINES - used_lines))
+    plan = tuple(fact for fact in trimmed if fact[0] == "Plan" and notice.act_by)  # An approver needs it first.
     return Content(
         stage=stage,
         tone=_select_tone(stage, notice.severity),
         verdict=sanitise_line(f"{'TEST, ' if notice.test else ''}{title}: {subject}{location}"),
         message=message,
         next_step=next_step,
-        facts=list_proposal_facts(notice) + options + _trim_facts(facts, max(0, MAX_LINES - used_lines)),
+        facts=list_proposal_facts(notice) + plan + options + trimmed[len(plan) :],
         footer=sanitise_line(" · ".join(filter(None, footer))),
         commands=command_lines,
         links=tuple(links),

@@ -48,7 +48,9 @@ from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.content import get_content
 from incident_commander.evidence.kube.owners import Objects
 from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS
+from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.ports import Object, Version
+from incident_commander.views._change_advice import describe_revert_risks, parse_incidents
 
 _History = dict[str, Sequence[Version]]
 _VERBS = {Method.CREATE: "Created", Method.DELETE: "Deleted"}
@@ -80,7 +82,8 @@ async def revert(ctx: CommandContext, options: Options) -> ExitCode:
     changes, history = await _read_changes(ctx, options)
     changed_at = min(change.version.at for change in changes)
     namespaces = {change.version.namespace or ctx.namespace for change in changes}
-    incidents = await _find_incidents(ctx, options.ids, namespaces, changed_at)
+    stored = await _list_incidents(ctx)
+    incidents = _select_incidents(stored or [], options.ids, namespaces, changed_at)
     objects = await _read_objects(ctx, namespaces | set(map(fields.namespace, incidents)))
     restores = await _compute_writes(ctx, changes, history, objects, options)
     leftovers = plan.list_leftovers(restores, history, is_undo=options.undo is not None)
@@ -92,6 +95,8 @@ async def revert(ctx: CommandContext, options: Options) -> ExitCode:
         ctx.out.print(line, soft_wrap=True)
     await _test_writes(ctx, restores, follow_ups, history)
     _print_leftovers(ctx, leftovers)
+    if not options.undo:
+        _print_risks(ctx, changes, stored)
     if options.dry_run:
         ctx.out.print(styled("The dry run passed. Nothing was written."))
         return ExitCode.DONE
@@ -137,15 +142,31 @@ async def _read_changes(ctx: CommandContext, options: Options) -> tuple[list[Obj
     return changes, {change.ref: versions for change, versions in confirmed}
 
 
-async def _find_incidents(
-    ctx: CommandContext, ids: Sequence[str], namespaces: Collection[str], changed_at: datetime
+def _print_risks(ctx: CommandContext, changes: Sequence[ObjectChange], incidents: Sequence[Object] | None) -> None:
+    """Print the evidence against the revert last, so that a long diff cannot hide it."""
+    if incidents is None:
+        ctx.out.print(styled("Note: you cannot list Incidents, so a migration that they recorded is not shown."))
+    elif risks := describe_revert_risks(changes, parse_incidents(incidents)):
+        ctx.out.print(styled(f"Caution: {redact(risks)}", "bold red", sys.maxsize), soft_wrap=True)
+
+
+async def _list_incidents(ctx: CommandContext) -> list[Object] | None:
+    """Return the Incidents that the user may list, or None if there is no permission."""
+    for scope in (None, ctx.namespace):
+        try:
+            return await ctx.cluster.list(kinds.INCIDENT, scope)
+        except Forbidden:
+            continue
+        except NotFound:
+            return []
+    return None
+
+
+def _select_incidents(
+    incidents: Sequence[Object], ids: Sequence[str], namespaces: Collection[str], changed_at: datetime
 ) -> list[Object]:
     """Return the firing Incidents that suspect the changes, or else followed them. They supply no written value."""
-    firing: list[Object] = []
-    for scope in (None, ctx.namespace):
-        with suppress(Forbidden, NotFound):
-            firing = list(filter(recovery.is_firing, await ctx.cluster.list(kinds.INCIDENT, scope)))
-            break
+    firing = list(filter(recovery.is_firing, incidents))
     return [
         incident
         for incident in firing

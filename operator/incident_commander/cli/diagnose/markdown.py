@@ -46,6 +46,8 @@ def _render_lines(report: Report) -> Iterator[str]:
             yield from (f"Explains: {escape_markdown(format_consequences(first.effects), 1100)}.", "")
         if first.to_change is not None:
             yield from (f"Change: {escape_markdown(str(first.to_change))}", "")
+        if first.caution:
+            yield from (f"**Caution:** {escape_markdown(first.caution)}", "")
         if step is not None:
             yield from (
                 f"Next: {escape_markdown(step.text)}{f' {format_code(step.command)}' if step.command else ''}",

@@ -62,8 +62,10 @@ def _build_sections(report: Report) -> Iterator[tuple[str, Iterable[Line]]]:
     for rank, root in enumerate(report.roots[:_MAX_CAUSES]):
         lines = [Line(root.cause.summary)] if rank else []
         lines += [Line(f"Explains: {format_consequences(root.effects)}")] if rank and root.effects else []
+        lines += [Line(f"Caution: {root.caution}")] if rank and root.caution else []
         if rank and root.next_step is not None:
             lines.append(Line(f"Next: {root.next_step.text}", root.next_step.command))
+        lines += [Line(f"Avoid: {root.avoid}")] if rank and root.avoid else []
         yield (
             f"Also: {format_hypothesis(root.cause)}" if rank else "Evidence",
             [*lines, *_format_citations(root.cause.evidence)],

@@ -111,8 +111,15 @@ def _render_verdict(report: Report, *, wide: bool = False) -> Iterator[Renderabl
     yield from _render_explanation(first.cause, f"{summary} {first.next_step.command if first.next_step else ''}")
     if effects:
         yield Text.assemble(("Explains: ", "bold"), styled(effects, limit=limit))
+    yield from _render_advice(report, wide=wide)
+
+
+def _render_advice(report: Report, *, wide: bool) -> Iterator[RenderableType]:
+    first = report.roots[0]
     if first.to_change is not None:
         yield Text.assemble(("Change: ", "bold yellow"), styled(str(first.to_change)))
+    if first.caution:
+        yield Text.assemble(("Caution: ", "bold red"), styled(first.caution))
     if (step := first.next_step) is not None:
         yield Text.assemble(("Next: ", "bold yellow"), styled(step.text))
         if step.command:

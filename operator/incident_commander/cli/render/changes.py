@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from itertools import chain, repeat
 
 from rich.console import Console, ConsoleOptions, RenderResult
 from rich.padding import Padding
@@ -25,11 +26,13 @@ class ChangesView:
 
     edits: Sequence[ObjectChange]
     now: datetime
+    cautions: Sequence[str] = ()
+    """The evidence against reverting each change."""
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
         """Render the changes in the given order."""
         width = max((len(format_time_on_day(edit.version.at, self.now)) for edit in self.edits), default=0)
-        for edit in self.edits:
+        for edit, caution in zip(self.edits, chain(self.cautions, repeat("")), strict=False):
             ago = format_age(self.now - edit.version.at)
             yield Text.assemble(
                 styled(f"{format_time_on_day(edit.version.at, self.now):{width}}  {ago:>6} ago  ", "dim"),
@@ -41,15 +44,19 @@ class ChangesView:
             )
             for line in _render_fields(edit):
                 yield Padding(line, (0, 0, 0, 4))
+            if caution:
+                yield Padding(styled(f"Caution: {caution}", "yellow"), (0, 0, 0, 4))
 
 
-def summarize_edit(edit: ObjectChange) -> str:
-    """Summarise a change and its first two fields on one line, with the command that reverts it unless it was a fix."""
+def summarize_edit(edit: ObjectChange, *, is_suspect: bool = True, caution: str = "") -> str:
+    """Summarise a change and its first two fields on one line. A suspect gets its revert command, after ``caution``."""
     differences = [str(difference) for difference in edit.differences]
     more = f", and {len(differences) - 2} more" if len(differences) > 2 else ""
     fields = edit.explain_missing_diff() or ", ".join(differences[:2]) + more
     summary = f"{edit.ref} {_describe_edit(edit)}{f': {fields}' if fields else ''}"
-    is_suggested = edit.revert_command and edit.version.by != FIELD_MANAGER_EXECUTOR
+    is_suggested = is_suspect and edit.revert_command and edit.version.by != FIELD_MANAGER_EXECUTOR
+    if is_suggested and caution:
+        summary = f"{summary}. {caution.rstrip('.')}"
     return f"{summary}. To revert it: {edit.revert_command}" if is_suggested else summary
 
 

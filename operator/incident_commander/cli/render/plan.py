@@ -31,7 +31,7 @@ def render_plan_diff(plan: Plan, live: Mapping[str, object] | None = None) -> Re
     parts += (styled(f"Precondition {c.name}: {c.query} {c.operator} {c.threshold}", "", 1400) for c in checks)
     if view.proposal_only:
         parts.append(styled(f"Proposal only: {view.proposal_reason}", "yellow"))
-    elif view.approval_reason and not fix:
+    elif view.approval_reason and not fix and plan.autonomy is None:
         parts.append(styled(f"Needs approval: {view.approval_reason}", "yellow"))
     for number, step in enumerate(view.steps, 1):
         undo = "can be undone" if step.can_undo else f"cannot be undone: {step.undo_reason or 'no reason given'}"

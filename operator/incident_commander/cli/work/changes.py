@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import re
 from collections.abc import Sequence
+from contextlib import suppress
 from datetime import datetime, timedelta
 from difflib import get_close_matches
 
@@ -19,14 +20,16 @@ from incident_commander.cli.work.output import print_data
 from incident_commander.cli.work.session import CommandContext
 from incident_commander.cli.work.span import parse_duration_option
 from incident_commander.cli.work.targets import TARGETS
-from incident_commander.errors import Forbidden
+from incident_commander.errors import ClusterError, Forbidden
 from incident_commander.evidence.edited import ObjectChange, list_edits
+from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.guards.undone_changes import AttributedHistory
 from incident_commander.history.changes._queries.client import VIEWER_ROLE, Timeline, read_timeline
 from incident_commander.history.changes.store import get_key
 from incident_commander.history.changes.watched import WATCHED
 from incident_commander.ports import Version
 from incident_commander.ports.change_history import Unavailable
+from incident_commander.views._change_advice import describe_revert_risks, parse_incidents
 
 _MAX_REVERT_AGE = timedelta(days=30)
 _SHORT_NAMES = {
@@ -55,11 +58,16 @@ async def print_changes(
     if object_filter is not None:
         selected = set(map(get_key, _filter_versions(versions, object_filter)))
         entries = [entry for entry in entries if get_key(entry.version) in selected]
+    incidents = []
+    with suppress(ClusterError):  # `revert` reads them again, and reports if it cannot.
+        incidents = parse_incidents(await ctx.cluster.list(kinds.INCIDENT, namespace))
+    risks = [redact(describe_revert_risks([edit], incidents)) for edit in entries]
     if output is not Output.TABLE:
-        print_data(ctx.out, {"changes": [edit.to_json() for edit in entries], "notes": list(notes)}, output)
+        items = [e.to_json() | ({"caution": risk} if risk else {}) for e, risk in zip(entries, risks, strict=True)]
+        print_data(ctx.out, {"changes": items, "notes": list(notes)}, output)
         return
     ctx.out.print(
-        ChangesView(entries, ctx.now()) if entries else styled(_describe_no_changes(ctx, object_filter, since)),
+        ChangesView(entries, ctx.now(), risks) if entries else styled(_describe_no_changes(ctx, object_filter, since)),
         crop=False,
     )
     if any(edit.revert_command for edit in entries):

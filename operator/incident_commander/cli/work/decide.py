@@ -31,6 +31,7 @@ from incident_commander.decisions.submit import submit_decision
 from incident_commander.errors import Forbidden
 from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import describe_votes, plan_rows
+from incident_commander.views._summary import summarise
 
 
 class Verdict(enum.StrEnum):
@@ -63,7 +64,9 @@ async def decide(
         if plan.fix_proposal:
             ctx.out.print(render_plan_diff(plan, await read_diff_sources(ctx.cluster, plan)), "")
         cause = cause_rows(incident.status.hypotheses, plan=plan if plan.fix_proposal else None)
-        ctx.out.print(build_table([*cause, *plan_rows(plan), votes, *warnings]))
+        fix = (row for row in plan_rows(plan) if row[0] != "Caution")
+        risks = (row for row in summarise(incident, ctx.program).rows if row[0] in ("Why", "Caution"))
+        ctx.out.print(build_table([*cause, *fix, votes, *risks, *warnings]))
         if verdict is Verdict.APPROVE:
             await _verify_certificate(ctx, incident, plan)
             ctx.set_operation(f"approve the plan of Incident {incident.key}")

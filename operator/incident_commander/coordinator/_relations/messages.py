@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Sequence
 from datetime import datetime
 
+from incident_commander.api._cautions import describe_migration
 from incident_commander.api.incident import Incident
 from incident_commander.api.paging import RelatedIncident
 from incident_commander.api.plan import Verb
@@ -68,6 +69,7 @@ def summarise_related(other: Incident, now: datetime) -> RelatedIncident:
     sentences = (
         f"Probably related: {status.target or status.alert} has failed since {get_onset(other) or now:%H:%M} UTC",
         f"Its cause: {shorten_clauses(read_brief(cause).cause or cause.summary, _MAX_CAUSE_LENGTH)}" if cause else "",
+        describe_migration(status.hypotheses).replace("this release", "Its release", 1),
         f"Its plan, which may not be applied yet: {shorten_clauses('; '.join(steps), _MAX_PLAN_LENGTH)}"
         if steps
         else "",

@@ -37,6 +37,7 @@ from incident_commander.history.reports.surroundings import (
 )
 from incident_commander.planning.policy import split_policy_names, strictest_consensus
 from incident_commander.ports import Cluster, Metrics, Query, Recalled, Series
+from incident_commander.views._change_advice import parse_incidents
 from incident_commander.views.evidence import (
     ChangeList,
     EvidenceView,
@@ -130,7 +131,10 @@ class Reader:
         since = self.now() - period
         with require_role(f"ClusterRole {VIEWER_ROLE} in namespace {namespace}"):
             versions, notes, _ = await self._read_timeline(namespace, since)
-        return build_namespace_changes(check_commands(list_edits(versions, since)), notes)
+        gaps, incidents = list(notes), []
+        with record_gap(gaps, "Incidents, which may know of a migration"):
+            incidents = parse_incidents(await self.cluster.list(kinds.INCIDENT, namespace))
+        return build_namespace_changes(check_commands(list_edits(versions, since)), gaps, incidents)
 
     async def _read_timeline(self, namespace: str | None, since: datetime) -> Timeline:
         journal = AttributedHistory(self.cluster, self.now, self.operator_namespace)

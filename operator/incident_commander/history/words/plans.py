@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 import yaml
 
 from incident_commander.actions import withheld
+from incident_commander.api._cautions import list_plan_warnings
 from incident_commander.api._jobs import PlannedJob
 from incident_commander.api.incident import Attempt, Consensus, Member, StepRecord
 from incident_commander.api.plan import (
@@ -60,8 +61,8 @@ def plan_rows(plan: Plan) -> Iterator[Row]:
         return
     if radius := describe_blast_radius(plan):
         yield "Blast radius", radius
-    if plan.approval_reason:
-        yield "Caution", plan.approval_reason
+    if warnings := list_plan_warnings(plan):
+        yield "Caution", "; ".join(warnings)
     irreversible = next((step for step in steps if not (step.undo.possible or step.replaces_stuck_pod)), None)
     seconds = plan.verification.window_seconds
     window = f"{seconds} s" if seconds % 60 else f"{seconds // 60} min"

@@ -6,6 +6,7 @@ The terminal, notifications, the console, reports and the model's brief only for
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 
 from incident_commander.api._decision_table import find_row
 from incident_commander.api._phrases import strip_namespace
@@ -20,6 +21,7 @@ from incident_commander.views._summary.facts import read_facts
 from incident_commander.views._summary.opinion import describe_opinion
 from incident_commander.views._summary.options import iter_options
 from incident_commander.views._summary.problem import describe_problem
+from incident_commander.views._summary.request import describe_cautions, describe_reason
 from incident_commander.views._summary.steps import describe_step
 from incident_commander.views._summary.subject import Subject
 from incident_commander.views._summary.table import NEXT_STEP_TABLE
@@ -38,10 +40,12 @@ def summarise(incident: Incident, program: str = "kubectl incident", obstacle: s
     facts = read_facts(subject)
     step = find_row(NEXT_STEP_TABLE, facts).rule
     cause = _render(incident, describe_cause(subject))
+    reason = _render(incident, describe_reason(subject, facts.stage))
+    caution = _render(incident, describe_cautions(subject, facts.stage, cause, reason))
     parts = ((_strip_repeated_cause(text, cause), describe_placeholders(text)) for text in describe_step(step, subject))
     next_step = _render(incident, [sentence for part in parts for sentence in part])
     done, offers = _render(incident, describe_work(subject)), [*filter(None, iter_options(step, facts, subject))]
-    offers += describe_switches(incident, " ".join((done, next_step, *offers)))
+    offers += describe_switches(incident, " ".join((done, caution, next_step, *offers)))
     options = (_render(incident, [option]) for option in offers)
     return Summary(
         problem=_render(incident, describe_problem(subject), _MAX_PROBLEM_LENGTH),
@@ -51,13 +55,16 @@ def summarise(incident: Incident, program: str = "kubectl incident", obstacle: s
         subject=select_subject(subject),
         options=tuple(option for option in dict.fromkeys(options) if not _is_repeated(option, next_step)),
         opinion=_render(incident, opinion) if (opinion := describe_opinion(incident)) else None,
+        reason=reason or None,
+        caution=caution or None,
     )
 
 
 def suggest_manual_fix(incident: Incident, hypotheses: list[Hypothesis]) -> str:
     """Return the next step that the Incident will have once it is escalated with these hypotheses."""
     status = incident.status.model_copy(update={"phase": Phase.ESCALATED, "hypotheses": hypotheses, "timeline": []})
-    return summarise(incident.model_copy(update={"status": status})).next
+    summary = summarise(incident.model_copy(update={"status": status}))
+    return " ".join(replace(summary, options=()).steps)
 
 
 def list_reverts(incident: Incident) -> tuple[str, ...]:

@@ -5,11 +5,13 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import Flag, auto
 
+from incident_commander.api._autonomy import AutonomyDecision
 from incident_commander.api._effect import FixEffect
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.reasons import Reason
 from incident_commander.history._attempts import select_written_steps
 from incident_commander.history._current import describe_correction
+from incident_commander.history._request import find_wait, is_report
 from incident_commander.history.attention import needs_attention
 from incident_commander.history.reports.verdicts import get_closure
 from incident_commander.views._summary.advice import (
@@ -32,8 +34,14 @@ class Stage(Flag):
     """The operator is diagnosing, planning, voting or writing."""
     VERIFYING = auto()
     """An applied fix is being verified."""
+    TRYING = auto()
+    """A page is open, and the operator tries a fix that rests on timing or may have a shared cause."""
     APPROVAL = auto()
     """A plan awaits approval."""
+    COUNTDOWN = auto()
+    """A plan awaits approval, but is applied if its page gets no response."""
+    OFFER = auto()
+    """A plan for mild harm awaits approval, without a page."""
     REQUEST = auto()
     """The coordinator has asked for one thing, such as a merge or the release of a claim."""
     SHARED_CAUSE = auto()
@@ -123,6 +131,7 @@ class Facts:
     follow_up: FollowUp
 
 
+AWAITING_APPROVAL = Stage.APPROVAL | Stage.COUNTDOWN | Stage.OFFER
 _STAGES_BY_REASON: dict[str, Stage] = {
     Reason.SHARED_CAUSE: Stage.SHARED_CAUSE,
     Reason.FIX_OVERDUE: Stage.MANUAL,
@@ -131,6 +140,7 @@ _STAGES_BY_REASON: dict[str, Stage] = {
     Reason.PULL_REQUEST_MERGED: Stage.REQUEST,
     Reason.UNDO_FAILED: Stage.UNDO_FAILED,
 }
+_DOUBTFUL_LINKS = ("Timing", "Shared")
 _STAGES_BY_PHASE = {
     Phase.AWAITING_APPROVAL: Stage.APPROVAL,
     Phase.AWAITING_MERGE: Stage.REQUEST,
@@ -158,7 +168,21 @@ def _read_open_stage(subject: Subject) -> Stage:
         return Stage.MANUAL
     if status.phase is Phase.PLANNING and any(c.reason == Reason.SHARED_CAUSE_GROUPED for c in status.conditions):
         return Stage.SHARED_CAUSE
-    return _STAGES_BY_REASON.get(subject.reason) or _STAGES_BY_PHASE.get(status.phase, Stage.WORKING)
+    if find_wait(incident):
+        return Stage.COUNTDOWN
+    stage = _STAGES_BY_REASON.get(subject.reason) or _STAGES_BY_PHASE.get(status.phase, Stage.WORKING)
+    if stage is Stage.APPROVAL and is_report(incident):
+        return Stage.OFFER
+    return Stage.TRYING if stage in Stage.WORKING | Stage.VERIFYING and _is_doubtful_after_page(subject) else stage
+
+
+def _is_doubtful_after_page(subject: Subject) -> bool:
+    status, autonomy = subject.incident.status, subject.incident.status.plan and subject.incident.status.plan.autonomy
+    if status.phase not in (Phase.VOTING, Phase.EXECUTING, Phase.VERIFYING) or status.recovery or not autonomy:
+        return False
+    requests = () if autonomy.decision is AutonomyDecision.REPORT else (Phase.AWAITING_APPROVAL,)
+    has_paged = any(e.phase in (Phase.ESCALATED, *requests) or e.reason == Reason.FIX_OVERDUE for e in status.timeline)
+    return has_paged and autonomy.link in _DOUBTFUL_LINKS
 
 
 def _read_final_stage(subject: Subject) -> Stage:

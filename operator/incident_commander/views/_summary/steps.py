@@ -3,22 +3,29 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from datetime import timedelta
 
 from incident_commander.actions.helm_drift import describe_outdated_releases
-from incident_commander.api._approval_reason import strip_setting_marker
+from incident_commander.api._cautions import goes_back
 from incident_commander.api._certainty import (
     read_confirming_command,
 )
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Phase
 from incident_commander.api.meta import format_deadline
-from incident_commander.api.plan import MANUAL_UNDO_NOTE
+from incident_commander.api.plan import ACTION_TRAITS, MANUAL_UNDO_NOTE
 from incident_commander.api.reasons import Reason
-from incident_commander.api.stored_text import mentions_command, parse_workload_failing_after_job, read_brief
+from incident_commander.api.stored_text import (
+    mentions_command,
+    parse_workload_failing_after_job,
+    read_brief,
+    strip_commands,
+)
+from incident_commander.history._request import find_wait, get_apply_time
 from incident_commander.history.reports.verdicts import has_changes
 from incident_commander.history.words.commands import format_commands
 from incident_commander.history.words.git import describe_delivery, describe_git_follow_up
-from incident_commander.history.words.text import join_sentences
+from incident_commander.history.words.text import format_duration
 from incident_commander.views._summary.advice import (
     advise_on,
     describe_remaining_edit,
@@ -35,7 +42,6 @@ from incident_commander.views._summary.advice import (
     suggest_confirmation,
     suggest_inspection,
 )
-from incident_commander.views._summary.cause import describe_cause
 from incident_commander.views._summary.clauses import mark_commands, split_clauses
 from incident_commander.views._summary.subject import Subject
 from incident_commander.views._summary.table import NextStep
@@ -66,32 +72,73 @@ def _await_result(subject: Subject) -> list[str]:
     return [f"wait for the result of the verification{due}"]
 
 
+def _keep_looking(subject: Subject) -> list[str]:
+    """Keep the open page's advice, except for the commands that the operator is carrying out."""
+    plan, suspect = subject.incident.status.plan, subject.suspect
+    steps = plan.steps if plan else []
+    advice = []
+    if suspect is not None and not any(map(goes_back, steps)):
+        tried = [(command, step.target) for step in steps if (command := ACTION_TRAITS[step.action].subcommand)]
+        advice = [text for text in advise_on(subject, suspect) if text and strip_commands(text, tried) == text]
+    confirmation = suggest_confirmation(subject)
+    is_repeated = suspect is not None and f"`{read_confirming_command(suspect)}`" in " ".join(advice)
+    checks = [] if is_repeated else [confirmation or ("" if advice else _inspect_suspect(subject))]
+    return ["the operator's fix may not help, so continue without its result", *checks, *advice, get_specifics(subject)]
+
+
 def _decide(subject: Subject) -> list[str]:
-    status, decision = subject.incident.status, subject.incident.spec.approval
-    plan, expires_at = status.plan, status.approval.expires_at if status.approval else None
-    since = subject.entry.at if subject.entry else expires_at
-    deadline = f" by {format_deadline(expires_at, since)}, or the plan expires" if expires_at and since else " the plan"
-    sentences = [f"approve or reject{deadline}: {subject.format_command('approve')}"]
-    if plan is None:
-        return sentences
-    if decision is not None and decision.plan_digest != plan.digest:
-        sentences.append(f"the stored decision by {decision.approver} is for another plan, and is ignored")
+    approval, approve = subject.incident.status.approval, subject.format_command("approve")
+    cancelled = approval.wait_cancelled if approval else None
     return [
-        *sentences,
-        describe_remaining_edit(subject),
-        _describe_caution(subject),
-        f"this fix is {MANUAL_UNDO_NOTE}" if plan.has_manual_undo else "",
-        _describe_delivery(subject),
+        f"approve or reject{_format_expiry(subject)}: {approve}",
+        f"the plan is no longer applied without a response: {cancelled}" if cancelled else "",
+        "without a response, the plan expires and nothing is written",
+        *_describe_plan_limits(subject),
     ]
 
 
-def _describe_caution(subject: Subject) -> str:
-    """Give each reason for approval as a sentence, without the details that the cause already has."""
-    plan, cause = subject.incident.status.plan, " ".join(describe_cause(subject))
-    reasons = split_clauses(strip_setting_marker(plan.approval_reason or "")) if plan else []
-    parts = (reason.partition(": ") for reason in reasons)
-    first, *rest = [lead if detail in cause else f"{lead}: {detail}" for lead, _, detail in parts] or [""]
-    return first and mark_commands(join_sentences([f"Caution: {first}", *rest]))
+def _consider(subject: Subject) -> list[str]:
+    return [
+        "this is not urgent",
+        f"if you want the fix, approve it{_format_expiry(subject)}: {subject.format_command('approve')}",
+        "without a response, the plan expires and nothing is written",
+        *_describe_plan_limits(subject),
+    ]
+
+
+def _stop_or_allow(subject: Subject) -> list[str]:
+    applies_at, wait = get_apply_time(subject.incident), find_wait(subject.incident) or timedelta()
+    since = subject.entry.at if subject.entry else applies_at
+    when = f"{format_duration(wait)} after this page"
+    if applies_at and since:
+        when = f"at {format_deadline(applies_at, since)}"
+    return [
+        f"without a response, the plan is applied {when}",
+        f"to stop it, run {subject.format_command('claim')}",
+        "acknowledging the page in a paging service does not stop it",
+        f"to apply it now, run {subject.format_command('approve')}",
+        *_describe_plan_limits(subject),
+    ]
+
+
+def _format_expiry(subject: Subject) -> str:
+    approval = subject.incident.status.approval
+    expires_at = approval.expires_at if approval else None
+    return f" by {format_deadline(expires_at, subject.entry.at if subject.entry else expires_at)}" if expires_at else ""
+
+
+def _describe_plan_limits(subject: Subject) -> list[str]:
+    """Return what an approver would otherwise wrongly expect of the plan."""
+    plan, decision = subject.incident.status.plan, subject.incident.spec.approval
+    if plan is None:
+        return []
+    other = decision.approver if decision is not None and decision.plan_digest != plan.digest else ""
+    return [
+        other and f"the stored decision by {other} is for another plan, and is ignored",
+        describe_remaining_edit(subject),
+        f"this fix is {MANUAL_UNDO_NOTE}" if plan.has_manual_undo else "",
+        _describe_delivery(subject),
+    ]
 
 
 def _describe_delivery(subject: Subject) -> str:
@@ -130,7 +177,7 @@ def _apply_plan(subject: Subject) -> list[str]:
         sentences = _revert_cause(subject)
     else:
         sentences = ["apply the plan manually", _show_diff(subject)]
-    return [*sentences, describe_remaining_edit(subject), _describe_caution(subject)]
+    return [*sentences, describe_remaining_edit(subject)]
 
 
 def _show_diff(subject: Subject) -> str:
@@ -209,7 +256,10 @@ _WORDINGS: dict[NextStep, Callable[[Subject], list[str]]] = {
     NextStep.REMOVE_OBSTACLE: lambda subject: [subject.obstacle],
     NextStep.WAIT: _wait,
     NextStep.AWAIT_RESULT: _await_result,
+    NextStep.KEEP_LOOKING: _keep_looking,
     NextStep.DECIDE: _decide,
+    NextStep.CONSIDER: _consider,
+    NextStep.STOP_OR_ALLOW: _stop_or_allow,
     NextStep.FULFIL_REQUEST: _fulfil_request,
     NextStep.REVERT_MANUALLY: lambda subject: ["check the target and revert the change manually", _show_diff(subject)],
     NextStep.FOLLOW_UP: _follow_up,
