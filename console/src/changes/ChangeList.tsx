@@ -12,7 +12,10 @@ export function ChangeList({ items }: { items: Schemas["ChangeView"][] }) {
   return (
     <ul className="divided changes">
       {items.map(
-        ({ id, at, object, description, differences, isRelated, isWithheld, revertCommand, caution, obstacle }, index) => (
+        (
+          { id, at, object, description, differences, isRelated, isWithheld, revertCommand, caution, obstacle },
+          index,
+        ) => (
           <li key={`${id}-${index}`} className="change">
             <p className="small">
               {formatTime(at)}{" "}

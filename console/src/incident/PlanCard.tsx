@@ -34,7 +34,7 @@ export function PlanCard({
             items={{
               "Blast radius": capitalize(plan.blastRadius),
               "Needs approval": !autonomy && capitalize(plan.approvalReason),
-"Preset auto": autonomy && capitalize(autonomy.underAuto),
+              "Preset auto": autonomy && capitalize(autonomy.underAuto),
               Verification: `Must stay healthy for ${formatDuration(plan.settleSeconds)}, within ${formatDuration(plan.verificationSeconds)}`,
               Runbook: !plan.fixProposal && plan.runbook,
               FixProposal: plan.fixProposal?.name,
