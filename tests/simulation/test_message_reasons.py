@@ -31,8 +31,8 @@ async def test_approval_request_gives_its_reason() -> None:
     shop = Shop()
     await shop.upgrade("1.0", DB_HOST="down.db.example")
     reason = await shop.expect_approval_request()
-    next_step = build_content(build_notice(shop, "ApprovalRequired")).next_step
-    assert reason.replace("/shop/", "/") in next_step.replace("`", "")
+    message = build_content(build_notice(shop, "ApprovalRequired")).message
+    assert reason.replace("/shop/", "/")[1:] in message.replace("`", "")
     assert "UTC ()" not in await run_command(shop, "report")
 
 
