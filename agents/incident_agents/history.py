@@ -8,6 +8,7 @@ from datetime import datetime
 
 from incident_commander.api.kinds import Kind
 from incident_commander.ports import ChangeHistory, Version
+from incident_commander.ports._job_runs import WorkloadRecords, read_workload_records
 from incident_commander.ports._revision_records import RevisionRecords, read_revision_records
 from incident_commander.ports.change_history import ObjectName, read_matching_versions, read_versions_except
 
@@ -45,6 +46,11 @@ class SerialHistory:
         """See ``ports.ChangeHistory``."""
         async with self._lock:
             return await self._history.findings(moment)
+
+    async def read_workload(self, uid: str, namespace: str) -> WorkloadRecords:
+        """See ``JobSource``."""
+        async with self._lock:
+            return await read_workload_records(self._history, uid, namespace)
 
     async def read_revisions(self, uids: Collection[str]) -> Mapping[str, RevisionRecords]:
         """See ``RevisionSource``."""

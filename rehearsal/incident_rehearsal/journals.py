@@ -10,12 +10,12 @@ from contextlib import suppress
 from datetime import datetime
 from typing import Any
 
-from incident_commander.api.kinds import CONFIG_MAP, Kind
+from incident_commander.api.kinds import CONFIG_MAP, JOB, Kind
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.role import Role
 from incident_commander.errors import NotFound
 from incident_commander.history.changes._revision_recorder import REVISION_KINDS, SYNC_INTERVAL, RevisionRecorder
-from incident_commander.history.changes.journal import Journal
+from incident_commander.history.changes.journal import Journal, key_of_object
 from incident_commander.history.changes.store import Store
 from incident_commander.history.changes.watched import WATCHED, WRITERS
 from incident_commander.ports import Object, Query, Series, Version
@@ -39,9 +39,10 @@ class RehearsedJournal:
         self._etcd = etcd
         self._journal = Journal()
         self._store = Store(ConfigMaps(etcd), OPERATOR_NAMESPACE, writer)
+        self._is_sync_scheduled = self._has_missed_jobs = False
         self._write_heartbeat()
-        self._is_sync_scheduled = False
         self.restart_recorder()
+        clock.every(_HEARTBEAT_SECONDS, self._confirm_jobs)
         for kind in WATCHED:
             for obj in etcd.scan(kind):
                 self._journal.record_object(kind, obj, clock.now(), listed=True)
@@ -59,11 +60,29 @@ class RehearsedJournal:
         for kind in REVISION_KINDS:
             for obj in self._etcd.scan(kind):
                 self._revisions.record_object(kind, obj, self._clock.now())
+        self._list_jobs()
         self._schedule_sync()
 
+    def _list_jobs(self) -> None:
+        jobs, now = tuple(self._etcd.scan(JOB)), self._clock.now()
+        for job in jobs:
+            self._revisions.jobs.record(job, now)
+        self._revisions.jobs.record_listing({key_of_object(JOB, job)[1:] for job in jobs}, now)
+        self._has_missed_jobs = False
+
+    def _confirm_jobs(self) -> None:
+        if not self.away:
+            self._revisions.jobs.confirm(self._clock.now())
+            self._schedule_sync()
+
     def _record_revision(self, event: WatchEvent) -> None:
+        if self._has_missed_jobs and not self.away:
+            self._list_jobs()
         if self.away:
             self._revisions.interrupt(event.kind)
+            self._has_missed_jobs = True
+        elif event.kind == JOB:
+            self._revisions.jobs.record(event.object, self._clock.now(), is_deleted=event.type is WatchType.DELETED)
         elif event.type is WatchType.DELETED:
             self._revisions.record_deletion(event.object)
         else:

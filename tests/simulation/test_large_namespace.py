@@ -133,7 +133,7 @@ async def test_a_failing_rollout_is_rolled_back_from_narrowed_evidence(crowded):
 
 
 async def test_a_log_that_names_an_omitted_service_widens_the_diagnosis(crowded):
-    crash = Behaviour(exit_after=1.0, exit=Exit(1, ("loaded the schema from app-6:8080", "KeyError: 'region'")))
+    crash = Behaviour(exit_after=1.0, exit=Exit(1, ("loaded the rates from app-6:8080", "KeyError: 'region'")))
     status, was_narrowed = await release_web(crowded, lambda context: HEALTHY if context.tag == "1" else crash)
     assert (status.outcome, was_narrowed) == (Outcome.REMEDIATED, False)
 

@@ -2,10 +2,14 @@
 
 import pytest
 
+from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
-from incident_rehearsal.behaviour import Behaviour
+from incident_commander.api.names import ANNOTATION_ROLLBACK_SAFE
+from incident_rehearsal.behaviour import Behaviour, Exit, Image
+from incident_rehearsal.scenarios.scenario import Service
 from tests.simulation.app import App, crash
 
+MIGRATED = "Applying orders.0042_drop_total... OK"
 CHATTER = tuple(f"loaded plugin {number}" for number in range(3000))
 
 
@@ -28,7 +32,7 @@ async def test_a_schema_change_that_has_left_the_tail_is_quoted():
 
 
 async def test_a_finished_migration_that_has_left_the_tail_refuses_the_rollback():
-    app = await release_unready("Applying orders.0042_drop_total... OK", *CHATTER)
+    app = await release_unready(MIGRATED, *CHATTER)
     await app.expect(Phase.ESCALATED)
     assert "DataMigrated" in {plan.reason for plan in app.status.rejected_plans}
 
@@ -46,3 +50,151 @@ async def test_a_crash_loop_has_lost_its_first_log(safe_fixes):
         await app.expect_request("RollbackRollout", "first start of container app is gone")
     else:
         await app.expect_fix("RollbackRollout")
+
+
+def run_job(app, name, **metadata):
+    image = "registry.example/tools"
+    app.world.registry.publish(Image(image, frozenset({"7"}), lambda _: Behaviour(exit_after=10, exit=Exit(0))))
+    pod = {"restartPolicy": "Never", "containers": [{"name": "main", "image": f"{image}:7"}]}
+    job = {"metadata": {"name": name, **metadata}, "spec": {"template": {"metadata": {}, "spec": pod}}}
+    app.world.api.create(kinds.JOB, "shop", job, manager="helm")
+
+
+async def run_and_delete_job(app, name, **metadata):
+    run_job(app, name, **metadata)
+    await app.wait(30)
+    app.world.api.delete(kinds.JOB, "shop", name)
+    for pod in [pod for pod in app.world.api.store.scan(kinds.POD, "shop") if name in pod["metadata"]["name"]]:
+        app.world.api.delete(kinds.POD, "shop", pod["metadata"]["name"])
+    await app.wait(5)
+
+
+def stop_journals(app, *, is_stopped=True):
+    for journal in app.system.journals.values():
+        journal.away = is_stopped
+
+
+@pytest.mark.parametrize(("labels", "is_own"), [({}, True), ({"app": "invoices"}, False)])
+async def test_a_deleted_hook_is_named_although_the_image_never_started(labels, is_own):
+    app = await App(lambda _: Behaviour()).wait()
+    await run_and_delete_job(app, "prepare", labels=labels, annotations={"helm.sh/hook": "pre-upgrade"})
+    app.release("missing")
+    if is_own:
+        await app.expect_request("RollbackRollout", "the pre-upgrade hook prepare ran with the release")
+    else:
+        await app.expect_fix("RollbackRollout")
+
+
+async def test_the_hook_of_the_restored_release_does_not_count():
+    app = App(lambda _: Behaviour(), safe_fixes=True)
+    await run_and_delete_job(app, "seed", annotations={"helm.sh/hook": "post-install"})
+    await app.wait()
+    app.release("missing")
+    await app.expect_fix("RollbackRollout")
+
+
+async def test_a_later_job_is_seen_without_a_journal():
+    app = await App(lambda _: Behaviour()).wait()
+    stop_journals(app)
+    app.release("missing")
+    await app.wait(30)
+    run_job(app, "backfill")
+    await app.expect_request("RollbackRollout", "Job backfill ran after the release")
+
+
+@pytest.mark.parametrize("safe_fixes", [True, False])
+async def test_a_gap_in_the_journals_may_hide_a_hook(safe_fixes):
+    app = await App(lambda _: Behaviour(), safe_fixes=safe_fixes).wait()
+    stop_journals(app)
+    await run_and_delete_job(app, "prepare")
+    stop_journals(app, is_stopped=False)
+    app.release("missing")
+    if safe_fixes:
+        await app.expect_request("RollbackRollout", "have watched Jobs only since")
+    else:
+        await app.expect_fix("RollbackRollout")
+
+
+async def test_an_image_that_never_started_left_nothing_on_its_volume():
+    app = await App(lambda _: Behaviour(), members="OrderedReady", has_volume=True, safe_fixes=True).wait()
+    app.release("missing")
+    await app.expect_fix("RollbackRollout")
+
+
+async def release_migration(annotations, *, safe_fixes=True):
+    app = await App(release_as(crash(after=(MIGRATED,))), safe_fixes=safe_fixes).wait()
+    notes = {key: note.format(app.repository) for key, note in annotations.items()}
+    app.body["spec"]["template"]["metadata"]["annotations"] = notes
+    app.release()
+    return app
+
+
+@pytest.mark.parametrize("annotations", [{}, {ANNOTATION_ROLLBACK_SAFE: "{}:1"}])
+async def test_a_user_can_approve_a_rollback_over_a_migration(annotations):
+    app = await release_migration(annotations)
+    await app.expect_request("RollbackRollout", "0042_drop_total")
+    app.decide("Approve")
+    await app.wait(120)
+    assert app.status.phase is Phase.VERIFYING
+
+
+async def test_an_owner_can_declare_one_version_compatible():
+    app = await release_migration({ANNOTATION_ROLLBACK_SAFE: "{}:2"})
+    await app.expect_fix("RollbackRollout")
+
+
+@pytest.mark.parametrize(("note", "safe_fixes"), [("do not roll back", True), ("", False)])
+async def test_the_declaration_needs_the_field_and_yields_to_a_ban(note, safe_fixes):
+    app = await release_migration({ANNOTATION_ROLLBACK_SAFE: "{}:2", "note": note}, safe_fixes=safe_fixes)
+    await app.expect(Phase.ESCALATED)
+    assert "DataMigrated" in {plan.reason for plan in app.status.rejected_plans}
+
+
+@pytest.mark.parametrize(
+    ("key", "edits_config", "safe_fixes", "asks"),
+    [
+        ("checksum/config", False, True, True),
+        ("checksum/secret", True, True, True),
+        ("checksum/config", True, True, False),
+        ("git-sha", False, True, False),
+        ("checksum/secret", False, False, False),
+    ],
+)
+async def test_a_revert_does_not_restore_a_secret(key, edits_config, safe_fixes, asks):
+    variable = {"name": "KEY", "valueFrom": {"secretKeyRef": {"name": "keys", "key": "key", "optional": True}}}
+    options = {"annotations": {key: "a1"}, "container": {"env": [variable]}, "safe_fixes": safe_fixes}
+    app = await App(lambda _: Behaviour(), **options).wait()
+    if edits_config:
+        app.world.set_config("shop", "app", {"DB_HOST": "blue.db.example", "DB_USER": "app-1", "PAGE_SIZE": "20"})
+    app.body["spec"]["template"]["metadata"]["annotations"] = {key: "b2"}
+    app.release("missing")
+    await app.system.engine.run(seconds=2400, until=lambda: app.system.incidents() and app.status.plan)
+    assert ("Secret keys may have too" in (app.status.plan.approval_reason or "")) is asks
+
+
+BROKER = {"BROKER_URL": "amqp://broker:5672/"}
+
+
+@pytest.mark.parametrize(
+    ("consumer", "producer", "is_released", "asks"),
+    [
+        ({"INPUT_QUEUE": "orders"}, {"OUTPUT_QUEUE": "orders"}, True, True),
+        ({"INPUT_QUEUE": "orders"}, {"OUTPUT_QUEUE": "orders"}, False, False),
+        ({"INPUT_QUEUE": "orders"}, {"OUTPUT_QUEUE": "mail"}, True, False),
+        (BROKER | {"INPUT_QUEUE": "orders"}, BROKER, True, True),
+        ({}, {"OUTPUT_QUEUE": "orders"}, True, True),
+    ],
+    ids=["same queue", "older producer", "other queue", "only the broker", "unnamed queue"],
+)
+async def test_a_newer_producer_may_need_the_new_consumer(consumer, producer, is_released, asks):
+    app = App(release_as(crash()), env=consumer, port=None, strategy="Recreate")
+    api = Service(app.world, "shop", "api", lambda _: Behaviour(), ("1", "2"), 1, env=producer)
+    api.deploy()
+    await app.wait()
+    app.release()
+    if is_released:
+        api.roll_out(tag="2")
+    if asks:
+        await app.expect_request("RollbackRollout", "the producer Deployment/shop/api was released")
+    else:
+        await app.expect(Phase.VERIFYING)

@@ -14,13 +14,14 @@ from incident_commander.evidence._workloads.changes import Change, ChangeKind, l
 from incident_commander.evidence._workloads.revisions import RevisionHistory
 from incident_commander.planning._change_steps import FACT_BY_ACTION, REVERT_EFFECTS, SUSPECTED_CHANGE
 from incident_commander.planning._preventive_revert import GROWING_RELEASE
-from incident_commander.planning.replacement.downgrades import MIGRATION_FACTS
+from incident_commander.planning.replacement.downgrades import FIRST_LOG_LOST, MIGRATION_FACTS
 
 _LOOKBACK = timedelta(days=3)
 """As long as the history from which revisions are compared."""
 _REVERT_FACTS = (
     *FACT_BY_ACTION.values(),
     *MIGRATION_FACTS,
+    FIRST_LOG_LOST,
     SUSPECTED_CHANGE,
     REVERT_EFFECTS,
     "changedBy",

@@ -9,6 +9,8 @@ from incident_commander.api import kinds
 from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.plan import Step
 from incident_commander.evidence._graph.build import find_direct_callers
+from incident_commander.evidence._queues.bindings import Binding
+from incident_commander.evidence._queues.producers import select_producers
 from incident_commander.evidence._workloads.backends import list_backend_names
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
@@ -116,6 +118,14 @@ def find_clients(
     clients = (obj for obj in _active_workloads(objects) if reference(topology.top(obj)) in callers)
     grouped = _group(clients, dependency, topology) if callers else []
     return [replace(client, revisions=list_revisions(client.workload, objects)) for client in grouped]
+
+
+def find_producers(consumed: Sequence[Binding], objects: Objects) -> list[Dependant]:
+    """Return the workloads that may produce for one of the consumed queues."""
+    topology = Topology(objects)
+    tops = {reference(top): top for top in map(topology.top, _active_workloads(objects))}
+    grouped = _group(select_producers(consumed, tops.values(), objects), Dependency.CLIENT, topology)
+    return [replace(producer, revisions=list_revisions(producer.workload, objects)) for producer in grouped]
 
 
 def group_by_owner(members: Iterable[Object], dependency: Dependency, objects: Objects) -> list[Dependant]:

@@ -17,6 +17,9 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import ANNOTATION_OFFER, GROUP
 from incident_commander.errors import Forbidden, NotFound, NotRecorded
 from incident_commander.evidence._graph.declared import list_declared_names
+from incident_commander.evidence._job_runs import summarise_job_pods
+from incident_commander.evidence._queues.bindings import Origin
+from incident_commander.evidence._queues.producers import list_consumed, select_producers
 from incident_commander.evidence._service.profiles import read_profiles
 from incident_commander.evidence._workloads.ownership import list_claims
 from incident_commander.evidence._workloads.possible_calls import list_mentioned_hosts
@@ -24,17 +27,18 @@ from incident_commander.evidence._workloads.situation import Situation
 from incident_commander.evidence.collect.listing import format_selector
 from incident_commander.evidence.collect.narrowing import format_exclusion, select_skippable
 from incident_commander.evidence.collect.scope import VOTER_SCOPE
-from incident_commander.evidence.dependants import WORKLOAD_KINDS, Dependant, find_clients
+from incident_commander.evidence.dependants import WORKLOAD_KINDS, Dependant, find_clients, find_producers
 from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.mounts import Source, get_sources, pod_spec, read_by, skip_identical_replicas
 from incident_commander.evidence.kube.owners import MAX_OWNER_DEPTH, Objects, Owner, find_controller, selects
 from incident_commander.evidence.kube.pods import exposes_port
 from incident_commander.evidence.kube.revisions import list_revisions
+from incident_commander.evidence.kube.selectors import matches_selector
 from incident_commander.evidence.kube.topology import Topology
 from incident_commander.evidence.rescalings import may_be_manually_scaled
 from incident_commander.ports import ChangeHistory, Cluster, Immediate, Object, Version
-from incident_commander.ports._revision_records import read_revision_records
+from incident_commander.ports._job_runs import WorkloadRecords, read_workload_records
 
 REVISION_KINDS: dict[str, Kind] = {
     "Deployment": kinds.REPLICA_SET,
@@ -83,6 +87,7 @@ async def read_situation(
     with_custom: bool = False,
     with_job_templates: bool = False,
     for_restore: bool = False,
+    with_producers: bool = True,
 ) -> Situation:
     """Read the target and its related objects. ``changes`` is the change journal, if there is one.
 
@@ -131,6 +136,7 @@ async def read_situation(
     if defers_pods:
         related[kinds.POD.resource] = await cluster.list(kinds.POD, namespace, labels=format_exclusion(skipped))
     other_backends = await _read_other_backends(cluster, obj, related) if kind == kinds.DEPLOYMENT else []
+    unfiltered = dict(related)
     if history is not None:
         callers = await _read_callers(cluster, obj, related, skipped, with_config) if with_callers else []
         related[history.resource] = _select_owned(related[history.resource], [obj])
@@ -154,7 +160,9 @@ async def read_situation(
     secrets = await _read_secret_versions(changes, namespace, all_sources) if changes is not None else {}
     members = related[kinds.POD.resource] if target.kind == "StatefulSet" else []
     uid = fields.text(obj, "metadata", "uid")
-    records = await read_revision_records(changes, [uid]) if history is not None else {}
+    records = await read_workload_records(changes, uid, namespace or "") if history else WorkloadRecords({})
+    is_listed = history is not None and with_callers
+    unfiltered[kinds.CONFIG_MAP.resource] = config_maps
     is_scaler = with_callers and kind == kinds.HORIZONTAL_POD_AUTOSCALER
     scaled = build_target_ref(ancestors[0][1]) if is_scaler and ancestors else None
     return Situation(
@@ -163,7 +171,10 @@ async def read_situation(
         scale_target=await read_situation(cluster, scaled, changes, with_config=with_config, with_callers=False)
         if scaled
         else None,
-        revision_records=records.get(uid, {}),
+        revision_records=records.revisions,
+        job_history=records.jobs,
+        job_runs=summarise_job_pods(unfiltered[kinds.POD.resource]) if is_listed else (),
+        producers=await _read_producers(cluster, obj, unfiltered, with_config) if is_listed and with_producers else (),
         related=related,
         resize_offered=resize,
         versions=versions,
@@ -262,6 +273,31 @@ async def _read_callers(
     lists = await _run_requests(cluster, [cluster.list(kind, fields.namespace(workload)) for kind in missing])
     objects = {**listed, **{kind.resource: items for kind, items in zip(missing, lists, strict=True)}}
     return find_clients(services, objects, Dependency.CALLER, workloads={reference(workload)})
+
+
+async def _read_producers(cluster: Cluster, workload: Object, listed: Objects, with_config: bool) -> list[Dependant]:
+    """Return the producers of a worker. Controllers are listed only if a pod or a ServiceProfile shows one."""
+    if not (consumed := list_consumed(workload, listed)):
+        return []
+    replica_sets = [o for o in listed.get(kinds.REPLICA_SET.resource, ()) if fields.integer(o, "status", "replicas")]
+    distinct_pods = skip_identical_replicas(listed[kinds.POD.resource], _identify_pod_group)
+    sample = [*(kinds.REPLICA_SET.body(**o) for o in replica_sets), *(kinds.POD.body(**o) for o in distinct_pods)]
+    if with_config and any(binding.origin is not Origin.METRICS for binding in consumed):
+        config_maps = [*listed[kinds.CONFIG_MAP.resource], *await _read_caller_config(cluster, workload, sample)]
+        listed = {**listed, kinds.CONFIG_MAP.resource: config_maps}
+    is_declared = any(fields.items(o, "spec", "queues") for o in listed.get(kinds.SERVICE_PROFILE.resource, ()))
+    others = (
+        o for o in sample if not matches_selector(_get_pod_labels(o), fields.mapping(workload, "spec", "selector"))
+    )
+    if not is_declared and not select_producers(consumed, others, listed):
+        return []
+    missing = [kind for kind in WORKLOAD_KINDS if kind.resource not in listed]
+    lists = await _run_requests(cluster, [cluster.list(kind, fields.namespace(workload)) for kind in missing])
+    return find_producers(consumed, {**listed, **{k.resource: items for k, items in zip(missing, lists, strict=True)}})
+
+
+def _get_pod_labels(obj: Object) -> dict[str, str]:
+    return fields.strings(obj, "spec", "template", "metadata", "labels") or fields.strings(obj, "metadata", "labels")
 
 
 def _is_declared_callee(workload: Object, listed: Objects) -> bool:

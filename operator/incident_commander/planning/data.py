@@ -15,7 +15,7 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube.revisions import ends_with_restart, list_revisions
 from incident_commander.evidence.trim import iter_annotations
-from incident_commander.planning._approval.revisions import judge_downgrade
+from incident_commander.planning._approval.revisions import find_rollback_ban, judge_downgrade
 from incident_commander.planning._approval.writes import list_writes
 from incident_commander.planning.blast_radius import StepImpact, compute_impact
 from incident_commander.planning.policy import get_bounds
@@ -30,8 +30,10 @@ def require_data_kept(
     plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation], policy: RemediationPolicy | None
 ) -> None:
     """Raise ``Refusal`` (``DataMigrated``, ``RestartUnwanted``, ``LocalData``) if the plan endangers data."""
+    is_approvable = policy is not None and policy.spec.safe_fixes.enabled
     for write in list_writes(plan, situations) if "migrated" in hypothesis.facts else ():
-        if (downgrade := judge_downgrade(write, hypothesis.facts)) and downgrade.is_certain:
+        downgrade = judge_downgrade(write, hypothesis.facts)
+        if downgrade and downgrade.is_certain and (not is_approvable or find_rollback_ban(write)):
             raise Refusal("DataMigrated", downgrade.reason)
     workload = situations.get(str(plan.object))
     if "migrated" in hypothesis.facts and not plan.only_asks and _repeats_failed_release(hypothesis, workload):

@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import random
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta
 from functools import partial
@@ -22,7 +22,7 @@ from incident_commander.adapters.kubernetes.following import WatchEventType
 from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
 from incident_commander.api._change_query import CHANGE_QUERY
 from incident_commander.api.incident import Phase
-from incident_commander.api.kinds import INCIDENT, SECRET, Kind
+from incident_commander.api.kinds import INCIDENT, JOB, SECRET, Kind
 from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.api.role import Role
 from incident_commander.errors import ClusterError, Forbidden, NotFound, Throttled, Unavailable
@@ -120,13 +120,14 @@ class Journaling:
         self._revisions = RevisionRecorder(self._cluster, self._store, self._metrics)
         await self._store.alive(self._clock.now())
         self._update_metrics(0)
-        kinds: list[Kind | str] = [*WATCHED, INCIDENT, CHANGE_QUERY, *self._resources]
+        kinds: list[Kind | str] = [*WATCHED, JOB, INCIDENT, CHANGE_QUERY, *self._resources]
         loops = (*map(self._watch_with_retry, kinds), self._record_revisions(), self._respond_to_queries())
         tasks = [asyncio.create_task(loop) for loop in loops]
         try:
             await self._write_batches(stop)
             if stop.is_set():
                 await self._flush_changes(self._clock.now())
+                self._revisions.jobs.interrupt()
                 await self._revisions.save()
         finally:
             for task in tasks:
@@ -165,6 +166,7 @@ class Journaling:
         """Run the recorder separately, so that a slow list of pods does not delay the journal's writes."""
         while True:
             await asyncio.sleep(SYNC_INTERVAL.total_seconds())
+            self._revisions.jobs.confirm(self._clock.now())
             try:
                 await self._revisions.sync(self._clock.now())
             except ClusterError as error:
@@ -208,8 +210,13 @@ class Journaling:
             started = self._clock.now()
             try:
                 kind = resource if isinstance(resource, Kind) else await self._cluster.kind_of(resource)
-                special = {INCIDENT: self._watch_escalations, CHANGE_QUERY: self._watch_queries}
-                await (special[kind]() if kind in special else self._watch_kind(kind, resource))
+                special: dict[Kind | str, Callable[[], Awaitable[None]]] = {
+                    INCIDENT: self._watch_escalations,
+                    CHANGE_QUERY: self._watch_queries,
+                    JOB: self._watch_jobs,
+                }
+                # ``changes.resources`` may also journal the versions of Jobs.
+                await (special[kind]() if resource in special else self._watch_kind(kind, resource))
             except Exception as error:  # noqa: BLE001 an unexpected error must affect only this kind
                 failures = 1 if self._clock.now() - started >= _MIN_STABLE_WATCH else failures + 1
                 backoff = self._report_watch_error(resource, error, is_first=failures == 1)
@@ -218,7 +225,9 @@ class Journaling:
     def _report_watch_error(self, resource: Kind | str, error: Exception, *, is_first: bool) -> Backoff:
         """Log a failed watch, warn the journal's readers if that leaves changes unrecorded, and return the backoff."""
         name = _get_resource(resource)
-        if isinstance(resource, Kind) and (name in self._readable or not isinstance(error, NotFound | Forbidden)):
+        if resource == JOB:
+            self._revisions.jobs.interrupt()
+        elif isinstance(resource, Kind) and (name in self._readable or not isinstance(error, NotFound | Forbidden)):
             self._revisions.interrupt(resource)
         if isinstance(error, NotFound):
             self._store.unwatched.pop(name, None)
@@ -253,6 +262,18 @@ class Journaling:
             except ClusterError as error:
                 if not selector or error.status != HTTPStatus.BAD_REQUEST:
                     raise
+
+    async def _watch_jobs(self) -> None:
+        """Pass Jobs to the recorder. A resumed watch misses nothing, but one that lists again may have."""
+        jobs, listed = self._revisions.jobs, set[tuple[str | None, str]]()
+        async for event_type, objects in self._cluster.follow(JOB, on_connection=jobs.set_connected):
+            for job in objects:
+                jobs.record(JOB.body(**job), self._clock.now(), is_deleted=event_type is WatchEventType.DELETED)
+            if event_type is WatchEventType.LISTED:
+                listed.update(key_of_object(JOB, job)[1:] for job in objects)
+            elif event_type is WatchEventType.ALL_LISTED:
+                jobs.record_listing(listed, self._clock.now())
+                listed = set()
 
     async def _watch_queries(self) -> None:
         async for event_type, queries in self._cluster.follow(CHANGE_QUERY, metadata_only=True):

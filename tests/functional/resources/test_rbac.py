@@ -161,7 +161,7 @@ class TestReading:
     ) -> None:
         client = installed_cluster.service_account(who)
         watched = {r for r in RESOURCES if client.may("watch", r, None)}
-        remembered = {kind.resource for kind in WATCHED} | {QUERIES} if who in JOURNALS else set()
+        remembered = {kind.resource for kind in WATCHED} | {QUERIES, "jobs.batch"} if who in JOURNALS else set()
         assert watched == remembered | (set() if who == "gateway" else {INCIDENTS})
 
     @pytest.mark.parametrize("who", OURS)

@@ -256,10 +256,10 @@ def test_storage_retains_the_latest_releases_of_existing_workloads(monkeypatch):
     Service(app.world, "shop", "other", lambda _: Behaviour(), ("1",), 1).deploy()
     app.wait(150)
     app.release("2")
-    assert list(app.read_stored()) == [app.workload["metadata"]["uid"]]
+    assert app.read_stored().keys() == {"jobs", app.workload["metadata"]["uid"]}
     app.world.api.delete(app.kind, "shop", "app")
     app.wait(10)
-    assert not app.read_stored()
+    assert app.read_stored().keys() == {"jobs"}
 
 
 def identify(version):

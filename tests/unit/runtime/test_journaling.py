@@ -12,7 +12,7 @@ from prometheus_client import CollectorRegistry
 
 from incident_commander.adapters.kubernetes.following import WatchEvent, WatchEventType
 from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
-from incident_commander.api.kinds import CONFIG_MAP, HTTP_ROUTE
+from incident_commander.api.kinds import CONFIG_MAP, HTTP_ROUTE, JOB
 from incident_commander.api.role import Role
 from incident_commander.errors import Forbidden, Throttled, Unavailable
 from incident_commander.history.changes.memory import Memory
@@ -184,3 +184,26 @@ async def test_all_packing_uses_one_thread():
     threads = set(await asyncio.gather(*(_run_in_packing_thread(threading.get_ident) for _ in range(20))))
     assert len(threads) == 1
     assert threads.isdisjoint({threading.get_ident(), await asyncio.to_thread(threading.get_ident)})
+
+
+@in_virtual_time
+async def test_jobs_count_as_watched_only_since_their_last_list():
+    server = Server()
+
+    async def read_jobs():
+        return (await Memory(server, server.now, HERE).read_workload("uid", "shop")).jobs
+
+    async with server.run_agent():
+        hook = {"metadata": {"namespace": "shop", "name": "hook", "creationTimestamp": NOON.isoformat()}}
+        server.events[JOB].put_nowait(hook)
+        await asyncio.sleep(1200)
+        assert (await read_jobs()).complete_since == NOON
+        server.refuse(JOB)
+        await asyncio.sleep(10)
+        assert (await read_jobs()).complete_since is None
+        server.refused.clear()
+        await asyncio.sleep(60)
+        jobs = await read_jobs()
+        assert jobs.complete_since > NOON + timedelta(seconds=1200)
+        assert [run.name for run in jobs.runs] == ["hook"]
+    assert (await read_jobs()).complete_since is None

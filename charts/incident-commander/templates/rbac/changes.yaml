@@ -28,9 +28,9 @@ rules:
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [list, watch]
-  # Batch workloads.
+  # Batch workloads. Helm and Argo CD delete a hook's Job, which may have migrated data.
   - apiGroups: [batch]
-    resources: [cronjobs]
+    resources: [cronjobs, jobs]
     verbs: [list, watch]
   # Gateway API routing.
   - apiGroups: [gateway.networking.k8s.io]

@@ -18,6 +18,7 @@ from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.image_tags import split_image
 from incident_commander.planning.replacement.order import list_active_pods
 from incident_commander.ports import Object
+from incident_commander.ports._job_runs import JobHistory
 
 Staged = tuple[Situation, dict[str, str]]
 """The objects during an outage, and the facts of its diagnosis."""
@@ -69,7 +70,8 @@ def _stage_bad_release(situation: Situation, now: datetime) -> Staged | None:
     earlier = () if is_pruned else situation.related[history]
     related = {**situation.related, history: [release, *earlier], kinds.POD.resource: retained + failing}
     facts = {"recentRollout": "true", "servedRevision": str(revisions[0].number)}
-    return replace(situation, target=target, related=related), facts
+    without_hooks = JobHistory(complete_since=now - timedelta(days=1))
+    return replace(situation, target=target, related=related, job_history=without_hooks, job_runs=()), facts
 
 
 def _stage_oom_kill(situation: Situation, now: datetime) -> Staged | None:

@@ -47,7 +47,7 @@ async def read_service(
     are counted. Raises ``ClusterError`` or ``MetricsUnavailable``.
     """
     try:
-        own = await read_situation(cluster, workload, with_callers=with_callers)
+        own = await read_situation(cluster, workload, with_callers=with_callers, with_producers=False)
     except NotFound:
         return None
     objects = await read_objects(cluster, workload.namespace or "") if metrics else []

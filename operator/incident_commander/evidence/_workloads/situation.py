@@ -11,6 +11,7 @@ from incident_commander.evidence._workloads.revisions import RevisionHistory
 from incident_commander.evidence.dependants import Dependant
 from incident_commander.evidence.kube.revisions import Revision
 from incident_commander.ports import Object, Version
+from incident_commander.ports._job_runs import JobHistory, JobRun
 from incident_commander.ports._revision_records import RevisionRecords
 
 
@@ -53,6 +54,12 @@ class Situation:
     """Callers in other namespaces, which agents read for an automatic revert. No message may name them."""
     scale_target: Situation | None = field(default=None, repr=False)
     """The workload that the target scales, if the target is an HPA."""
+    job_history: JobHistory = field(default=JobHistory(), repr=False)
+    """The Jobs that the change journals recorded in a workload's namespace."""
+    job_runs: Sequence[JobRun] = field(default=(), repr=False)
+    """The Jobs whose pods are still in a workload's namespace. Read with its callers."""
+    producers: Sequence[Dependant] = field(default=(), repr=False)
+    """The workloads that may produce for a queue that the target consumes. Read with its callers."""
 
     @cached_property
     def revision_history(self) -> RevisionHistory:

@@ -32,6 +32,7 @@ from incident_commander.evidence._workloads.rollouts import (
 from incident_commander.evidence.collect.listing import format_selector
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.authors import last_edit
+from incident_commander.history.changes._job_log import JobLog
 from incident_commander.history.changes._revision_log import RevisionLog, parse_log
 from incident_commander.history.changes.journal import MAX_OBJECTS
 from incident_commander.history.changes.store import Store
@@ -84,7 +85,7 @@ class _EndedRun:
 
 
 class RevisionRecorder:
-    """One journal's observations of revisions. Only ``sync`` and ``save`` perform I/O."""
+    """One journal's observations of revisions and Jobs. Only ``sync`` and ``save`` perform I/O."""
 
     def __init__(self, cluster: ObjectStore, store: Store, metrics: Metrics | None = None) -> None:
         """Resume from a loaded store."""
@@ -95,11 +96,12 @@ class RevisionRecorder:
         self._logs = {uid: log for uid, text in store.revisions.items() if (log := parse_log(text))}
         self._pending: dict[str, _PendingCheck] = {}
         self._changed: set[str] = set()
+        self.jobs = JobLog(store.revisions)
 
     @property
     def is_idle(self) -> bool:
         """Whether ``sync`` has nothing to do until the next event."""
-        return not (self._pending or self._ended or self._changed)
+        return not (self._pending or self._ended or self._changed or self.jobs.is_changed)
 
     def record_object(self, kind: kinds.Kind, obj: Object, now: datetime) -> None:
         """Handle a listed or changed workload or Incident. Other kinds are ignored."""
@@ -176,7 +178,8 @@ class RevisionRecorder:
         """Retain the finding for which an Incident was escalated, because the migration's log does not last."""
         status, created = fields.mapping(incident, "status"), fields.created(incident)
         refusals = {fields.text(plan, "reason") for plan in fields.items(status, "rejectedPlans")}
-        if status.get("phase") != Phase.ESCALATED or "DataMigrated" not in refusals or created is None:
+        is_withheld = "DataMigrated" in refusals or fields.text(status, "plan", "approvalReason")
+        if status.get("phase") != Phase.ESCALATED or not is_withheld or created is None:
             return
         started = fields.moment(status, "startedAt") or created
         for hypothesis in fields.items(status, "hypotheses"):
@@ -209,14 +212,16 @@ class RevisionRecorder:
 
     async def save(self) -> None:
         """Store the changed records. Raises ``ClusterError``."""
-        if not self._changed:
+        if not self._changed and not self.jobs.is_changed:
             return
+        has_new_jobs, self.jobs.is_changed = self.jobs.is_changed, False
         changed, self._changed = self._changed, set()
         texts = {uid: text for uid, text in self._store.revisions.items() if uid in self._logs}
         texts |= {uid: self._logs[uid].serialise() for uid in changed & self._logs.keys()}
         try:
-            await self._store.write_revisions(_select_newest(texts))
+            await self._store.write_revisions(_select_newest(texts) | self.jobs.serialise())
         except ClusterError:
+            self.jobs.is_changed |= has_new_jobs
             self._changed |= changed
             raise
 

@@ -21,6 +21,7 @@ from incident_commander.history.changes._agreement import (
     get_signature,
     iter_common_versions,
 )
+from incident_commander.history.changes._job_log import merge_jobs, parse_jobs
 from incident_commander.history.changes._pack_reader import PackReader
 from incident_commander.history.changes._revision_log import find_common_records
 from incident_commander.history.changes.journal import Key, Known
@@ -28,6 +29,7 @@ from incident_commander.history.changes.packing import Entry, Named
 from incident_commander.history.changes.store import Part, get_key, get_unwatched, read_parts
 from incident_commander.history.changes.watched import WRITERS, store_names
 from incident_commander.ports import Cluster, Version
+from incident_commander.ports._job_runs import WorkloadRecords
 from incident_commander.ports._revision_records import RevisionRecords
 from incident_commander.ports.change_history import Unavailable
 from incident_commander.ports.freshness import may_reuse, stamp_new_reads
@@ -117,6 +119,12 @@ class Memory:
         """Return the observations of the workloads' revisions on which both journals agree."""
         first, second = [await self._read_revision_logs(writer) for writer in WRITERS]
         return {uid: find_common_records(first[uid], second[uid]) for uid in uids if uid in first and uid in second}
+
+    async def read_workload(self, uid: str, namespace: str) -> WorkloadRecords:
+        """Return a workload's revision records and the Jobs of its namespace."""
+        first, second = [await self._read_revision_logs(writer) for writer in WRITERS]
+        revisions = find_common_records(first[uid], second[uid]) if uid in first and uid in second else {}
+        return WorkloadRecords(revisions, merge_jobs([parse_jobs(s, namespace, self._now()) for s in (first, second)]))
 
     async def _read_revision_logs(self, writer: Role) -> Mapping[str, str]:
         """Read a writer's first ConfigMap, unless the whole journal is cached."""

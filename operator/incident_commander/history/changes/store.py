@@ -61,7 +61,7 @@ class Part:
     until: datetime | None = None
     complete_since: datetime | None = None
     revisions: dict[str, str] = field(default_factory=dict)
-    """Serialised revision records by workload UID. Only the first ConfigMap has them."""
+    """Serialised revision records by workload UID, and the record of Jobs. Only the first ConfigMap has them."""
     unwatched: dict[str, datetime] = field(default_factory=dict)
     """Since when each resource had not been watched at the time of the last write."""
     stored_version: tuple[str, str] | None = field(default=None, kw_only=True, compare=False)

@@ -1,4 +1,4 @@
-"""Find a caller that may depend on the change that a step takes back. Pure."""
+"""Find a caller or producer that may depend on the change that a step takes back. Pure."""
 
 from __future__ import annotations
 
@@ -22,18 +22,33 @@ _SAME_APPLY = timedelta(seconds=10)
 
 
 def explain_newer_caller(write: Write) -> str | None:
-    """Name a caller that was released since the change, unless the plan rolls that caller back too."""
-    if not _may_remove_behaviour(write):
-        return None
+    """Name a caller or producer that was released since the change, unless the plan rolls it back too."""
+    callers = (*_list_callers(write), *write.situation.remote_callers) if _may_remove_behaviour(write) else ()
+    if caller := _find_newer(write, callers):
+        is_local = fields.namespace(caller) == write.step.target.namespace
+        return describe_newer_caller(reference(caller) if is_local else "in another namespace")
+    if producer := _find_newer(write, write.situation.producers if _may_replace_consumer(write) else ()):
+        return f"the producer {reference(producer)} was released since the change, and its messages may need it"
+    return None
+
+
+def _may_replace_consumer(write: Write) -> bool:
+    """Return True if the step changes the code that consumes. Unlike requests, messages wait while no pod is ready."""
+    if not write.situation.producers or write.source is None or not write.step.changes_pod_template:
+        return False
+    history = write.situation.revision_history
+    return _may_remove_behaviour(write) or len(history.release_pods) == len(history.pods)
+
+
+def _find_newer(write: Write, dependants: Sequence[Dependant]) -> Object | None:
     restored = {str(s.target) for s in write.plan.steps if find_source(s) and s.changes_pod_template}
-    for caller in (*_list_callers(write), *write.situation.remote_callers):
+    for caller in dependants:
         name, released_at = reference(caller.workload), _date_release(caller)
         if released_at is None or name in (*restored, str(write.step.target)):
             continue
         changed_at = min(state.since or write.now - MAX_EDIT_AGE for state in write.states[1:] or write.states)
         if released_at >= changed_at - _SAME_APPLY:
-            is_local = fields.namespace(caller.workload) == write.step.target.namespace
-            return describe_newer_caller(name if is_local else "in another namespace")
+            return caller.workload
     return None
 
 

@@ -3,19 +3,27 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 
 from incident_commander.actions._patch.effects import only_resizes
 from incident_commander.actions.action import Situation
+from incident_commander.api.names import ANNOTATION_ROLLBACK_SAFE
 from incident_commander.api.plan import Plan
+from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.statement import Hypothesis
+from incident_commander.evidence._job_runs import list_images
 from incident_commander.evidence._workloads.revisions_order import identify_template, is_rollback
 from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.kube import pods
+from incident_commander.evidence.kube.image_tags import has_floating_tag
 from incident_commander.evidence.kube.revisions import Revision, list_skipped_upgrades, list_upgraded_containers
+from incident_commander.evidence.logs.lexicon import get_phrases
+from incident_commander.evidence.trim import iter_annotations
 from incident_commander.planning._approval.proof import has_measured_harm
 from incident_commander.planning._approval.writes import Source, Write, list_writes, read_template
 from incident_commander.planning.replacement.downgrades import (
     MIGRATION_FACTS,
+    Direction,
     Downgrade,
     Transition,
     as_revision,
@@ -23,6 +31,8 @@ from incident_commander.planning.replacement.downgrades import (
     find_lost_log,
     omit_lost_log,
 )
+
+_ROLLBACK_BAN = get_phrases("NoWayBack")
 
 
 def explain_unfit_revision(write: Write) -> str | None:
@@ -51,19 +61,24 @@ def explain_crossed_upgrade(write: Write, facts: Mapping[str, str] | None = None
     return downgrade.reason if downgrade else None
 
 
-def explain_reported_migration(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
+def explain_reported_migration(
+    plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation], policy: RemediationPolicy | None = None
+) -> str | None:
     """Describe a migration that the diagnosis reports or suspects, if a step of the plan may go back behind it."""
     facts = omit_lost_log(hypothesis.facts)
     if facts.keys().isdisjoint(MIGRATION_FACTS):
         return None
-    return next(filter(None, (explain_crossed_upgrade(write, facts) for write in list_writes(plan, situations))), None)
+    writes = (replace(write, policy=policy) for write in list_writes(plan, situations))
+    return next(filter(None, (explain_crossed_upgrade(write, facts) for write in writes)), None)
 
 
-def explain_lost_first_log(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
+def explain_lost_first_log(
+    plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation], policy: RemediationPolicy | None = None
+) -> str | None:
     """Describe the unavailable log of a new image's first start, if a step of the plan replaces that image."""
     if not (doubt := find_lost_log(hypothesis.facts)):
         return None
-    writes = (write for write in list_writes(plan, situations) if list_replaced_images(write))
+    writes = (replace(write, policy=policy) for write in list_writes(plan, situations) if list_replaced_images(write))
     return next(filter(None, (explain_crossed_upgrade(write, {"migrationUnknown": doubt}) for write in writes)), None)
 
 
@@ -76,10 +91,47 @@ def list_replaced_images(write: Write) -> set[str]:
 
 def judge_downgrade(write: Write, facts: Mapping[str, str] | None = None) -> Downgrade | None:
     """Judge the step's change of a pod template, if it makes one. Other resources run the same code and settings."""
+    transition = _build_transition(write)
+    return find_downgrade(transition, facts) if transition and not _is_declared_safe(write) else None
+
+
+def goes_back_unvouched(write: Write) -> bool:
+    """Return True if the step may return to an older image, and the owner has not declared that safe."""
+    if not list_replaced_images(write) or (transition := _build_transition(write)) is None:
+        return False
+    return transition.direction is not Direction.ONWARD and not _is_declared_safe(write)
+
+
+def find_rollback_ban(write: Write) -> str | None:
+    """Return an annotation of the workload, or of a revision that the step skips, that forbids a rollback."""
+    skipped = (
+        list_skipped_upgrades(write.situation.revision_history.revisions, write.revision) if write.revision else ()
+    )
+    for source in (write.situation.target, *(revision.source for revision in skipped)):
+        for _, key, note in iter_annotations(source):
+            if _ROLLBACK_BAN.search(note):
+                return key
+    return None
+
+
+def _is_declared_safe(write: Write) -> bool:
+    """Return True if the owner's annotation names every image that the step leaves behind, and the policy allows it."""
+    if write.policy is None or not write.policy.spec.safe_fixes.enabled or not list_replaced_images(write):
+        return False
+    notes = (note for _, key, note in iter_annotations(write.situation.target) if key == ANNOTATION_ROLLBACK_SAFE)
+    declared = {image for note in notes for image in note.replace(",", " ").split()}
+    versioned = {image for image in declared if not has_floating_tag({"image": image})}
+    if not versioned or find_rollback_ban(write):
+        return False
+    crossed = (write.situation.target, *(state.content for state in write.states[1:]))
+    return {image for obj in crossed for image in list_images(obj)} - list_images(write.after or {}) <= versioned
+
+
+def _build_transition(write: Write) -> Transition | None:
     step, is_recorded = write.step, _restores_recorded_template(write)
     if not (step.changes_pod_template or is_recorded) or only_resizes(step):
         return None
-    transition = Transition(
+    return Transition(
         step.target,
         write.situation.revision_history,
         read_template(write.before),
@@ -88,7 +140,6 @@ def judge_downgrade(write: Write, facts: Mapping[str, str] | None = None) -> Dow
         restored=write.revision,
         recorded_upgrades=_list_recorded_upgrades(write) if is_recorded else None,
     )
-    return find_downgrade(transition, facts)
 
 
 def explain_unproven_revision(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:

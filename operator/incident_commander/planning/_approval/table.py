@@ -17,7 +17,9 @@ from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.planning._approval import callers, harmful_changes, intent, onset, permissions, proof, revisions
 from incident_commander.planning._approval.proposers import explain_reduced_capacity, explain_untrusted_proposer
+from incident_commander.planning._approval.release_jobs import explain_release_job, explain_unwatched_jobs
 from incident_commander.planning._approval.replacement import list_shortfalls
+from incident_commander.planning._approval.secret_edits import explain_unrestored_secret
 from incident_commander.planning._approval.writes import Write, list_writes
 from incident_commander.planning._custom_fixes import explain_custom_fix
 from incident_commander.planning.blast_radius import explain_pending_config
@@ -128,7 +130,7 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
     ),
     WriteRule(
         "NewerCaller",
-        "A workload that is configured to call the target was released since the reverted change.",
+        "A configured caller of the target, or a producer for its queue, was released since the reverted change.",
         callers.explain_newer_caller,
     ),
     PlanRule(
@@ -139,12 +141,12 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
     PlanRule(
         "PossibleMigration",
         "The logs cannot rule out that the reverted release migrated data, or an unknown image follows a migration.",
-        lambda d: revisions.explain_reported_migration(d.plan, d.hypothesis, d.situations),
+        lambda d: revisions.explain_reported_migration(d.plan, d.hypothesis, d.situations, d.policy),
     ),
     PlanRule(
         "LostFirstLog",
         "Nothing suggests a migration, but the log of the new image's first start is unavailable.",
-        lambda d: revisions.explain_lost_first_log(d.plan, d.hypothesis, d.situations),
+        lambda d: revisions.explain_lost_first_log(d.plan, d.hypothesis, d.situations, d.policy),
         (_NO_SAFE_FIXES,),
     ),
     WriteRule(
@@ -152,6 +154,23 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         "The step goes back behind a recorded migration, a newer image that could write to a persistent volume, "
         "or a release whose logs are gone.",
         revisions.explain_crossed_upgrade,
+    ),
+    WriteRule(
+        "ReleaseJob",
+        "A Job, hook or init container that could change data ran with the replaced image, or since.",
+        explain_release_job,
+    ),
+    WriteRule(
+        "UnwatchedJobs",
+        "The change journals were not watching Jobs during the release, so a deleted hook may be unknown.",
+        explain_unwatched_jobs,
+        (_NO_SAFE_FIXES,),
+    ),
+    WriteRule(
+        "UnrestoredSecret",
+        "The reverted change may also have changed a Secret that the pods read.",
+        explain_unrestored_secret,
+        (_NO_SAFE_FIXES,),
     ),
     WriteRule(
         "LocalData",

@@ -103,7 +103,7 @@ class Transition:
 
 
 class Downgrade(NamedTuple):
-    """Why a transition endangers data. Only a user may make it, and a plan that ``is_certain`` is refused."""
+    """Why a transition endangers data. Only a user may make it, and ``is_certain`` marks an observed migration."""
 
     reason: str
     is_certain: bool = False

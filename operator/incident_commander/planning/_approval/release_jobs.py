@@ -1,0 +1,92 @@
+"""Find the Jobs, hooks and init containers that may have changed data under an image that a step takes back. Pure."""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta
+
+from incident_commander.actions.edits import MAX_EDIT_AGE
+from incident_commander.evidence._job_runs import list_images, may_concern
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.image_tags import split_image
+from incident_commander.evidence.migrators import runs_migration_tool
+from incident_commander.planning._approval.revisions import goes_back_unvouched, list_replaced_images
+from incident_commander.planning._approval.writes import Write, read_template
+from incident_commander.ports import Object
+from incident_commander.ports._job_runs import JobRun
+
+_MAX_LEAD_TIME = timedelta(minutes=30)
+"""How long before a release a Job may have prepared it."""
+_HOOK_LEAD_TIME = timedelta(minutes=5)
+"""Helm's default timeout. A deleted hook existed at most this long before its release."""
+
+
+def explain_release_job(write: Write) -> str | None:
+    """Name a Job, hook or init container that ran with the replaced image or since, and that could change data."""
+    if not goes_back_unvouched(write):
+        return None
+    situation = write.situation
+    runs = (*situation.job_history.runs, *situation.job_runs)
+    if run := next((r for r in runs if _ran_with_release(r, write) and may_concern(r, situation.target)), None):
+        subject = f"the {run.hook} hook {run.name}" if run.hook else f"Job {run.name}"
+        when = "after" if run.started_at > _date_release(write) and not run.hook else "with"
+        return f"{subject} ran {when} the release, and may have changed data that the previous version cannot read"
+    if name := _find_init_container(write):
+        return f"init container {name} ran with the release, and may have changed data that the previous version needs"
+    return None
+
+
+def explain_unwatched_jobs(write: Write) -> str | None:
+    """Return why a deleted hook or Job of the replaced image may have gone unrecorded."""
+    if not goes_back_unvouched(write):
+        return None
+    since, earliest = write.situation.job_history.complete_since, _date_release(write) - _HOOK_LEAD_TIME
+    if since is not None and since <= max(earliest, write.states[0].since or earliest):
+        return None
+    gap = f"have watched Jobs only since {since:%H:%M} UTC" if since else "are not watching Jobs"
+    return f"a deleted hook of the release may have changed data: the change journals {gap}"
+
+
+def _date_release(write: Write) -> datetime:
+    """Return when the first image that the step takes back was rolled out."""
+    restored = list_images(write.after or {})
+    upgraded = [state.since for state in write.states[1:] if list_images(state.content) - restored]
+    times = upgraded or [write.situation.revision_history.released_at]
+    return min(at or write.now - MAX_EDIT_AGE for at in times)
+
+
+def _ran_with_release(run: JobRun, write: Write) -> bool:
+    """Return False for a Job that ended long before the release, or that belongs to the restored one."""
+    released_at, restored_at = _date_release(write), write.states[0].since
+    if run.started_at >= released_at:
+        return True
+    # A release waits for its hooks. For a Job that it overtook, only the start can tie the two together.
+    until = run.ended_at if run.ended_at and run.ended_at <= released_at else run.started_at
+    new_tags = {split_image(image)[1] for image in list_images(write.before or {}) - list_images(write.after or {})}
+    if any(split_image(image)[1] in new_tags - {"", "latest"} for image in run.images):
+        return restored_at is None or until >= restored_at
+    is_nearer = restored_at is None or released_at - until <= run.started_at - restored_at
+    return is_nearer and released_at - until <= _MAX_LEAD_TIME
+
+
+def _find_init_container(write: Write) -> str:
+    """Return an init container that has run with new code or as a migration tool, and that can reach data."""
+    spec, history = fields.mapping(read_template(write.before), "spec"), write.situation.revision_history
+    replaced = list_replaced_images(write)
+    for container in fields.items(spec, "initContainers"):
+        name, is_sidecar = fields.text(container, "name"), container.get("restartPolicy") == "Always"
+        is_suspect = runs_migration_tool(container) or (name in replaced and _can_reach_data(container, spec))
+        has_started = history.has_started(name)
+        if is_suspect and not is_sidecar and (not history.is_unused if has_started is None else has_started):
+            return name
+    return ""
+
+
+def _can_reach_data(container: Object, spec: Object) -> bool:
+    """Return True if the container has settings or a lasting volume, or is the application itself."""
+    scratch = {volume.get("name") for volume in fields.items(spec, "volumes") if "emptyDir" in volume}
+    applications = {split_image(fields.text(other, "image"))[0] for other in fields.items(spec, "containers")}
+    return (
+        bool(container.get("env") or container.get("envFrom"))
+        or any(mount.get("name") not in scratch for mount in fields.items(container, "volumeMounts"))
+        or split_image(fields.text(container, "image"))[0] in applications
+    )
