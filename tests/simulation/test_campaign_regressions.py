@@ -43,6 +43,10 @@ def test_a_release_during_a_vote_neither_uses_up_the_rounds_nor_counts_as_a_reco
     assert ("QuorumRejected" in trace, "FailureChanged" in trace, "SelfHealed" in trace) == (True, True, False), trace
 
 
+def test_deleting_a_blocking_pod_does_not_roll_an_untested_release_onto_the_last_serving_pod():
+    assert not run_trial(generate_trial(950170, Inputs()), Inputs(noise=True)).violations
+
+
 def test_a_proposed_fix_is_undone_for_harm_that_only_a_callers_alert_shows():
     trace = run_without_violations(generate_trial(9600196, Inputs(proposers=True)))
     assert "at a caller, the error ratio is 80%" in trace

@@ -24,7 +24,7 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import find_owner
 from incident_commander.evidence.kube.pod_history import has_crashed_recently, is_flapping
-from incident_commander.evidence.kube.revisions import Revision, pods_of_revision
+from incident_commander.evidence.kube.revisions import Revision, is_in_newest_revision, pods_of_revision
 from incident_commander.ports import Object
 
 TAKES_ONE_POD = frozenset({ActionName.DELETE_POD, ActionName.EVICT_POD, ActionName.ISOLATE_POD})
@@ -68,7 +68,7 @@ def predict_disruption(plan: Plan, step: Step, situation: Situation, now: dateti
     situation = _apply_strategy(step, situation)
     target, active = situation.target, list_active_pods(situation)
     if step.action in TAKES_ONE_POD:
-        return _predict_pod_removal(situation)
+        return _predict_pod_removal(plan, situation)
     if step.target.kind in ("Pod", "Job") or not removes_pods(step, target):
         return None
     if fields.value(target, "status", "observedGeneration") is None:
@@ -209,12 +209,35 @@ def _get_ordinal(pod: Object) -> int:
     return int(suffix) if suffix.isdecimal() else 0
 
 
-def _predict_pod_removal(situation: Situation) -> Disruption | Unknown:
-    """Count the controller's ready pods before and after the target pod is removed."""
+def _list_resumed_replacements(plan: Plan, situation: Situation) -> list[Object]:
+    """Return the ready pods that a StatefulSet updates once the target pod no longer blocks its rollout.
+
+    If the plan also writes to the StatefulSet, that step accounts for the rollout.
+    """
+    pod, owner = situation.target, find_owner(situation.target, situation.related)
+    if owner is None or fields.text(owner, "kind") != "StatefulSet" or pods.is_ready(pod):
+        return []
+    is_written = any(str(step.target) == reference(owner) and step.verb is not Verb.NONE for step in plan.steps)
+    is_rolling = fields.text(owner, "spec", "updateStrategy", "type") != "OnDelete"
+    if is_written or not is_rolling or not fields.text(owner, "status", "updateRevision"):
+        return []
+    lowest = fields.integer(owner, "spec", "ordinals", "start") or 0
+    lowest += fields.integer(owner, "spec", "updateStrategy", "rollingUpdate", "partition") or 0
+    members = (member for member in list_active_pods(situation) if _get_ordinal(member) >= lowest)
+    outdated = [member for member in members if not is_in_newest_revision(member, owner, ())]
+    return [] if is_in_newest_revision(pod, owner, ()) else list(filter(pods.is_ready, outdated))
+
+
+def _predict_pod_removal(plan: Plan, situation: Situation) -> Disruption | Unknown:
+    """Count the controller's ready pods before and after the target pod is removed, and in the rollout that resumes."""
     pod, active = situation.target, list_active_pods(situation)
     if kinds.POD.resource not in situation.related:
         return Unknown(f"the other pods of the controller of {reference(pod)} could not be read")
     ready = {fields.name(sibling) for sibling in active if pods.is_ready(sibling)}
     owner = find_owner(pod, situation.related)
     desired = desired_pods(owner) if owner is not None else len(active)
-    return Disruption(len(ready), max(desired, 1), len(ready - {fields.name(pod)}))
+    remaining, after_stop = len(ready - {fields.name(pod)}), None
+    if owner is not None and _list_resumed_replacements(plan, situation):
+        after_stop = max(0, desired - rollouts.max_unavailable(owner))
+        remaining = min(remaining, after_stop)
+    return Disruption(len(ready), max(desired, 1), remaining, after_stop=after_stop)
