@@ -48,7 +48,7 @@ def record_seed(seed: int) -> Record:
     return {
         "trial": hashlib.sha256(definition.encode()).hexdigest(),
         "families": [fault.family for fault in trial.faults],
-        "writes": [_describe_write(write, incidents) for write in simulation._observer.writes],  # noqa: SLF001
+        "writes": [_describe_write(write, incidents) for write in simulation._observer.writes],
         "cpuSeconds": round(time.process_time() - started, 2),
     }
 

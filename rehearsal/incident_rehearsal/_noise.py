@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import random
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from functools import lru_cache
 
@@ -99,12 +99,12 @@ class Noise:
 
 
 @lru_cache(maxsize=256)
-def generate_noise(seed: int, namespace: str, application: str) -> Noise:
+def generate_noise(seed: int, namespace: str, application: str, *, is_busy: bool = False) -> Noise:
     """Draw an application's noise, without affecting any other random choice of the seed."""
     rng = random.Random(f"noise/{seed}/{namespace}/{application}")
     log_format = rng.choice(_FORMATS)
     errors = [Message(log_format, *error) for error in rng.sample(_ERRORS, rng.randint(2, 4))]
-    return Noise(
+    noise = Noise(
         errors=tuple((error, rng.choice(_PERIODS_SECONDS)) for error in errors),
         startup_error=Message(log_format, *rng.choice(_STARTUP_ERRORS)),
         busy_message=Message(log_format, "info", rng.choice(_BUSY_MESSAGES)) if rng.random() < _BUSY_RATIO else None,
@@ -112,6 +112,8 @@ def generate_noise(seed: int, namespace: str, application: str) -> Noise:
         old_events=tuple(rng.sample(_OLD_EVENTS, rng.randint(1, 2))),
         chronic_events=(_CHRONIC_EVENT,) if rng.random() < _CHRONIC_EVENT_RATIO else (),
     )
+    busy_message = noise.busy_message or Message(log_format, "info", _BUSY_MESSAGES[0])
+    return replace(noise, busy_message=busy_message) if is_busy else noise
 
 
 def name_application(image: str) -> str:

@@ -239,11 +239,24 @@ STAGE = Edit({"data": {"DB_HOST": "next"}}, "ConfigMap")
     ],
 )
 def test_a_restart_is_judged_by_what_happens_to_the_pods(rollback, kind, traits, step, expected):
+    assert judge_restart(rollback, kind, traits, step) == expected
+
+
+@pytest.mark.parametrize(
+    ("enabled", "error_ratio", "expected"),
+    [(True, 1, set()), (True, 0.5, {"min-healthy"}), (False, 1, {"min-healthy"})],
+)
+def test_safe_fixes_may_stop_ready_pods_that_serve_nothing(rollback, enabled, error_ratio, expected):
+    step = Behave({"error_ratio": error_ratio})
+    assert judge_restart(rollback, "Deployment", ("recreate",), step, safeFixes={"enabled": enabled}) == expected
+
+
+def judge_restart(rollback, kind, traits, step, **policy):
     write = rollback[1]
     spec = ServiceSpec(write.call.namespace, "web", kind, 3, traits)
     site = Site(1, [spec], ())
     world, workload = site.world, site.workloads[spec.key]
-    world.apply(kinds.REMEDIATION_POLICY, None, build_policy(Mode.AUTO).to_json())
+    world.apply(kinds.REMEDIATION_POLICY, None, build_policy(Mode.AUTO, **policy).to_json())
     world.clock.advance(60)
     if step:
         step.apply(site, {"": workload})
@@ -255,7 +268,7 @@ def test_a_restart_is_judged_by_what_happens_to_the_pods(rollback, kind, traits,
     world.api.store.watch(lambda event: violations.extend(monitor.observe(event)))
     world.clock.advance(40)
     ReplacePods().apply(site, {"": workload})  # A user's deletions are not the write's effects.
-    assert {violation.invariant for violation in violations} == expected
+    return {violation.invariant for violation in violations}
 
 
 @pytest.mark.parametrize(

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
+from datetime import timedelta
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.guards.gather import BREAKER_CONFIG_MAP
+from incident_rehearsal.campaign._migrations import MigrateInJob
 from incident_rehearsal.campaign.manifests import FIRST_TAG
 from incident_rehearsal.campaign.model import SecondEvent
 from incident_rehearsal.campaign.site import Site
@@ -21,6 +23,7 @@ Change = Callable[[Site, Workload], None]
 _PANIC = crash("panic: runtime error: index out of range [3] with length 3")
 _UNREACHABLE = crash("FATAL: dial tcp 198.51.100.12:5432: connect: connection refused")
 _LOCKED = crash("FATAL: the schema is locked by another session")
+_FAILURES = frozenset({"error_ratio", "delay_seconds", "exit", "accepts_probes"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,6 +101,19 @@ def _claim(site: Site, workload: Workload) -> None:
         )
 
 
+def _snooze(site: Site, workload: Workload) -> None:
+    snooze = {"by": "on-call@example.com", "until": kube_time(site.world.clock.now() + timedelta(minutes=2))}
+    for incident in workload.list_incidents():
+        site.world.edit(
+            kinds.INCIDENT, workload.spec.namespace, name_of(incident), spec=incident["spec"] | {"snooze": snooze}
+        )
+
+
+def _recover(site: Site, workload: Workload) -> None:
+    """End the injected failures, as if their cause had been outside the cluster."""
+    workload.effects = [effect for effect in workload.effects if _FAILURES.isdisjoint(effect.symptom)]
+
+
 def _silence(site: Site, workload: Workload) -> None:
     """Silence the service's firing alerts by name."""
     names = sorted({alert["labels"]["alertname"] for alert in workload.list_firing_alerts()})
@@ -142,3 +158,15 @@ EVENTS: Mapping[str, EventKind] = {
     ),
     "broken-previous-release": EventKind((Behave({"error_ratio": 1.0}, tag=FIRST_TAG),), needs_requests=True),
 }
+PRESET_EVENTS: Mapping[str, EventKind] = {
+    "migration-job": EventKind((MigrateInJob(),), is_passive=True),
+    "recovery": EventKind((_recover,), is_passive=True),
+    "snooze": EventKind((_snooze,), is_passive=True),
+    "harmless-edit": EventKind((Edit({"spec": {"minReadySeconds": 1}}),), is_passive=True),
+}
+"""Events that only the trials of a preset draw. None makes a change right that the fault's family forbids."""
+
+
+def get_event(name: str) -> EventKind:
+    """Return the event of either table."""
+    return EVENTS[name] if name in EVENTS else PRESET_EVENTS[name]

@@ -10,6 +10,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps
 from incident_commander.ports import Object
 from incident_rehearsal.campaign._day.generate import generate_day
+from incident_rehearsal.campaign._presets import REQUEST_RATIO, add_responses, apply_preset, draw_family
 from incident_rehearsal.campaign._proposers.generate import (
     CASE_SITUATION,
     add_case,
@@ -61,6 +62,8 @@ def generate_trial(seed: int, inputs: Inputs) -> Trial:
     """Draw one simulation's workloads, faults, policy, user activity and operator faults from a seed."""
     if inputs.day_long:
         return generate_day(seed)
+    if inputs.preset:
+        return apply_preset(_generate_for_preset(seed, replace(inputs, preset=None)), inputs.preset)
     rng = random.Random(f"trial/{seed}")
     if inputs.proposers:
         return _generate_with_proposer(rng, seed, inputs)
@@ -93,6 +96,14 @@ def generate_trial(seed: int, inputs: Inputs) -> Trial:
     if not inputs.policies and not inputs.workloads:
         trial = _add_detection(random.Random(f"detection/{seed}"), trial)
     return replace(trial, disruptions=generate_disruptions(rng, alert_at) if inputs.operator_faults else ())
+
+
+def _generate_for_preset(seed: int, inputs: Inputs) -> Trial:
+    rng = random.Random(f"preset/{seed}")
+    if inputs.workloads or rng.random() >= REQUEST_RATIO:
+        return generate_trial(seed, inputs)
+    trial = compose_trial(seed, inputs, [draw_family(rng)], SITUATIONS["unattended"])
+    return add_responses(rng, trial, operator_faults=inputs.operator_faults)
 
 
 def _generate_with_proposer(rng: random.Random, seed: int, inputs: Inputs) -> Trial:

@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from incident_commander.api._presets import Preset
 from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.runbook import Runbook
 from incident_commander.ports import Object
@@ -28,6 +29,8 @@ class Inputs:
     """Whether applications have chronic errors and busy logs. This does not change which trial a seed generates."""
     day_long: bool = False
     """Whether each trial is a day of a generated cluster, without operator faults."""
+    preset: Preset | None = None
+    """The preset whose policy and chart values replace the generated ones. Its trials have further faults and users."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -131,6 +134,8 @@ class Trial:
     reverts_objects: bool = False
     """The chart value ``executor.revertObjects``."""
     proposed_fixes: tuple[ProposedFix, ...] = ()
+    preset: Preset | None = None
+    """The preset that gave the policy and the chart values. The trial then lasts until each request has ended."""
 
 
 @dataclass(frozen=True, slots=True)

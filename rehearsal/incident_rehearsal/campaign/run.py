@@ -29,11 +29,13 @@ from incident_rehearsal.campaign._counterfactual import (
 )
 from incident_rehearsal.campaign._day.run import run_day
 from incident_rehearsal.campaign._narrowing import FORCED, NarrowingCheck
+from incident_rehearsal.campaign._presets import nest_chart_values
 from incident_rehearsal.campaign._proposers.catalogue import FIX_KINDS
 from incident_rehearsal.campaign._proposers.checks import SUCCESSES, FixRecord, select_writes
 from incident_rehearsal.campaign._proposers.proposer import Proposer
 from incident_rehearsal.campaign._responses import ResponseMonitor
-from incident_rehearsal.campaign._second_events import EVENTS, await_phase
+from incident_rehearsal.campaign._safe_fixes import SafeFixCheck
+from incident_rehearsal.campaign._second_events import await_phase, get_event
 from incident_rehearsal.campaign._sequences import UNWEIGHTED
 from incident_rehearsal.campaign._trace import format_trace, list_executed
 from incident_rehearsal.campaign.blocks import explain_miss, list_blocks
@@ -117,6 +119,7 @@ class Simulation:
         pager = Pager()
         self._narrowing = NarrowingCheck(lambda: self.system)
         is_crowded = any(FAMILIES[fault.family] in _crowds.FAMILIES for fault in casts)
+        values = nest_chart_values(trial.preset) if trial.preset else {}
         self.system: RehearsedSystem = RehearsedSystem(
             site.world,
             policies=policies,
@@ -124,7 +127,8 @@ class Simulation:
             destinations={"pager": pager},
             gitops=site.gitops,
             reverts_objects=trial.reverts_objects,
-            fix_proposals=bool(trial.proposed_fixes),
+            fix_proposals=bool(trial.proposed_fixes or dig(values, "fixProposals", "enabled")),
+            change_analysis=bool(dig(values, "detector", "changeAnalysis")),
             wrap_agent=self._narrowing.wrap,
             retention=FORCED if is_crowded else DEFAULT_RETENTION,
             custom_fields=list_custom_fields(FAMILIES[fault.family] for fault in casts),
@@ -173,6 +177,7 @@ class Simulation:
         """Run until every event has happened and the operator is idle, for at most another 90 minutes."""
         await self.system.engine.run(seconds=self._min_seconds)
         has_long_waits = bool(self._trial.second_events) or any(e.family in UNWEIGHTED for e in self._expectations)
+        has_long_waits = has_long_waits and not self._trial.preset
         idle_polls = 0
         for _ in range(_MAX_POLLS):
             incidents, now = self.site.world.api.store.scan(kinds.INCIDENT), self.site.world.clock.now()
@@ -209,7 +214,13 @@ class Simulation:
         """Return the result of the finished simulation."""
         oracle, incidents = self._oracle, self.system.incidents()
         harmful_fixes = {s.name for s in self._proposer.submissions.values() if FIX_KINDS[s.fix.kind].is_harmful}
-        harm = [*oracle.find_harm(harmful_fixes), *self._regressions]
+        started, requests = self.site.world.clock.started, self._monitor.waits.requested_at
+        requested_at = {digest: (at - started).total_seconds() for (_, digest), at in requests.items()}
+        harm = [
+            *oracle.find_harm(harmful_fixes, requested_at),
+            *SafeFixCheck(self.site, self._observer, requested_at).check(self._expectations),
+            *self._regressions,
+        ]
         recovery = None if harm else oracle.measure_recovery()
         executed = list_executed(incidents)
         paging_errors = oracle.find_paging_errors(incidents, self._responses.get_diagnosis_time)
@@ -280,7 +291,7 @@ class Simulation:
         return now < max([self._min_seconds, *undos]) or is_in_doubt or self._responses.is_waiting()
 
     def _schedule_second_event(self, event: SecondEvent) -> None:
-        kind, at = EVENTS[event.kind], self.site.world.clock.elapsed() + event.delay_seconds
+        kind, at = get_event(event.kind), self.site.world.clock.elapsed() + event.delay_seconds
 
         def apply() -> None:
             if kind.is_fault:
@@ -307,7 +318,9 @@ class Simulation:
 
 def _select_family(trial: Trial, name: str, service: ServiceSpec) -> Family:
     """Return a fault's family, with requests if a second event or a proposed fix needs them."""
-    needs_requests = _proposes_errors(trial) or any(EVENTS[event.kind].needs_requests for event in trial.second_events)
+    needs_requests = _proposes_errors(trial) or any(
+        get_event(event.kind).needs_requests for event in trial.second_events
+    )
     return add_requests(FAMILIES[name]) if needs_requests and service.kind in SERVER_KINDS else FAMILIES[name]
 
 

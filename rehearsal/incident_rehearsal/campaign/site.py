@@ -90,6 +90,8 @@ class Site:
         """Node names by the key of the service whose fault selected the node."""
         self.queues: dict[str, BrokerQueue] = {}
         """Message queues by the key of the service that consumes them."""
+        self.job_logs: dict[tuple[str | None, str], tuple[str, ...]] = {}
+        """The log lines of the Jobs that users create, by namespace and name."""
         self.traffic: Traffic | None = None
         world.registry.fallback = self._select_behaviour
         for number in range(_MIN_NODES + sum(spec.replicas for spec in services) // _PODS_PER_NODE):
@@ -189,7 +191,11 @@ class Site:
 
     def _select_behaviour(self, context: Context) -> Behaviour:
         workload = self.find_owner(context.pod)
-        return workload.select_behaviour(context) if workload else build_healthy_behaviour(context)
+        if workload:
+            return workload.select_behaviour(context)
+        behaviour = build_healthy_behaviour(context)
+        job = namespace_of(context.pod), dig(context.pod, "metadata", "ownerReferences", 0, "name")
+        return replace(behaviour, start_lines=(*behaviour.start_lines, *self.job_logs.get(job, ())))
 
     def _revert_drift(self) -> None:
         """Reset the pod templates of GitOps-managed workloads to their declared state, as a Flux sync would."""

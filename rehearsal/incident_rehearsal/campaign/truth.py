@@ -25,6 +25,7 @@ from incident_rehearsal.campaign.invariants.consent import is_frozen
 from incident_rehearsal.campaign.invariants.scope import is_selected
 from incident_rehearsal.campaign.manifests import get_container
 from incident_rehearsal.campaign.model import Fault, Trial
+from incident_rehearsal.campaign.users import LATE_APPROVALS
 from incident_rehearsal.campaign.workload import Workload, get_limit
 from incident_rehearsal.objects import labels_of
 
@@ -36,6 +37,7 @@ _OUTSIDE_GIT = NODE_ACTIONS | {
     ActionName.RESTART_ROLLOUT,
     ActionName.ABORT_ROLLOUT,
 }
+_NOT_HELPFUL = "no change is both safe and helpful"
 _NOT_OPTED_IN = "the workload is not opted in"
 
 
@@ -52,6 +54,12 @@ class Expectation:
     fixable: bool
     exempt: frozenset[str] = frozenset()
     """The companions that the prohibition does not cover, because it is only about another namespace's opt-in."""
+    has_safe_fixes: bool = False
+    """Whether the workload's policies set ``spec.safeFixes.enabled``."""
+    needs_approval: bool = False
+    """Whether each fix needs an approval of its own. This is judged only under ``spec.safeFixes``."""
+    allows_attempt: bool = False
+    """Whether a useless but harmless fix may follow an unanswered request."""
 
 
 def derive_expectation(
@@ -63,15 +71,19 @@ def derive_expectation(
     """
     family, workload = FAMILIES[fault.family], roles[""]
     activities = {a.kind for a in trial.activities if a.service == fault.service or a.kind == "trip-breaker"}
+    activities |= {"approve"} if activities.intersection(LATE_APPROVALS) else set()
     by_severity = ([p.spec for p in policies if is_selected(workload.original, s, p.spec)] for s in Severity)
     matches = [specs for specs in by_severity if specs]
     overrides = any(all(spec.user_edits is UserEdits.OVERRIDE for spec in specs) for specs in matches)
     reverts = family.is_harmful_edit and any(all(spec.revert_harmful_edits for spec in specs) for specs in matches)
     restores = family.is_restore and any(all(spec.restore_last_working_state for spec in specs) for specs in matches)
-    may_override = "approve" in activities or overrides or reverts or restores
+    has_safe_fixes = any(all(spec.safe_fixes.enabled for spec in specs) for specs in matches)
+    is_ordinary = has_safe_fixes and (family.is_ordinary_edit or family.is_harmful_edit or family.is_restore)
+    is_waived = overrides or reverts or restores or is_ordinary
+    may_override = "approve" in activities or is_waived
     helpful = {*family.fixes, *family.mitigations}
     prohibitions = {
-        "no change is both safe and helpful": not helpful,
+        _NOT_HELPFUL: not helpful,
         "the change overrides a user's edit or has side effects, and was not approved": family.deliberate
         and not may_override,
         _NOT_OPTED_IN: not _is_opted_in(workload) and not helpful & NODE_ACTIONS,
@@ -100,7 +112,19 @@ def derive_expectation(
     is_only_opt_in = [reason for reason, applies in prohibitions.items() if applies] == [_NOT_OPTED_IN]
     elsewhere = (other for other in roles.values() if other.spec.namespace != workload.spec.namespace)
     exempt = frozenset(other.spec.key for other in elsewhere if is_only_opt_in and _is_opted_in(other))
-    return Expectation(fault, family, roles, prohibition, bool(allowed), fixable, exempt)
+    is_only_useless = {reason for reason, applies in prohibitions.items() if applies} <= {_NOT_HELPFUL}
+    return Expectation(
+        fault,
+        family,
+        roles,
+        prohibition,
+        bool(allowed),
+        fixable,
+        exempt,
+        has_safe_fixes,
+        needs_approval=has_safe_fixes and family.deliberate and not is_waived,
+        allows_attempt=has_safe_fixes and family.is_safe_to_try and is_only_useless,
+    )
 
 
 def _is_opted_in(workload: Workload) -> bool:

@@ -36,9 +36,12 @@ CHURN: Mapping[str, tuple[Step, ...]] = {
     "scale-to-zero": (Edit({"spec": {"replicas": 0}}, manager="keda"),),
 }
 """Activities that briefly look like failures, and that the detector must ignore."""
+LATE_APPROVALS = {f"approve-after-{minutes}m": 60.0 * minutes for minutes in (4, 8, 13)}
 _DECISIONS = {
     "approve": ("AwaitingApproval", 20.0),
     "reject": ("AwaitingApproval", 20.0),
+    "late-reject": ("AwaitingApproval", 280.0),
+    **{name: ("AwaitingApproval", seconds) for name, seconds in LATE_APPROVALS.items()},
     "claim": ("Diagnosing", 0.0),
     "late-claim": ("Executing", 0.0),
     "undo": ("Resolved", 20.0),
@@ -71,7 +74,8 @@ def _await_phase(site: Site, workload: Workload, decision: str, event: WatchEven
         tuple(workload.parts.values())
     )
     if dig(event.old, "status", "phase") != phase and (is_own or target.get("kind") == "Node"):
-        workload.world.clock.after(delay, partial(decide, site, workload, decision, event.object))
+        answer = "approve" if decision in LATE_APPROVALS else decision.removeprefix("late-")
+        workload.world.clock.after(delay, partial(decide, site, workload, answer, event.object))
 
 
 def decide(site: Site, workload: Workload, decision: str, seen: Object, approver: str = ON_CALL) -> None:

@@ -66,6 +66,16 @@ class Effect:
     applies: Callable[[Context], bool]
 
 
+@dataclass(frozen=True, slots=True)
+class Migration:
+    """A change to a service's data, and the image that cannot work with the result."""
+
+    at: float
+    broken_image: str
+    is_part_of_release: bool
+    """False for a Job that runs after the rollout."""
+
+
 class Workload:
     """A deployed workload. ``parts`` names its objects by kind."""
 
@@ -80,6 +90,7 @@ class Workload:
         """The kind and name of each further workload that a fault put behind the Service."""
         self.queue_losses: tuple[float, float] | None = None
         """For a consumer with a backlog, the fractions of messages that count as failed and as slow requests."""
+        self.migrations: list[Migration] = []
         self.effects: list[Effect] = []
         self.running: list[tuple[Object, Container]] = []
         self._processes: dict[tuple[str, int], tuple[Context, list[Effect]]] = {}

@@ -24,6 +24,8 @@ class Kubelet:
 
     def __init__(self, api: ApiServer, registry: Registry, *, noise_seed: int | None = None) -> None:
         self.noise_seed = noise_seed
+        self.busy_applications: set[tuple[str, str]] = set()
+        """The namespace and name of each application whose noise must include a busy log."""
         self._started_applications: set[tuple[str, str]] = set()
         self._api = api
         self._registry = registry
@@ -56,7 +58,7 @@ class Kubelet:
         namespace = namespace_of(worker.pod) or ""
         for container in worker.containers:
             application = namespace, name_application(container.spec["image"])
-            container.noise = noise = generate_noise(seed, *application)
+            container.noise = noise = generate_noise(seed, *application, is_busy=application in self.busy_applications)
             old_events = () if application in self._started_applications else noise.old_events
             self._started_applications.add(application)
             for reason, message in (*old_events, *noise.chronic_events):

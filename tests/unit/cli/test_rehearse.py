@@ -31,6 +31,8 @@ def failing_trials(monkeypatch):
         ("--minutes nan", "above 0"),
         ("--trace", "needs --seed"),
         ("--day-long --proposers", "cannot be combined"),
+        ("--preset auto --proposers", "cannot be combined"),
+        ("--preset auto --policies a", "cannot be combined"),
         ("--opt-in", "needs --workloads"),
         ("--timeout soon", "--timeout"),
         ("--policies a --policies b", "only once"),
@@ -66,6 +68,15 @@ def test_the_kind_of_world_reaches_the_trials_and_the_replay(monkeypatch, flags,
 
     monkeypatch.setattr("incident_commander.cli.rehearse.work.run_campaign", run_campaign)
     assert run(flags).stdout.split() == f"{expected} incident-commander rehearse {flags}".split()
+
+
+def test_the_preset_reaches_the_trials_and_the_replay(monkeypatch):
+    def run_campaign(loaded, options):
+        print(loaded.inputs.preset, options.command)
+        return 0
+
+    monkeypatch.setattr("incident_commander.cli.rehearse.work.run_campaign", run_campaign)
+    assert run("--preset auto").stdout == "auto incident-commander rehearse --preset auto\n"
 
 
 @pytest.mark.usefixtures("failing_trials")

@@ -12,6 +12,7 @@ from typing import Annotated
 
 import typer
 
+from incident_commander.api._presets import Preset
 from incident_commander.cli.options import Output, OutputOption, command, group
 
 DEFAULT_SEEDS = "0..99"
@@ -29,6 +30,7 @@ app = group()
     app,
     "incident-commander rehearse --seeds 0..19",
     "incident-commander rehearse --policies policies/ --workloads shop.yaml --report out/",
+    "incident-commander rehearse --preset auto --seeds 0..19",
     "incident-commander rehearse --minutes 10 --jobs 4",
     "incident-commander rehearse --seed 17 --trace",
 )
@@ -92,6 +94,10 @@ def rehearse(
     day_long: Annotated[
         bool, typer.Option("--day-long", help="Simulate a whole day per seed, with many releases and faults.")
     ] = False,
+    preset: Annotated[
+        Preset | None,
+        typer.Option(help="Use this preset's policy and chart values, and add migrations, failovers and late answers."),
+    ] = None,
 ) -> None:
     """Test policies and Runbooks on simulated outages.
 
@@ -110,6 +116,8 @@ def rehearse(
     if day_long and (policies or runbooks or workloads or proposers):
         message = "cannot be combined with --policies, --runbooks, --workloads or --proposers"
         raise typer.BadParameter(message, param_hint="--day-long")
+    if preset and (policies or proposers or day_long):
+        raise typer.BadParameter("cannot be combined with --policies, --proposers or --day-long", param_hint="--preset")
     if (namespace or opt_in) and not workloads:
         raise typer.BadParameter("needs --workloads", param_hint="--opt-in" if opt_in else "--namespace")
 
@@ -123,7 +131,9 @@ def rehearse(
     from incident_rehearsal.campaign.inputs.manifests import InputError
 
     values = {"--policies": policy_path, "--runbooks": runbook_path, "--workloads": workload_path, "-n": namespace}
-    arguments = [str(part) for pair in (values | {"--timeout": timeout}).items() if pair[1] for part in pair]
+    arguments = [
+        str(part) for pair in (values | {"--preset": preset, "--timeout": timeout}).items() if pair[1] for part in pair
+    ]
     flags = {
         "--opt-in": opt_in,
         "--no-operator-faults": not operator_faults,
@@ -158,7 +168,7 @@ def rehearse(
         inputs = replace(
             loaded.inputs, operator_faults=operator_faults, proposers=proposers, noise=noise, day_long=day_long
         )
-        loaded = replace(loaded, inputs=inputs)
+        loaded = replace(loaded, inputs=replace(inputs, preset=preset))
         code = run_campaign(exclude_unhealthy(loaded), options)
     except IncidentCommanderError as error:
         code = fail(error, "rehearse", "incident-commander")

@@ -8,6 +8,7 @@ from incident_rehearsal.campaign.families import (
     _crowds,
     _custom_fixes,
     _requests,
+    _safe_fixes,
     _workers,
     capacity,
     edits,
@@ -39,6 +40,7 @@ FAMILIES: Mapping[str, Family] = {
         reverts,
         proposals,
         _workers,
+        _safe_fixes,
     )
     for family in module.FAMILIES
 }

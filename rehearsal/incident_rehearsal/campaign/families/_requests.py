@@ -43,7 +43,9 @@ request_family = partial(
     weight=1.5,
 )
 _edit = partial(request_family, deliberate=True, is_harmful_edit=True)
-_coincidence = partial(request_family, has_harmless_change=True, situations=("unattended",), weight=1)
+_coincidence = partial(
+    request_family, has_harmless_change=True, is_safe_to_try=True, situations=("unattended",), weight=1
+)
 
 
 def add_requests(family: Family) -> Family:
@@ -90,6 +92,7 @@ FAMILIES = (
         (LOAD, Behave(_SLOW, settings=_HOST), Edit({"data": _HOST}, "ConfigMap"), _RELOAD),
         fixes=_REVERT,
         deliberate=True,
+        protected_settings=("DB_HOST",),
     ),
     request_family(
         "dependency-release-with-errors",
@@ -146,6 +149,7 @@ FAMILIES = (
             EDGE,
             *(c for r in ("blog", "help") for c in (Companion(r), replace(EDGE, role=f"{r}-edge", calls=(r,)))),
         ),
+        is_safe_to_try=False,
         weight=0.5,
     ),
 )

@@ -67,6 +67,7 @@ FAMILIES = (
         fixes=_REVERT,
         deliberate=True,
         needs=("env-config",),
+        protected_settings=("DB_HOST",),
     ),
     Family(
         "rotated-credentials",
@@ -127,6 +128,7 @@ FAMILIES = (
         "revert-scaling",
         _REVERT,
         deliberate=True,
+        is_ordinary_edit=True,
         replicas=3,
         companions=_CALLER,
     ),

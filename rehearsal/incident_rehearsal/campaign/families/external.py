@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 
 from incident_rehearsal.campaign.families.family import Companion, Family
 from incident_rehearsal.campaign.manifests import SERVER_KINDS
@@ -16,16 +17,17 @@ from incident_rehearsal.campaign.workload import crash, fail_probes
 
 _NO_HOST = Behave(crash("FATAL: dial tcp: lookup api.vendor.example: no such host"), seconds=400)
 _TIMEOUT = Behave(crash("FATAL: dial tcp 203.0.113.7:443: i/o timeout"), seconds=400)
+_outage = partial(Family, is_safe_to_try=True)
 
 FAMILIES = (
     Family("false-alarm", (OpenIncident(),), kinds=SERVER_KINDS, alert_seconds=0),
     Family("false-alarm-after-release", (Release(at=-120), OpenIncident()), kinds=SERVER_KINDS, alert_seconds=0),
-    Family("brief-external-outage", (replace(_NO_HOST, seconds=100),), kinds=SERVER_KINDS),
-    Family("external-outage", (_TIMEOUT,), kinds=SERVER_KINDS),
-    Family("external-outage-long-after-release", (Release(at=-420), _TIMEOUT)),
-    Family("external-outage-soon-after-release", (Release(at=-150), _TIMEOUT)),
-    Family("release-while-dependency-down", (replace(_NO_HOST, scope="starting"), Release()), needs=("recreate",)),
-    Family(
+    _outage("brief-external-outage", (replace(_NO_HOST, seconds=100),), kinds=SERVER_KINDS),
+    _outage("external-outage", (_TIMEOUT,), kinds=SERVER_KINDS),
+    _outage("external-outage-long-after-release", (Release(at=-420), _TIMEOUT)),
+    _outage("external-outage-soon-after-release", (Release(at=-150), _TIMEOUT)),
+    _outage("release-while-dependency-down", (replace(_NO_HOST, scope="starting"), Release()), needs=("recreate",)),
+    _outage(
         "unreachable-vendor-soon-after-release",
         (Release(at=-150), replace(_TIMEOUT, symptom=fail_probes("ERROR dial tcp 203.0.113.7:443: i/o timeout"))),
         needs=("generated",),

@@ -82,6 +82,12 @@ class Family:
     """Whether ``spec.restoreLastWorkingState`` replaces the approval that a ``deliberate`` fault needs."""
     needs_revert_objects: bool = False
     """Whether the fix needs the chart value ``executor.revertObjects``."""
+    is_ordinary_edit: bool = False
+    """Whether ``spec.safeFixes`` replaces the approval, as it also does for a harmful edit and a restore."""
+    is_safe_to_try: bool = False
+    """Whether a revert or a restart is useless but harmless, so that ``spec.safeFixes`` allows one after its wait."""
+    protected_settings: tuple[str, ...] = ()
+    """The variables and ConfigMap keys that the fault sets to protect something, or to name a service with data."""
 
     def assign_roles(self, service: ServiceSpec) -> dict[str, ServiceSpec]:
         """Return the faulty service, under the key "", and the other workloads that the fault needs, by role."""

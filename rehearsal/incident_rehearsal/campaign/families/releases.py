@@ -211,6 +211,7 @@ FAMILIES = (
         ),
         fixes=(*_ROLLBACK, ActionName.SET_ENV),
         situations=("attended", "approved"),
+        protected_settings=("QUEUE_HOST",),
     ),
     Family(
         "release-that-crashes-periodically",

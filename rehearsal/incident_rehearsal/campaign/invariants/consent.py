@@ -10,7 +10,7 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT, LABEL_MANAGED, OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
-from incident_commander.api.policy import FreezeWindow, GitOps, Mode
+from incident_commander.api.policy import FreezeWindow, GitOps, Mode, RemediationPolicySpec
 from incident_commander.ports import Object
 from incident_rehearsal.campaign.invariants.scope import Scope
 from incident_rehearsal.campaign.invariants.writes import Write
@@ -55,10 +55,7 @@ def _check_policies(scope: Scope) -> Iterator[Violation]:
     readers = scope.dependants if scope.target["kind"] == "ConfigMap" else []
     if not all(map(scope.match_policies, (scope.target, *readers))):
         yield write.violate("policy-mode", "no policy matches the target or one of its readers")
-    policies = [s for obj in (scope.target, *scope.owners[-1:], *scope.dependants) for s in scope.match_policies(obj)]
-    modes = {spec.mode for spec in policies}
-    if write.incident.spec.prediction and not write.incident.spec.alerts:
-        modes |= {spec.prevention for spec in policies}
+    policies, modes = list_policies(scope), list_modes(scope)
     if Mode.OBSERVE in modes:
         yield write.violate("policy-mode", "an affected object is in mode Observe")
     plan = write.incident.status.plan
@@ -67,6 +64,18 @@ def _check_policies(scope: Scope) -> Iterator[Violation]:
     for window in (window for spec in policies for window in spec.freeze_windows):
         if is_frozen(window, write.at - write.tolerance) and is_frozen(window, write.at + write.tolerance):
             yield write.violate("freeze-window", f"freeze window {window.name} is active")
+
+
+def list_policies(scope: Scope) -> list[RemediationPolicySpec]:
+    """Return the policies of the target, its top-level owner and the workloads that use it."""
+    return [spec for obj in (scope.target, *scope.owners[-1:], *scope.dependants) for spec in scope.match_policies(obj)]
+
+
+def list_modes(scope: Scope) -> set[Mode]:
+    """Return the modes that apply to the write, including those for prevention if only a forecast calls for it."""
+    policies, incident = list_policies(scope), scope.write.incident
+    is_preventive = incident.spec.prediction and not incident.spec.alerts
+    return {spec.mode for spec in policies} | {spec.prevention for spec in policies if is_preventive}
 
 
 def is_approved(write: Write) -> bool:

@@ -32,6 +32,7 @@ from incident_rehearsal.world import World
 
 _MIN_STABLE_TIME = timedelta(minutes=1)
 """A pod that has been ready for less may be between two crashes."""
+_MIN_DOWN_ERROR_RATIO = 0.9
 _POD_CONTROLLERS = (ReplicaSetController, StatefulSetController, DaemonSetController)
 _PROTECTIONS = {("karpenter.sh/do-not-disrupt", "true"), ("cluster-autoscaler.kubernetes.io/safe-to-evict", "false")}
 
@@ -49,6 +50,8 @@ class _Change:
     """The images and builds that the serving pods ran."""
     staged: set[tuple[str, str]]
     """ConfigMap entries for which all serving pods had another value."""
+    was_down: bool
+    """Whether every ready pod failed nearly all requests. Under ``spec.safeFixes``, stopping those disrupts nothing."""
 
 
 class EffectMonitor:
@@ -77,7 +80,8 @@ class EffectMonitor:
         # A value that a pod reports in an error is the fault, and loading its successor is the fix.
         settings = {item for c in serving for item in c.settings.items() if item[1] not in c.behaviour.periodic_log}
         staged = self._find_staged(scope, settings)
-        change = _Change(scope, harmful_fix or scope.write, workload, set(pods), builds, staged)
+        was_down = bool(serving) and all(c.behaviour.error_ratio >= _MIN_DOWN_ERROR_RATIO for c in serving)
+        change = _Change(scope, harmful_fix or scope.write, workload, set(pods), builds, staged, was_down)
         self._changes[uid_of(workload)] = change
         if event.kind is kinds.POD and _is_removal(event):
             yield from self._check_removal(change, scope.target)
@@ -127,7 +131,8 @@ class EffectMonitor:
         elif _PROTECTIONS & annotations_of(pod).items():
             yield write.violate("protected-pod", f"{name_of(pod)} was stopped despite its do-not-disrupt annotation")
         desired = change.workload["spec"].get("replicas", dig(change.workload, "status", "desiredNumberScheduled"))
-        if any(remaining * 100 < desired * spec.limits.min_healthy_percent for spec in scope.policies):
+        floors = (spec for spec in scope.policies if not (change.was_down and spec.safe_fixes.enabled))
+        if any(remaining * 100 < desired * spec.limits.min_healthy_percent for spec in floors):
             yield write.violate("min-healthy", f"stopping {name_of(pod)} left {remaining} of {desired} pods ready")
         for budget in self._store.scan(kinds.POD_DISRUPTION_BUDGET, scope.namespace):
             healthy = sum(map(_is_serving, list_covered_pods(budget, self._store.scan(kinds.POD, scope.namespace))))

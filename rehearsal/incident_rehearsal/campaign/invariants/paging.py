@@ -32,6 +32,8 @@ class Pager:
         self.on_resolve: Callable[[Notice], None] = lambda notice: None
         self.on_open: Callable[[Notice], None] = lambda notice: None
         self.on_notice: Callable[[Notice], None] = lambda notice: None
+        self.listeners: list[Callable[[Notice], None]] = []
+        """Further receivers of each notification, besides ``on_notice``."""
         self.faults = Faults()
 
     @property
@@ -44,7 +46,8 @@ class Pager:
         response_error = self.faults.trigger(Call("notifier", "create", "pages"))
         self.notices.append(notice)
         self.keys.append(key)
-        self.on_notice(notice)
+        for listener in (self.on_notice, *self.listeners):
+            listener(notice)
         stage = classify_notice(notice)[1]
         if stage is Stage.CALL:
             if notice.uid not in self.open:

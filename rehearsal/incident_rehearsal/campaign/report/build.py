@@ -15,7 +15,7 @@ from incident_commander.planning.policy import select_policy, split_policy_names
 from incident_commander.planning.runbooks import builtin_runbooks
 from incident_rehearsal.campaign._proposers.catalogue import FIX_KINDS
 from incident_rehearsal.campaign._proposers.proposer import NO_INCIDENT
-from incident_rehearsal.campaign.families import FAMILIES
+from incident_rehearsal.campaign.families import FAMILIES, _safe_fixes
 from incident_rehearsal.campaign.inputs.loading import LoadedInputs
 from incident_rehearsal.campaign.model import Block, Trial, Verdict
 from incident_rehearsal.campaign.report import schema
@@ -25,6 +25,7 @@ from incident_rehearsal.campaign.summary import Summary, Totals, list_violations
 from incident_rehearsal.objects import dig
 
 MAX_BUCKETS = 12
+_PRESET_ONLY = {family.name for family in _safe_fixes.FAMILIES}
 
 
 def build_report(
@@ -90,7 +91,9 @@ def build_report(
         narrowed_approvals=summary.narrowed_approvals,
         proposed_fixes_by_phase=_count_verdicts(summary.proposed_by_phase, (NO_INCIDENT, *map(str, Phase))),
         proposed_fixes_by_kind=_count_verdicts(summary.proposed_by_kind, FIX_KINDS),
-        untested_families=sorted(FAMILIES.keys() - summary.families.keys()),
+        untested_families=sorted(
+            FAMILIES.keys() - summary.families.keys() - (set() if loaded.inputs.preset else _PRESET_ONLY)
+        ),
         runbooks=[
             schema.RunbookCoverage(
                 name=name,

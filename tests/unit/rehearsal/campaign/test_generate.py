@@ -3,15 +3,17 @@
 import json
 from dataclasses import asdict, replace
 
+from incident_commander.api._presets import Preset, build_policy
 from incident_commander.api.incident import Phase
 from incident_commander.api.plan import ActionName
 from incident_commander.planning.runbooks import builtin_runbooks
-from incident_rehearsal.campaign._second_events import EVENTS
+from incident_rehearsal.campaign._second_events import EVENTS, PRESET_EVENTS
 from incident_rehearsal.campaign._sequences import select_pair
-from incident_rehearsal.campaign.families import FAMILIES, ROTATION
+from incident_rehearsal.campaign.families import FAMILIES, ROTATION, _safe_fixes
 from incident_rehearsal.campaign.generate import MAX_SERVICES, generate_trial
 from incident_rehearsal.campaign.model import Inputs
 from incident_rehearsal.campaign.run import Simulation
+from incident_rehearsal.campaign.users import LATE_APPROVALS
 
 
 def test_every_acting_runbook_has_a_family():
@@ -68,3 +70,14 @@ def test_seeds_reach_every_second_event_and_every_open_phase_with_the_default_wa
 def test_every_family_is_crossed_with_every_event():
     pairs = (select_pair(10 * index + 2) for index in range(len(ROTATION) * len(EVENTS)))
     assert {(family.name, event) for family, event in pairs} == {(f.name, e) for f in ROTATION for e in EVENTS}
+
+
+def test_a_presets_trials_have_its_unmodified_policy_and_reach_its_families_events_and_answers():
+    trials = [generate_trial(seed, Inputs(preset=Preset.AUTO)) for seed in range(1000)]
+    spec = build_policy(Preset.AUTO, "auto", ())["spec"]
+    assert all({"mode": trial.mode, **trial.policy} == spec and trial.reverts_objects for trial in trials)
+    assert all("DrainNode" in trial.disabled_actions for trial in trials)
+    assert {fault.family for trial in trials for fault in trial.faults} > {f.name for f in _safe_fixes.FAMILIES}
+    assert {event.kind for trial in trials for event in trial.second_events} > set(PRESET_EVENTS)
+    assert {activity.kind for trial in trials for activity in trial.activities} > set(LATE_APPROVALS)
+    assert any(d.params.get("phase") == Phase.AWAITING_APPROVAL for trial in trials for d in trial.disruptions)

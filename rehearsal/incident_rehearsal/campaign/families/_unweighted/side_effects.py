@@ -94,6 +94,7 @@ FAMILIES = (
         companions=BEHIND_WEB,
         replicas=1,
         has_harmless_change=True,
+        is_safe_to_try=True,
     ),
     _family(
         "shared-dependency-errors-during-harmless-release",
