@@ -46,7 +46,7 @@ from incident_commander.planning._fix_proposals.provenance import (
 from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.provenance import require_provenance
-from incident_commander.planning.recompute import confirm_step, normalize_step
+from incident_commander.planning.recompute import confirm_step, describe_changed_field, normalize_step
 from incident_commander.planning.replacement.order import list_active_pods
 from incident_commander.planning.stuck_pods import require_still_stuck
 from incident_commander.ports import ChangeHistory, Cluster, Object
@@ -169,6 +169,17 @@ async def _plan_patches(
     return patches
 
 
+def _confirm_step(plan: Plan, step: Step, context: TargetContext) -> Step:
+    """Recompute the step. If another client has written its fields, as a rollback by Helm does, the plan is stale."""
+    try:
+        return confirm_step(plan, step, context.situation, get_bounds(context.policy))
+    except Refusal as refusal:
+        is_explained = refusal.reason in (Reason.NO_OP, Reason.PLAN_STALE, Reason.TARGET_REPLACED)
+        if not is_explained and (change := describe_changed_field(step, context.situation.target)):
+            raise Refusal(Reason.PLAN_STALE, change) from refusal
+        raise
+
+
 async def read_step(
     cluster: Cluster,
     incident: Incident,
@@ -187,7 +198,7 @@ async def read_step(
         read_target_context(cluster, incident, step.target, history, with_config=with_config),
         read_breaker(cluster, operator_namespace),
     )
-    confirmed = confirm_step(plan, step, surroundings.situation, get_bounds(surroundings.policy))
+    confirmed = _confirm_step(plan, step, surroundings)
     if step.sets_field:
         require_field_offered(incident, await read_runbook(cluster, plan.runbook), step, surroundings.situation.target)
     if step.replaces_stuck_pod:

@@ -158,7 +158,7 @@ def _describe_clear_change(view: View, failure: CurrentFailure, symptoms: Sympto
 
 
 def _has_release_overtaken_vote(view: View, failure: CurrentFailure, symptoms: Symptoms) -> bool:
-    """Return True after a lost vote, while a user's release has yet to show whether it ends or changes the failure.
+    """Return True after a lost vote or a stale plan, until another client's release ends or changes the failure.
 
     Further plans would be for pods that are gone, and would use up the rounds within seconds. Replacing
     those pods also resolves their alerts, which is no recovery yet.
@@ -167,9 +167,9 @@ def _has_release_overtaken_vote(view: View, failure: CurrentFailure, symptoms: S
     if status.phase is not Phase.PLANNING or status.fix_proposal or released_at is None:
         return False
     is_released = symptoms.identity.revision not in (failure.identity.revision, failure.fix_revision)
-    is_outvoted = get_planning_reason(view.incident) == Reason.QUORUM_REJECTED
+    is_dropped = get_planning_reason(view.incident) in (Reason.QUORUM_REJECTED, Reason.PLAN_STALE)
     has_failed = bool(list_firing(view.incident)) and _has_release_failed(view, symptoms)
-    return is_released and is_outvoted and not has_failed and view.now - released_at < _RELEASE_WAIT
+    return is_released and is_dropped and not has_failed and view.now - released_at < _RELEASE_WAIT
 
 
 def _has_release_failed(view: View, symptoms: Symptoms) -> bool:
