@@ -4082,6 +4082,11 @@ spec:
                                     The Helm release whose values this step overrides. Its next upgrade may undo the step.
                                   type: string
                                   maxLength: 256
+                                helmMayBeWaiting:
+                                  description: >-
+                                    True if Helm wrote those values at most 15 minutes earlier. A command that waits may then
+                                    report success.
+                                  type: boolean
                                 leftovers:
                                   description: >-
                                     The fields of this step that the object's next deployment keeps, and the command that

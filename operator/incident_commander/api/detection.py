@@ -12,6 +12,7 @@ REQUEST_SOURCE_LABEL, REQUEST_SIGNAL_LABEL = "request_source", "request_signal"
 QUEUE_LABEL = "queue"
 AWAITED_TOOL_LABEL = "awaited_tool"
 """On an alert that may page but starts no fix: the tool that may still roll the release back."""
+HELM_TOOL = "Helm"
 
 
 class DetectedFailure(enum.StrEnum):

@@ -10,7 +10,7 @@ from typing import TypeVar
 
 from incident_commander.actions._deployers.leftovers import describe_step_leftovers
 from incident_commander.actions.catalogue import CATALOGUE
-from incident_commander.actions.helm_drift import find_outdated_release
+from incident_commander.actions.helm_drift import find_outdated_release, may_helm_be_waiting
 from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api._effect import WorkloadState
 from incident_commander.api.incident import Attempt, Incident
@@ -126,7 +126,10 @@ class Clearance:
             for index, checked in enumerate(cleared):
                 release = find_outdated_release(checked.step, checked.target)
                 leftovers = describe_step_leftovers(checked.step, readings[index].context.situation) or None
-                attempt = record.with_step(attempt, index, helm_release=release, leftovers=leftovers)
+                is_waiting = may_helm_be_waiting(checked.step, checked.target, self._clock.now()) or None
+                attempt = record.with_step(
+                    attempt, index, helm_release=release, helm_may_be_waiting=is_waiting, leftovers=leftovers
+                )
             self._ledger.reserve(incident, attempt)
             return plan, attempt, cleared
 

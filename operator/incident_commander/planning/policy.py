@@ -279,6 +279,11 @@ def is_worker_detection_enabled(target: Object, policies: Sequence[RemediationPo
     return all(spec.workers.detection for spec in _select_detector_specs(target, policies))
 
 
+def are_safe_fixes_enabled(target: Object, policies: Sequence[RemediationPolicy]) -> bool:
+    """Return True if the target's policy sets ``spec.safeFixes.enabled``, whatever the severity."""
+    return all(spec.safe_fixes.enabled for spec in _select_detector_specs(target, policies))
+
+
 def select_release_analysis(target: Object, policies: Sequence[RemediationPolicy]) -> ReleaseAnalysis:
     """Return the strictest ``releaseAnalysis`` of the target's policies."""
     settings = (spec.release_analysis for spec in _select_detector_specs(target, policies))

@@ -5,7 +5,8 @@ from __future__ import annotations
 import json
 import os
 import subprocess
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -30,30 +31,48 @@ class Deployer:
         return self.tool in ("helm-4", "server-side-apply")
 
     def run(self, *command: str | Path, stdin: str = "") -> None:
-        assert self.plane.assets.kubectl is not None
-        path = f"{self.plane.assets.kubectl.parent}{os.pathsep}{os.environ['PATH']}"
-        variables = {"PATH": path, "KUBECONFIG": str(self.plane.kubeconfig), "HOME": str(self.folder), "GOGC": "400"}
-        done = subprocess.run(command, input=stdin, env=variables, capture_output=True, text=True, check=False)
+        done = subprocess.run(command, input=stdin, env=self._variables, capture_output=True, text=True, check=False)
         assert done.returncode == 0, f"{command}: {done.stderr[:3000]}"
 
     def deploy(self, manifests: Sequence[Object]) -> None:
-        text = "\n---\n".join(map(json.dumps, manifests))
-        if not self.tool.startswith("helm"):
-            mode = f"--server-side={self.is_server_side}"
-            self.run(
-                "kubectl", "apply", mode, "--validate=false", "-n", self.namespace, "-f", "-", stdin=f"---\n{text}"
-            )
+        if self.tool.startswith("helm"):
+            self.run(*self._prepare_upgrade(manifests))
             return
+        mode, text = f"--server-side={self.is_server_side}", f"---\n{_join(manifests)}"
+        self.run("kubectl", "apply", mode, "--validate=false", "-n", self.namespace, "-f", "-", stdin=text)
+
+    @contextmanager
+    def start_upgrade(self, manifests: Sequence[Object], *flags: str) -> Iterator[subprocess.Popen[str]]:
+        """Run ``helm upgrade`` in the background, and kill it on leaving."""
+        command, pipe = [*self._prepare_upgrade(manifests), *flags], subprocess.PIPE
+        with subprocess.Popen(command, env=self._variables, stdout=pipe, stderr=subprocess.STDOUT, text=True) as helm:
+            try:
+                yield helm
+            finally:
+                helm.kill()
+
+    def roll_back(self) -> None:
+        self.run(*self._build_helm_command("rollback", "shop"))
+
+    @property
+    def _variables(self) -> dict[str, str]:
+        assert self.plane.assets.kubectl is not None
+        path = f"{self.plane.assets.kubectl.parent}{os.pathsep}{os.environ['PATH']}"
+        return {"PATH": path, "KUBECONFIG": str(self.plane.kubeconfig), "HOME": str(self.folder), "GOGC": "400"}
+
+    def _prepare_upgrade(self, manifests: Sequence[Object]) -> list[str]:
+        """Write the chart, and return the command that deploys it."""
         chart = self.folder / "chart"
         (chart / "templates").mkdir(parents=True, exist_ok=True)
         (chart / "Chart.yaml").write_text("{apiVersion: v2, name: shop, version: 1.0.0}")
-        (chart / "objects.json").write_text(text)
+        (chart / "objects.json").write_text(_join(manifests))
         (chart / "templates/all.yaml").write_text('{{ .Files.Get "objects.json" }}')
-        self._helm("upgrade", "--install", "shop", str(chart), "--disable-openapi-validation")
+        return self._build_helm_command("upgrade", "--install", "shop", str(chart), "--disable-openapi-validation")
 
-    def roll_back(self) -> None:
-        self._helm("rollback", "shop")
-
-    def _helm(self, *arguments: str) -> None:
+    def _build_helm_command(self, *arguments: str) -> list[str]:
         folder = install_packages(f"kubernetes-helm=={HELM_3}") / "bin" if self.tool == "helm-3" else install_tools()
-        self.run(folder / "helm", *arguments, "-n", self.namespace, "--qps", "500", "--burst-limit", "500")
+        return [str(folder / "helm"), *arguments, "-n", self.namespace, "--qps", "500", "--burst-limit", "500"]
+
+
+def _join(manifests: Sequence[Object]) -> str:
+    return "\n---\n".join(map(json.dumps, manifests))

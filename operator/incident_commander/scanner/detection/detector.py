@@ -10,12 +10,12 @@ from typing import NamedTuple
 import structlog
 
 from incident_commander.api import kinds
-from incident_commander.api.detection import AWAITED_TOOL_LABEL, SOURCE_LABELS
+from incident_commander.api.detection import AWAITED_TOOL_LABEL, HELM_TOOL, SOURCE_LABELS
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.owners import TEAM_KEYS, Objects
 from incident_commander.intake.silences import find_silence
-from incident_commander.planning.policy import is_detection_enabled, parse_stored_policy
+from incident_commander.planning.policy import are_safe_fixes_enabled, is_detection_enabled, parse_stored_policy
 from incident_commander.ports import Clock, Cluster, Object
 from incident_commander.ports.alert_states import Silences
 from incident_commander.ports.cluster import iter_pages
@@ -136,12 +136,14 @@ class Detector:
         canaries = {_identify(workload.object) for workload in failing if is_canary_running(workload, workloads)}
         policies = [parse_stored_policy(obj) for obj in self.store.read("").get(kinds.REMEDIATION_POLICY.resource, ())]
         outages = {_identify(workload.object) for workload in failing if has_lost_capacity(workload, workloads)}
+        down = {*map(_identify, [*(w.object for w in failing if not w.serving), *(services[uid] for uid in lost)])}
         outages |= {_identify(services[uid]) for uid in lost}
         symptoms: dict[_Key, Symptom] = {}
         for symptom in filter(None, reversed(candidates)):  # The most urgent duplicate wins.
             target = _identify(symptom.target)
             is_upgrading = is_helm_upgrading(symptom.target, objects, self.helm_timeout, self.clock.now())
-            tool = "the canary controller" if target in canaries else "Helm" if is_upgrading else ""
+            awaits_helm = is_upgrading and not (target in down and are_safe_fixes_enabled(symptom.target, policies))
+            tool = "the canary controller" if target in canaries else HELM_TOOL if awaits_helm else ""
             if is_detection_enabled(symptom.target, policies) and (not tool or target in outages):
                 key = _Key(target, symptom.name, symptom.revision, tool)
                 symptoms[key] = replace(symptom, hold=_ROLLBACK_HOLD) if tool else symptom

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from incident_commander.actions.helm_drift import describe_waiting_commands
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.meta import TargetRef
@@ -57,6 +58,7 @@ def iter_options(step: NextStep, facts: Facts, subject: Subject) -> Iterator[str
         yield suggest_confirmation(subject)
         yield get_specifics(subject)
     if facts.stage is not Stage.CLOSED:
+        yield from describe_waiting_commands(incident)
         yield from list_tasks(incident)[step is NextStep.FOLLOW_UP :]
     if facts.stage in Stage.MANUAL | Stage.SHARED_CAUSE | Stage.UNAPPLIED:
         yield _offer_revert(step, subject) if list_open_reverts(subject) else _offer_changes(step, subject)
