@@ -14,6 +14,7 @@ from incident_commander.api.names import ANNOTATION_KEY_ID, ROLES
 from incident_commander.consensus.envelope import is_key_valid
 from incident_commander.consensus.membership import MIN_MEMBERS, is_quarantined, list_members, quorum
 from incident_commander.doctor import needs
+from incident_commander.doctor._safe_fixes import check_safe_fixes
 from incident_commander.doctor._sizing import check_memory_limits
 from incident_commander.doctor.audit import check_audit_sinks
 from incident_commander.doctor.console import check_console
@@ -239,6 +240,7 @@ CHECKS = (
     check_breaker,
     check_notifications,
     check_routing,
+    check_safe_fixes,
     language_models,
     check_console,
     check_audit_sinks,

@@ -11,6 +11,7 @@ from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.runbook import Runbook
 from incident_commander.guards import deny_list
 from incident_commander.planning._approval.table import iter_active_rules
+from incident_commander.planning.policy import allows_safe_fixes
 from incident_commander.planning.prevention import allows_prevention
 
 _QUEUE_CAUSES = frozenset({Cause.MESSAGE_QUEUE_BACKLOG, Cause.CONSUMER_STALLED})
@@ -25,6 +26,8 @@ class PolicyEffects(NamedTuple):
     approval_rules: dict[str, str]
     """The description of each rule that makes an automatic Runbook wait for approval, by its code."""
     denied_kinds: list[str]
+    safe_fixes: Sequence[str] = ()
+    """What ``spec.safeFixes`` changes."""
 
 
 def derive_effects(policy: RemediationPolicy, runbooks: Iterable[Runbook]) -> PolicyEffects:
@@ -35,8 +38,29 @@ def derive_effects(policy: RemediationPolicy, runbooks: Iterable[Runbook]) -> Po
         groups[_find_mode(policy, runbook, list(rules))].append(runbook)
     automatic = groups[Mode.AUTO]
     return PolicyEffects(
-        automatic, groups[Mode.APPROVE], groups[Mode.OBSERVE], rules if automatic else {}, sorted(deny_list.KINDS)
+        automatic,
+        groups[Mode.APPROVE],
+        groups[Mode.OBSERVE],
+        rules if automatic else {},
+        sorted(deny_list.KINDS),
+        _describe_safe_fixes(policy),
     )
+
+
+def _describe_safe_fixes(policy: RemediationPolicy) -> list[str]:
+    if not allows_safe_fixes(policy) or policy.spec.mode is Mode.OBSERVE:
+        return []
+    automatic = [
+        "A fix is applied without a page if the harm is serious, the cause fits and the way back is known to be safe, "
+        "even if it reverts a user's edit.",
+        "If only timing points to the cause, such a fix pages first. It is applied "
+        f"{policy.spec.safe_fixes.wait_seconds} s after the page is delivered, unless a user claims or rejects it.",
+    ]
+    return [
+        *(automatic if policy.spec.mode is Mode.AUTO else ["Every fix still needs approval in mode Approve."]),
+        "A rollback over a migration can be approved, and an owner can declare a version compatible.",
+        "A fix does not wait for Helm's own rollback while no pod serves.",
+    ]
 
 
 def list_changes(runbook: Runbook) -> list[ActionName]:

@@ -108,3 +108,9 @@ def test_the_effects_follow_the_policy():
     assert "HarmfulEdit" not in effects.approval_rules
     assert FIXES["restart-leaking-workload"] in effects.automatic
     assert all(FIXES[name] in effects.never for name in ("restart-before-exhaustion", "rollback-bad-rollout"))
+
+
+@pytest.mark.parametrize(("preset", "is_automatic"), [("approve", False), ("auto", True)])
+def test_the_comments_state_what_safe_fixes_do_in_the_presets_mode(preset, is_automatic):
+    comments = run(preset).out.partition("# With safeFixes:")[2].partition("# Never:")[0]
+    assert ("Helm" in comments, "300 s" in comments, "without a page" in comments) == (True, is_automatic, is_automatic)

@@ -53,6 +53,7 @@ def _format_effects(effects: PolicyEffects) -> list[str]:
         _format_section("Automatically, unless a rule below applies" if automatic else "Automatically", automatic),
         _format_section("With approval", _group_by_actions(effects.with_approval)),
         *([_format_section("With approval, whenever one of these rules applies", rules)] if rules else []),
+        *([_format_section("With safeFixes", effects.safe_fixes)] if effects.safe_fixes else []),
         _format_section("Never", never),
     ]
 
