@@ -4,6 +4,7 @@ test("a month in Observe supports Auto only for the action with enough evidence"
   await page.goto("/scorecard?namespace=booking");
   await expect(page.getByRole("group", { name: "Rollback rollout" })).toContainText(/25 of 26.*81–100%.*Supports Auto/);
   await expect(page.getByRole("group", { name: "Set resources" })).toContainText(/4 of 4.*Not enough evidence/);
+  await expect(page.getByRole("group", { name: "Outages" })).toContainText(/32 outages.*28 more would have.*4 would/);
   await expect(page.getByText("Deployment/fares changed by Helm")).toBeVisible();
   await page.getByText("Policy change that enables Auto").click();
   await expect(page.locator("pre")).toContainText(/mode: Auto.*actions:\s+- RollbackRollout\s+\w/s);

@@ -119,6 +119,20 @@ async def test_an_approved_fix_agrees_until_it_is_undone() -> None:
     assert (row.results, row.readiness) == ({"Undone": 1}, "NotSupported")
 
 
+async def test_an_automatic_fix_ends_without_a_page_also_if_a_user_undoes_it_later() -> None:
+    release = await Release(Mode.AUTO).fail()
+    outages = (await release.score()).outages
+    assert (outages.total, outages.without_page, outages.without_page_fixed, outages.without_page_undone) == (
+        1,
+        1,
+        1,
+        0,
+    )
+    await release.decide(Action.UNDO)
+    outages = (await release.score(60)).outages
+    assert (outages.total, outages.without_page, outages.without_page_undone) == (1, 1, 1)
+
+
 async def test_a_rejection_is_listed_with_its_reason() -> None:
     release = await Release(Mode.APPROVE).fail()
     await release.decide(Action.REJECT)

@@ -6,12 +6,13 @@ import { capitalize, humanize } from "../design/format";
 import { Table } from "../design/Table";
 import { ActionRow } from "./ActionRow";
 import { Manifest } from "./Manifest";
+import { Outages } from "./Outages";
 
 const MAX_EXPANDED_DISAGREEMENTS = 5;
 
 export function NamespaceCard({ score }: { score: Schemas["NamespaceScore"] }) {
   const { namespace, actions, disagreements, policyChange, diagnosesRight, diagnosesWrong, proposers = [] } = score;
-  const { switches = [] } = score;
+  const { switches = [], outages } = score;
   const ratings = diagnosesRight + diagnosesWrong > 0 && (
     <span className="muted small">
       Rated diagnoses: {diagnosesRight} right, {diagnosesWrong} wrong
@@ -20,6 +21,7 @@ export function NamespaceCard({ score }: { score: Schemas["NamespaceScore"] }) {
   return (
     <Card title={namespace} actions={ratings}>
       <div className="divided">
+        {outages && <Outages score={outages} />}
         {actions.map((row) => (
           <ActionRow key={row.action} row={row} />
         ))}

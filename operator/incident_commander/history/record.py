@@ -28,6 +28,7 @@ from incident_commander.history.reports.verdicts import (
     is_mitigated,
     list_involved_users,
 )
+from incident_commander.history.scorecard._paging import Paging, classify_paging
 from incident_commander.history.scorecard.score import Score, score_incident
 from incident_commander.history.words.members import get_quarantined_agent
 from incident_commander.intake.predictions import classify_prediction
@@ -90,6 +91,8 @@ class Record(Pattern):
     """True if request metrics cover the whole Incident and show no user impact."""
     state: ShortText | None = None
     """The status in lists, if it is not the outcome's label."""
+    paging: Paging | None = None
+    """Whether it needed a page. None if that is unknown, as in the records of earlier releases."""
 
 
 def record_of(
@@ -132,6 +135,7 @@ def record_of(
         offenders=sorted({agent for entry in status.timeline if (agent := get_quarantined_agent(entry, incident))}),
         followed=followed,
         score=score_incident(incident),
+        paging=classify_paging(incident),
         agreed=[vote.agent for vote in votes if vote.decision is Decision.APPROVE][:16],
         objected=[vote.agent for vote in votes if vote.decision is Decision.REJECT][:16],
         minutes=impact.minutes.value if impact.minutes is not None else "",

@@ -16,6 +16,7 @@ from incident_commander.history.scorecard.score import FixResult, Score, ScoredP
 from incident_commander.history.scorecard.tally import AUTO_CRITERIA, ActionTally, Readiness, tally_actions
 from incident_commander.history.statistics import compute_wilson_interval, round_interval
 from incident_commander.planning.policy import parse_stored_policy
+from incident_commander.views._outage_score import OutageScore, count_outages
 from incident_commander.views.base import View
 from incident_commander.views.policy_change import PolicyChange, suggest_policy_change
 
@@ -93,6 +94,7 @@ class NamespaceScore(View):
     policy_change: PolicyChange | None
     proposers: list[ProposerScore] = []
     switches: list[SwitchScore] = []
+    outages: OutageScore | None = None
 
 
 class Scorecard(View):
@@ -111,6 +113,7 @@ def build_scorecard(data: ScorecardData, retained: Collection[str] | None = None
         groups[record.namespace].append(record)
     names = sorted(groups, key=lambda name: (-len(groups[name]), name))
     namespaces = [_build_namespace(name, groups[name], data, retained) for name in names]
+    namespaces = [score for score in namespaces if score.outages or any(r.score for r in groups[score.namespace])]
     return redact(Scorecard(days=data.days, criteria=AUTO_CRITERIA, namespaces=namespaces, gaps=list(data.gaps)))
 
 
@@ -134,6 +137,7 @@ def _build_namespace(
         policy_change=_suggest_change(namespace, supported, data) if supported else None,
         proposers=list(_iter_proposers(records)),
         switches=_count_switches(records),
+        outages=count_outages(records),
     )
 
 

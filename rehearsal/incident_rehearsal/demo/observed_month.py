@@ -14,6 +14,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode
 from incident_commander.history.record import Record
 from incident_commander.history.records import Records
+from incident_commander.history.scorecard._paging import Paging
 from incident_commander.history.scorecard.score import FixResult, Score, ScoredFix
 from incident_rehearsal.system import build_policy
 from incident_rehearsal.world import World
@@ -71,4 +72,5 @@ def _iter_records(until: datetime) -> Iterator[Record]:
                 ended=began + timedelta(seconds=20),
                 over=began + timedelta(seconds=wait + 120),
                 score=score,
+                paging=Paging.AVOIDABLE if action is ActionName.ROLLBACK_ROLLOUT else Paging.PAGED,
             )

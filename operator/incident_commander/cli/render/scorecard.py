@@ -7,7 +7,8 @@ from rich.padding import Padding
 from rich.text import Text
 
 from incident_commander.cli.render.text import styled
-from incident_commander.history.words.text import split_camel_case
+from incident_commander.history.words.text import format_count, split_camel_case
+from incident_commander.views._outage_score import OutageScore
 from incident_commander.views.scorecard import ActionScore, NamespaceScore, Scorecard
 
 _READINESS = {
@@ -37,6 +38,8 @@ def print_manifest(console: Console, manifest: str) -> None:
 
 def _print_namespace(console: Console, score: NamespaceScore) -> None:
     console.print(styled(f"Namespace {score.namespace}", "bold"))
+    if score.outages is not None:
+        _print_outages(console, score.outages)
     for row in score.actions:
         _print_action(console, row)
     for proposer in score.proposers:
@@ -64,6 +67,18 @@ def _print_namespace(console: Console, score: NamespaceScore) -> None:
             print_manifest(console, change.manifest)
         for note in change.notes:
             _print_line(console, 2, styled(note))
+
+
+def _print_outages(console: Console, score: OutageScore) -> None:
+    fixed = f": {score.without_page_fixed} fixed by the operator, {score.without_page_undone} undone by a user"
+    overruled = f": {score.avoidable_rejected} rejected and {score.avoidable_undone} undone by a user"
+    _print_line(console, 2, styled(format_count(score.total, "outage"), "bold"))
+    for line in (
+        f"{score.without_page} ended without a page{fixed if score.without_page else ''}",
+        f"{score.avoidable} more would have under the preset auto{overruled if score.avoidable else ''}",
+        f"{score.paged} would still have paged{f'; {score.unknown} more unknown' if score.unknown else ''}",
+    ):
+        _print_line(console, 4, styled(line))
 
 
 def _print_action(console: Console, row: ActionScore) -> None:

@@ -23,7 +23,7 @@ DEFAULT_DAYS, MAX_DAYS = 90, 330
 
 @dataclass(frozen=True, slots=True)
 class ScorecardData:
-    """The scored records of a period, and the RemediationPolicies if the user may read them."""
+    """The records of a period, and the RemediationPolicies if the user may read them."""
 
     days: int
     records: Sequence[Record]
@@ -64,7 +64,7 @@ async def read_scorecard_data(
         policies = await cluster.list(kinds.REMEDIATION_POLICY)
     except Forbidden:
         policies = None
-    selected = [r for r in records if r.score and r.ended >= since and namespace in (None, r.namespace)]
+    selected = [r for r in records if r.ended >= since and namespace in (None, r.namespace)]
     return ScorecardData(days, selected, policies, gaps, not incomplete)
 
 
