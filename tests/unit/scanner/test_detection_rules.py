@@ -213,3 +213,15 @@ def test_a_release_loses_endpoints_only_if_no_other_alert_reports_it():
 def test_a_pod_that_is_evicted_just_after_a_completed_rollout_may_wait_for_a_node():
     completed = {"type": "Progressing", "reason": "NewReplicaSetAvailable", "lastUpdateTime": AT}
     assert not find_loss([UNSCHEDULABLE], revision="2", conditions=[completed])
+
+
+@pytest.mark.parametrize(("pod_delay", "is_reported"), [(2, True), (600, False)])
+def test_a_progressing_condition_from_before_the_release_does_not_complete_it(pod_delay, is_reported):
+    """Under ``Recreate``, the Deployment controller can keep the previous ReplicaSet's condition for good."""
+    store, earlier = release(), (START - timedelta(hours=1)).isoformat()
+    stale = {"type": "Progressing", "reason": "NewReplicaSetAvailable", "lastUpdateTime": earlier}
+    put(store, kinds.DEPLOYMENT, "web", spec={"replicas": 1}, status={"conditions": [stale]})
+    created = {"creationTimestamp": (START + timedelta(seconds=pod_delay)).isoformat()}
+    status = {"containerStatuses": [{"name": "app", "state": {"waiting": {"reason": "ErrImagePull"}}}]}
+    put(store, kinds.POD, "web-2-a", (kinds.REPLICA_SET, "web-2"), created, status=status)
+    assert bool(evaluate(list_symptoms, store, pod_delay + 15)) is is_reported

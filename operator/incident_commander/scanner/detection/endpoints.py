@@ -97,7 +97,7 @@ def _reports_error(pod: Object, backend: Workload) -> bool:
     if fields.condition(pod, "PodScheduled").get("reason") == "Unschedulable":
         created, released_at = fields.created(pod), backend.released_at
         is_recent = created is not None and released_at is not None and abs(created - released_at) <= TRANSIENT_HOLD
-        return is_recent and fields.condition(backend.object, "Progressing").get("reason") != "NewReplicaSetAvailable"
+        return is_recent and not backend.is_rolled_out
     problems = pods.find_container_problems(pod)
     return any(
         (p.restarts >= _MIN_RESTARTS and not may_have_served(pod)) or (p.reason != "NotReady" and p.exit_code is None)

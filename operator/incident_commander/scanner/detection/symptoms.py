@@ -164,10 +164,10 @@ def _find_release_failures(
 def _is_part_of_rollout(pod: Object, workload: Workload) -> bool:
     """Return False for a pod that replaced another one after the rollout had completed, as in a node drain."""
     obj, created = workload.object, fields.created(pod) or workload.now
-    progress = fields.condition(obj, "Progressing")
-    if progress.get("reason") == "NewReplicaSetAvailable":
-        return created <= (fields.moment(progress, "lastUpdateTime") or created)
-    if obj["kind"] == "DaemonSet" or fields.text(obj, "status", "currentRevision") == workload.revisions[0].name:
+    if workload.is_rolled_out:
+        return created <= (workload.completed_at or created)
+    is_current = fields.text(obj, "status", "currentRevision") == workload.revisions[0].name
+    if obj["kind"] == "DaemonSet" or is_current or workload.completed_at is not None:
         return created - (workload.released_at or created) <= MIN_HEALTHY_RUN
     return True
 

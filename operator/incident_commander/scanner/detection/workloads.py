@@ -54,6 +54,21 @@ class Workload:
         """When the newest revision replaced an earlier one; None for a first installation."""
         return self.revisions[0].since if self.revisions and self.revisions[0].number > 1 else None
 
+    @property
+    def completed_at(self) -> datetime | None:
+        """When the Progressing condition reported a complete rollout.
+
+        Under ``Recreate``, the controller can keep the previous revision's condition, so this may precede the release.
+        """
+        progress = fields.condition(self.object, "Progressing")
+        is_complete = progress.get("reason") == "NewReplicaSetAvailable"
+        return fields.moment(progress, "lastUpdateTime") if is_complete else None
+
+    @property
+    def is_rolled_out(self) -> bool:
+        """Whether the Progressing condition reports that the newest revision's rollout is complete."""
+        return self.completed_at is not None and self.completed_at >= (self.released_at or self.completed_at)
+
     @cached_property
     def stopped_at(self) -> datetime | None:
         """When a Service's backend was scaled to zero, at the latest; None for any other workload."""
