@@ -11,7 +11,7 @@ from incident_commander.actions.fields import decode
 from incident_commander.actions.withholding import has_withheld_values
 from incident_commander.actions.write import Address, get_address
 from incident_commander.api import kinds
-from incident_commander.api.plan import FieldValue, Operation, Plan, Step
+from incident_commander.api.plan import ActionName, FieldValue, Operation, Plan, Step, Verb
 from incident_commander.consensus.canonical import canonical_text
 from incident_commander.errors import ClusterError, NotFound, Refusal
 from incident_commander.evidence.kube import fields
@@ -58,15 +58,20 @@ async def restore_step(cluster: Cluster, step: Step) -> Step:
 
 
 async def read_diff_sources(cluster: Cluster, plan: Plan | None) -> dict[str, object]:
-    """Return each target of a proposed fix that the user may get, with its revisions, so that the diff has values."""
+    """Return each target that the user may get, with its revisions, so that the diff can show its masked values."""
     sources: dict[str, object] = {}
-    for step in plan.steps if plan and plan.is_proposed_fix else ():
+    for step in (s for s in plan.steps if plan.is_proposed_fix or _edits_configuration(s)) if plan else ():
         with suppress(ClusterError, Refusal):
             at = get_address(step.target)
             sources[str(step.target)] = await cluster.get(at.kind, at.namespace, at.name)
             if at.kind in _REVISION_KINDS and has_withheld_values(step):
                 sources[str(step.target)] = await _read_with_revisions(cluster, at)
     return sources
+
+
+def _edits_configuration(step: Step) -> bool:
+    is_edit = step.verb is Verb.PATCH or step.action is ActionName.GITOPS_PROPOSAL
+    return is_edit and (step.target.kind == kinds.CONFIG_MAP.kind or has_withheld_values(step))
 
 
 async def _read_cron_jobs(cluster: Cluster, at: Address, job: Object) -> list[Object]:

@@ -43,11 +43,11 @@ def redact_and_truncate(text: str, limit: int = MAX_VALUE, *, keep_end: bool = F
     return truncate_middle(redacted, limit) if keep_end else redacted[:limit]
 
 
-def format_setting(name: str, value: Any) -> str:
+def format_setting(name: str, value: Any, limit: int = MAX_VALUE) -> str:
     """Format the value of the field at path ``name`` on one line, hiding configuration that is not clearly harmless."""
     text = _serialize(mask_field(split_path(name), value))
     key = name.removesuffix(".value").rstrip("]").rsplit("[", 1)[-1]
-    return _REDACTOR.hide(text, "named") if holds_secret(key, text) else redact_and_truncate(text)
+    return _REDACTOR.hide(text, "named") if holds_secret(key, text) else redact_and_truncate(text, limit)
 
 
 def _serialize(value: Any) -> str:

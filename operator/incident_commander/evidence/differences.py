@@ -5,16 +5,18 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 from difflib import SequenceMatcher
-from itertools import zip_longest
 from typing import Any, NamedTuple
 
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT
 from incident_commander.evidence import citing
+from incident_commander.evidence._excerpts import describe_edit, shorten
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.revisions import CHECKSUM_ANNOTATION, RESTART_ANNOTATIONS
+from incident_commander.evidence.lines import MAX_LINE
 from incident_commander.evidence.redaction.settings import mask_field, split_path
 
 MAX_TEXT = 80
+_NOT_SHOWN = "a part that is not shown changed"
 _MAX_DIFF = 6
 _MAX_DEPTH = 12
 _POD_SPEC_PREFIX = re.compile(r"^spec\.(?:jobTemplate\.spec\.)?template\.spec\.")
@@ -44,26 +46,14 @@ class Difference(NamedTuple):
                 by = "this operator" if self.key == ANNOTATION_RESTARTED_AT else "hand (kubectl rollout restart)"
                 return "" if self.reverts_restart else f"restarted by {by}"
             if CHECKSUM_ANNOTATION.search(self.key):
-                return citing.redact_and_truncate(f"{self.key}: ConfigMap or Secret content changed", 2 * MAX_TEXT)
+                # After "checksum/secret:", the next word would be redacted as a value.
+                return citing.redact_and_truncate(f"ConfigMap or Secret content changed ({self.key})", 2 * MAX_TEXT)
             return self._format_values(f"annotation {self.key}")
         return self._format_values(_POD_SPEC_PREFIX.sub("", self.path))
 
     def format_excerpt(self) -> str:
-        """Describe the difference, shortening long values to the part where they begin to differ."""
-        values = [citing.format_setting(self.path, v) for v in (self.before, self.after) if v is not None]
-        if max(map(len, values), default=0) <= MAX_TEXT:
-            return str(self)
-        label = citing.redact_and_truncate(_POD_SPEC_PREFIX.sub("", self.path))
-        if len(values) == 1:
-            excerpt = f"{values[0][:MAX_TEXT]}…"
-            return f"{label}: {excerpt} (new)" if self.before is None else f"{label}: removed, it was {excerpt}"
-        if values[0] == values[1]:
-            return f"{label}: a long value changed; see -o json"
-        first = next(index for index, (was, now) in enumerate(zip_longest(*values)) if was != now)
-        start = max(0, first - MAX_TEXT // 2)
-        end = min(start + MAX_TEXT, citing.MAX_VALUE - 1)
-        old, new = (f"{'…' if start else ''}{value[start:end]}{'…' if value[end:] else ''}" for value in values)
-        return f"{label}: {old} → {new}"
+        """Describe the difference, shortening long values to the part that differs."""
+        return str(self).replace(_NOT_SHOWN, f"{_NOT_SHOWN}; see -o json")
 
     def mask_values(self) -> Difference:
         """Return the difference without configuration values that are not clearly harmless."""
@@ -71,11 +61,18 @@ class Difference(NamedTuple):
         return self._replace(before=mask_field(path, self.before), after=mask_field(path, self.after))
 
     def _format_values(self, label: str) -> str:
-        old, new = (citing.format_setting(self.path, value)[:MAX_TEXT] for value in (self.before, self.after))
-        if self.before is None or self.after is None:
-            text = f"{label}: {new} (new)" if self.before is None else f"{label}: removed, it was {old}"
-            return citing.redact_and_truncate(text, 4 * MAX_TEXT)
-        return citing.redact_and_truncate(f"{label}: {old} → {new}", 4 * MAX_TEXT)
+        old, new = (citing.format_setting(self.path, value, MAX_LINE) for value in (self.before, self.after))
+        if self.before is None:
+            text = f"{shorten(new, MAX_TEXT)} (new)"
+        elif self.after is None:
+            text = f"removed, it was {shorten(old, MAX_TEXT)}"
+        elif old == new and len(old) > MAX_TEXT:
+            text = _NOT_SHOWN
+        elif old == new and "[REDACTED:" in old:
+            text = f"{old} (changed)"
+        else:
+            text = describe_edit(old, new, MAX_TEXT)
+        return citing.redact_and_truncate(f"{label}: {text}", 4 * MAX_TEXT)
 
 
 def describe_differences(old: Any, new: Any) -> list[str]:

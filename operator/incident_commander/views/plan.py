@@ -10,7 +10,7 @@ from incident_commander.api.plan import MANUAL_UNDO_NOTE, ActionName, Plan, Step
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.history.words.blast_radius import describe_blast_radius
 from incident_commander.history.words.git import describe_delivery
-from incident_commander.history.words.plans import build_step_diff
+from incident_commander.history.words.plans import build_step_diff, focus_hunk
 from incident_commander.views._proposed_fix import ProposedFixView, build_fix_view, build_whole_diff
 
 
@@ -98,7 +98,12 @@ def _build_repository_view(change: PlannedChange, delivery: Delivery | None) -> 
 
 def build_step_view(step: Step, *, is_proposed: bool = False, live: object = None) -> StepView:
     """Build the view of a step. Only ``build_plan_view`` redacts credentials."""
-    hunks = build_whole_diff(step, live=live) if is_proposed else build_step_diff(step)
+    if is_proposed:
+        hunks = build_whole_diff(step, live=live)
+    else:
+        hunks = list(
+            map(focus_hunk, build_whole_diff(step, is_shared=True, live=live) if live else build_step_diff(step))
+        )
     return StepView(
         action=step.action,
         verb=step.verb,

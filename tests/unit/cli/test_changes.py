@@ -85,7 +85,9 @@ def test_piped_output_keeps_the_id_on_the_line_of_its_object():
     assert any("ConfigMap/shop/long-" in line and " ID " in line for line in night.says().splitlines())
 
 
-@pytest.mark.parametrize(("length", "expected"), [(0, "… → [2, 80"), (30, "80, 2, 80"), (500, "see -o json")])
+@pytest.mark.parametrize(
+    ("length", "expected"), [(0, "… → [2, 80"), (30, "80, 2, 80"), (200, "80, 2, 80"), (500, "see -o json")]
+)
 def test_long_values_are_shown_where_they_differ(length, expected):
     before, after = ([80] * length + [port] + [80] * 30 for port in (1, 2))
     assert expected in Difference("spec.ports", "ports", before, after).format_excerpt()

@@ -155,7 +155,7 @@ class TestDifferences:
         assert describe_differences(annotated(**new), annotated(**old)) == []
         assert describe_differences(annotated(**new), annotated()) == []
         assert describe_differences(annotated(**{"checksum/config": "a"}), annotated(**{"checksum/config": "b"})) == [
-            "checksum/config: ConfigMap or Secret content changed"
+            "ConfigMap or Secret content changed (checksum/config)"
         ]
         assert describe_differences(annotated(team="a"), annotated(team="b")) == ["annotation team: a → b"]
 
@@ -167,7 +167,7 @@ class TestDifferences:
         told = "\n".join(describe_differences(old, new))
         assert "containers[web].env[A]" in told
         assert "containers[web].env[B]" in told
-        assert "containers[web].env[DB_PASSWORD].value: [REDACTED:named] → [REDACTED:named]" in told
+        assert "containers[web].env[DB_PASSWORD].value: [REDACTED:named] (changed)" in told
         assert "hunter" not in told
 
     def test_of_many_the_first_are_told_and_the_rest_counted(self) -> None:

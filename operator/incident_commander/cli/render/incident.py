@@ -36,7 +36,7 @@ from incident_commander.api.stored_text import strip_check_names, strip_rejected
 from incident_commander.cli.render.changes import summarize_edit
 from incident_commander.cli.render.details import iter_details
 from incident_commander.cli.render.listing import SEVERITY_STYLE, render_phase_text
-from incident_commander.cli.render.plan import render_plan_diff
+from incident_commander.cli.render.plan import render_configuration, render_plan_diff
 from incident_commander.cli.render.text import Statement, format_age, format_datetime, styled, to_printable
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.history._attempts import AttemptState, get_attempt_state
@@ -125,6 +125,8 @@ def render_incident_page(
     ]
     if status.plan is not None and status.plan.fix_proposal and not wide:
         parts += [render_plan_diff(status.plan, live), ""]
+    elif status.plan is not None and not wide:
+        parts += render_configuration(status.plan, live)
     is_cautioned = bool(summary.caution or summary.reason)
     rows = [
         *format_advice(status.rule_matches),

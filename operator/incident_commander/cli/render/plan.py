@@ -52,6 +52,14 @@ def render_plan_diff(plan: Plan, live: Mapping[str, object] | None = None) -> Re
     return Group(*parts)
 
 
+def render_configuration(plan: Plan, live: Mapping[str, object] | None) -> Iterator[RenderableType]:
+    """Yield the diff of each step whose values the user has read, and which a summary would mask."""
+    for step in build_plan_view(plan, live).steps:
+        if step.target in (live or {}):
+            diff = Padding(Group(*_render_diff(step, is_whole=False)), (0, 0, 1, 2), expand=False)
+            yield Group(styled(f"The plan's changes to {step.target}", "bold"), diff)
+
+
 def _render_diff(step: StepView, *, is_whole: bool) -> Iterator[Text]:
     shown = step.diff if is_whole else step.diff[:MAX_CHANGES]
     for mark, text in ((line.mark, line.text) for part in shown for line in part):

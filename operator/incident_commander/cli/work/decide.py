@@ -14,7 +14,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import Plan
 from incident_commander.cli.render.incident import build_table, cause_rows
-from incident_commander.cli.render.plan import render_plan_diff
+from incident_commander.cli.render.plan import render_configuration, render_plan_diff
 from incident_commander.cli.render.text import format_time_of_day, styled
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.session import FIELD_MANAGER, TO_VERIFY, CommandContext
@@ -61,8 +61,11 @@ async def decide(
             await check_targets(ctx.cluster, plan)
         votes = ("Votes", describe_votes(incident.status.consensus, list_members(incident)))
         warnings = [("Warning", warning) for warning in warn_about_rating(incident)]
+        live = await read_diff_sources(ctx.cluster, plan)
         if plan.fix_proposal:
-            ctx.out.print(render_plan_diff(plan, await read_diff_sources(ctx.cluster, plan)), "")
+            ctx.out.print(render_plan_diff(plan, live), "")
+        elif live:
+            ctx.out.print(*render_configuration(plan, live))
         cause = cause_rows(incident.status.hypotheses, plan=plan if plan.fix_proposal else None)
         fix = (row for row in plan_rows(plan) if row[0] != "Caution")
         risks = (row for row in summarise(incident, ctx.program).rows if row[0] in ("Why", "Caution"))

@@ -23,6 +23,8 @@ from incident_commander.api.plan import (
     VerificationPlan,
 )
 from incident_commander.api.statement import Decision
+from incident_commander.evidence._excerpts import cut_around_difference, describe_edit, diff_items, shorten
+from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.evidence.redaction.settings import mask_field
 from incident_commander.history.words._writes import get_written_object as get_written_object
 from incident_commander.history.words.blast_radius import describe_blast_radius
@@ -31,6 +33,7 @@ from incident_commander.history.words.text import split_camel_case
 
 _MAX_LISTED, _MAX_VALUE_LENGTH = 5, 60
 """The number of fields or steps listed, and the displayed length of a value."""
+_MAX_LINE_LENGTH = 160
 _CONTAINER = re.compile(r".*?\b(?:initContainers|containers)\[(?P<name>[^\]]*)\]\.?(?P<field>.*)")
 _ENV = re.compile(r"env\[([^\]]*)\](?:\.value)?")
 _RESOURCE = re.compile(r"(?:spec\.)?resources\.(limit|request)s\.(.+)")
@@ -130,6 +133,19 @@ def build_hunk(change: Change) -> list[Marked]:
     return [("", change.path), *((mark, text) for mark, text in sides if text is not None)]
 
 
+def focus_hunk(hunk: list[Marked]) -> list[Marked]:
+    """Reduce a field's hunk to the items that a list loses and gains, and cut long values around their difference."""
+    if [mark for mark, _ in hunk] != ["", "-", "+"]:
+        return hunk
+    path, old, new = redact([text for _, text in hunk])
+    items = diff_items(old, new)
+    removed, added = items or ([old], [new])
+    if len(removed) == len(added) == 1:
+        removed, added = ([text] for text in cut_around_difference(removed[0], added[0], _MAX_LINE_LENGTH))
+    title = f"{path} (changed items)" if items else path
+    return [("", title), *(("-", text) for text in removed), *(("+", text) for text in added)]
+
+
 def undo_rows(attempt: Attempt) -> Iterator[Row]:
     """Yield rows that describe what undoing an attempt would change, last step first."""
     for index, step in enumerate(reversed(attempt.steps)):
@@ -181,7 +197,7 @@ def describe_changes(field_changes: Sequence[Change]) -> str:
 
 
 def _describe_change(change: Change, field: str) -> str:
-    before, after = _format_value(change.before), _format_value(change.after)
+    before, after = redact(_format_value(change.before)), redact(_format_value(change.after))
     if env := _ENV.fullmatch(field):
         field = f"env {env[1]}"
     elif resource := _RESOURCE.fullmatch(field):
@@ -193,16 +209,17 @@ def _describe_change(change: Change, field: str) -> str:
         return f"removes {field}"
     if before == after and "[REDACTED:" in after:
         return f"changes {field}"
-    return f"adds {field} {after}" if change.before is None else f"{field} {before} → {after}"
+    if change.before is None:
+        return f"adds {field} {shorten(after, _MAX_VALUE_LENGTH)}"
+    return f"{field} {describe_edit(before, after, _MAX_VALUE_LENGTH)}"
 
 
 def _format_value(text: str | None) -> str:
-    """Format a JSON value for display, unquoted and truncated."""
+    """Format a JSON value for display, unquoted."""
     value = parse_recorded_value(text)
     if isinstance(value, dict) and isinstance(value.get("value"), str):
         value = value["value"]  # An environment variable.
-    shown = value if isinstance(value, str) else text or ""
-    return shown if len(shown) <= _MAX_VALUE_LENGTH else f"{shown[:_MAX_VALUE_LENGTH]}…"
+    return value if isinstance(value, str) else text or ""
 
 
 def describe_votes(consensus: Consensus, members: Sequence[Member] = ()) -> str:
