@@ -22,7 +22,7 @@ from incident_rehearsal.store import WatchEvent
 Change = Callable[[Site, Workload], None]
 _PANIC = crash("panic: runtime error: index out of range [3] with length 3")
 _UNREACHABLE = crash("FATAL: dial tcp 198.51.100.12:5432: connect: connection refused")
-_LOCKED = crash("FATAL: the schema is locked by another session")
+_LOCKED = crash("FATAL: the job table is locked by another session")
 _FAILURES = frozenset({"error_ratio", "delay_seconds", "exit", "accepts_probes"})
 
 

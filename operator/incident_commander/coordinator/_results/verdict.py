@@ -19,7 +19,7 @@ from incident_commander.coordinator.view import View
 from incident_commander.evidence._causes.facts import FixResult
 from incident_commander.planning._approval.writes import find_source
 from incident_commander.planning._failed_reverts import digest_fields, list_editing_steps
-from incident_commander.planning.replacement.downgrades import MIGRATION_FACTS
+from incident_commander.planning.replacement.downgrades import MIGRATION_FACTS, omit_lost_log
 from incident_commander.verification._outage.facts import Attribution, Change, Effect, Evidence, OutageState
 from incident_commander.verification.observation import WORKLOAD_HEALTHY, Observation
 
@@ -39,7 +39,7 @@ def record_revert_result(view: View, draft: Draft, verification: Verification, s
         return
     objects = [str(step.target) for step in list_editing_steps(plan)]
     related = (h for h in status.hypotheses if h is tested or str(h.object) in objects)
-    may_have_migrated = any(fact in hypothesis.facts for hypothesis in related for fact in MIGRATION_FACTS)
+    may_have_migrated = any(fact in omit_lost_log(h.facts) for h in related for fact in MIGRATION_FACTS)
     # If the earlier state now works worse than a likely cause, that change may have altered what it relied on.
     is_incompatible = state.effect is Effect.WORSE and tested is not None and is_likely(tested)
     revert = FailedRevert(
