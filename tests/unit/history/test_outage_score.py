@@ -30,9 +30,9 @@ OVERDUE = {"reason": "FixOverdue", "phase": "Pending"}
 UNDO = {"reason": "UndoRequested", "phase": "RollingBack"}
 
 
-def classify(entries, answer="Apply", *, harm="Down", tool="", first_serial=1, **plan):
+def classify(entries, answer="Apply", *, decision="Ask", harm="Down", tool="", first_serial=1, **plan):
     facts = dict.fromkeys(("rule", "reason", "link", "way_back", "intent", "disruption", "author"), "x")
-    autonomy = answer and Autonomy(decision="Ask", with_safe_fixes=answer, harm=harm, **facts)
+    autonomy = answer and Autonomy(decision=decision, with_safe_fixes=answer, harm=harm, **facts)
     timeline = [TimelineEntry(at=NOW, actor="x", serial=n, **entry) for n, entry in enumerate(entries, first_serial)]
     stored = incident(Phase.CLOSED, of=PLAN.model_copy(update={"autonomy": autonomy, **plan}), timeline=timeline)
     alert = Alert(fingerprint="1", status="resolved", labels={AWAITED_TOOL_LABEL: tool}, starts_at=NOW)
@@ -53,6 +53,8 @@ def classify(entries, answer="Apply", *, harm="Down", tool="", first_serial=1, *
         ([ASKED, FIXED], {"answer": "AskThenApply"}, Paging.PAGED),
         ([ASKED, FIXED], {"answer": "Ask"}, Paging.PAGED),
         ([ASKED, FIXED], {"answer": None}, None),
+        ([ASKED], {"answer": "Report", "decision": "Report"}, Paging.NO_OUTAGE),
+        ([ASKED, OVERDUE], {"answer": "Report", "decision": "Report"}, Paging.PAGED),
         ([ASKED, ASKED, FIXED], {}, None),
         ([RECOMMENDED], {"proposal_only": True}, Paging.PAGED),
         ([OVERDUE, RECOMMENDED], {"tool": "Helm"}, Paging.AVOIDABLE),
