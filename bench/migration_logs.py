@@ -1,8 +1,9 @@
 """Score the logs of real upgrades: none that changed its schema may count as safe to roll back.
 
 Each case is DIR/NAME/first-start.log, the new version's output from its first start, beside an expected.yaml with
-``changesSchema: true`` or ``false``. The log is served as a kubelet would serve it, by a pod that has since logged more
-requests than a tail holds. The product collects and judges it. The command exits with 1 if a change counts as safe.
+``changesSchema: true`` or ``false``, and optionally the versions in ``from`` and ``to``. The log is served as a kubelet
+would serve it, by a pod that has since logged more requests than a tail holds. The product collects and judges it. The
+command exits with 1 if a change counts as safe.
 """
 
 from __future__ import annotations
@@ -24,6 +25,7 @@ from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef, format_time
 from incident_commander.evidence.collect.gatherer import gather
 from incident_commander.evidence.collect.scope import DEFAULT_LIMITS, Scope
+from incident_commander.evidence.kube.image_tags import is_version_jump
 from incident_commander.evidence.logs.stamps import split_stamp
 from incident_commander.ports import Clock, Cluster, Object
 
@@ -100,10 +102,13 @@ def main(arguments: Sequence[str] | None = None) -> int:
         parser.error("the directory has no NAME/first-start.log")
     asks: dict[bool, list[bool]] = {True: [], False: []}
     for case in cases:
-        changes_schema = (yaml.safe_load((case / "expected.yaml").read_text()) or {}).get("changesSchema")
+        expected = yaml.safe_load((case / "expected.yaml").read_text()) or {}
+        changes_schema = expected.get("changesSchema")
         if not isinstance(changes_schema, bool):
             parser.error(f"{case / 'expected.yaml'} needs changesSchema: true or false")
         reason = asyncio.run(judge_log((case / "first-start.log").read_text(errors="replace")))
+        if not reason and is_version_jump(str(expected.get("from", "")), str(expected.get("to", ""))):
+            reason = "VersionJump"
         asks[changes_schema].append(bool(reason))
         print(f"{case.name:<32} {'change' if changes_schema else 'no change':<10} {reason or 'safe'}")
     print(f"Schema changes that count as safe: {asks[True].count(False)} of {len(asks[True])}")

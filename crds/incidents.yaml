@@ -1087,7 +1087,7 @@ spec:
                           type: string
                           maxLength: 1024
                         autonomy:
-                          description: Who applies the plan in mode Auto, and why.
+                          description: Whether mode Auto applies the plan or asks first, and why.
                           type: object
                           x-kubernetes-map-type: atomic
                           required: [author, decision, disruption, harm, intent, link, reason, rule, wayBack, withSafeFixes]
@@ -1109,7 +1109,7 @@ spec:
                               type: string
                               maxLength: 1024
                             harm:
-                              description: 'The cost of waiting: Down, Serious, Mild, Blocked, Ended or Forecast.'
+                              description: 'The cost of waiting: Down, Serious, Mild, Blocked, Forecast or Unknown.'
                               type: string
                               maxLength: 256
                             link:
@@ -1132,7 +1132,11 @@ spec:
                               type: string
                               maxLength: 256
                             author:
-                              description: 'Who suggested the plan: Operator or Proposer.'
+                              description: 'The source of the plan: Operator, Team or Proposer.'
+                              type: string
+                              maxLength: 256
+                            consent:
+                              description: 'What the policies allow: SafeFixes, Basic, Withheld or Required.'
                               type: string
                               maxLength: 256
                             concerns:
@@ -1153,6 +1157,11 @@ spec:
                                     description: What the rule found.
                                     type: string
                                     maxLength: 1024
+                                  fact:
+                                    description: >-
+                                      The fact of the autonomy table for which it is evidence, such as WayBack.
+                                    type: string
+                                    maxLength: 256
                                   warns:
                                     description: Whether this is evidence that the fix may do harm or may not help.
                                     type: boolean
@@ -1647,7 +1656,7 @@ spec:
                       facts:
                         description: Parameters that runbooks may refer to as ${facts.NAME}.
                         type: object
-                        maxProperties: 48
+                        maxProperties: 50
                         additionalProperties: {type: string, maxLength: 256}
                       analyser:
                         description: Name of the analyser that produced the hypothesis.
@@ -2515,7 +2524,7 @@ spec:
                       type: string
                       maxLength: 1024
                     autonomy:
-                      description: Who applies the plan in mode Auto, and why.
+                      description: Whether mode Auto applies the plan or asks first, and why.
                       type: object
                       x-kubernetes-map-type: atomic
                       required: [author, decision, disruption, harm, intent, link, reason, rule, wayBack, withSafeFixes]
@@ -2537,7 +2546,7 @@ spec:
                           type: string
                           maxLength: 1024
                         harm:
-                          description: 'The cost of waiting: Down, Serious, Mild, Blocked, Ended or Forecast.'
+                          description: 'The cost of waiting: Down, Serious, Mild, Blocked, Forecast or Unknown.'
                           type: string
                           maxLength: 256
                         link:
@@ -2560,7 +2569,11 @@ spec:
                           type: string
                           maxLength: 256
                         author:
-                          description: 'Who suggested the plan: Operator or Proposer.'
+                          description: 'The source of the plan: Operator, Team or Proposer.'
+                          type: string
+                          maxLength: 256
+                        consent:
+                          description: 'What the policies allow: SafeFixes, Basic, Withheld or Required.'
                           type: string
                           maxLength: 256
                         concerns:
@@ -2581,6 +2594,10 @@ spec:
                                 description: What the rule found.
                                 type: string
                                 maxLength: 1024
+                              fact:
+                                description: The fact of the autonomy table for which it is evidence, such as WayBack.
+                                type: string
+                                maxLength: 256
                               warns:
                                 description: Whether this is evidence that the fix may do harm or may not help.
                                 type: boolean
@@ -3438,7 +3455,7 @@ spec:
                           type: string
                           maxLength: 1024
                         autonomy:
-                          description: Who applies the plan in mode Auto, and why.
+                          description: Whether mode Auto applies the plan or asks first, and why.
                           type: object
                           x-kubernetes-map-type: atomic
                           required: [author, decision, disruption, harm, intent, link, reason, rule, wayBack, withSafeFixes]
@@ -3460,7 +3477,7 @@ spec:
                               type: string
                               maxLength: 1024
                             harm:
-                              description: 'The cost of waiting: Down, Serious, Mild, Blocked, Ended or Forecast.'
+                              description: 'The cost of waiting: Down, Serious, Mild, Blocked, Forecast or Unknown.'
                               type: string
                               maxLength: 256
                             link:
@@ -3483,7 +3500,11 @@ spec:
                               type: string
                               maxLength: 256
                             author:
-                              description: 'Who suggested the plan: Operator or Proposer.'
+                              description: 'The source of the plan: Operator, Team or Proposer.'
+                              type: string
+                              maxLength: 256
+                            consent:
+                              description: 'What the policies allow: SafeFixes, Basic, Withheld or Required.'
                               type: string
                               maxLength: 256
                             concerns:
@@ -3504,6 +3525,11 @@ spec:
                                     description: What the rule found.
                                     type: string
                                     maxLength: 1024
+                                  fact:
+                                    description: >-
+                                      The fact of the autonomy table for which it is evidence, such as WayBack.
+                                    type: string
+                                    maxLength: 256
                                   warns:
                                     description: Whether this is evidence that the fix may do harm or may not help.
                                     type: boolean
@@ -6531,6 +6557,10 @@ spec:
                         description: Time the destination accepted or rejected the report.
                         type: string
                         format: date-time
+                      requested:
+                        description: >-
+                          Serial number of the last approval request that the destination accepted as a message of its own.
+                        type: integer
                       adviceAt:
                         description: Time of the last investigation whose advice was sent.
                         type: string

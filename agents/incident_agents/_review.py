@@ -32,12 +32,15 @@ from incident_commander.api.quantity import parse_quantity
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Decision, Diagnosis, Hypothesis
+from incident_commander.consensus._autonomy.facts import Link
+from incident_commander.consensus._autonomy.record import read_facts
+from incident_commander.consensus._autonomy.review import explain_changed_evidence, is_more_automatic
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.relevance import assess_relevance
 from incident_commander.gitops.plans import attach_change
 from incident_commander.planning._approval.invalid_edits import REJECTED_IN_LOGS
-from incident_commander.planning._change_steps import LAST_WORKING_STATE, MEASURED_HARM
+from incident_commander.planning._change_steps import CHANGE_FIT, LAST_WORKING_STATE, MEASURED_HARM, ChangeFit
 from incident_commander.planning.blast_radius import find_unrecorded
 from incident_commander.planning.planner import Candidates, find_object
 from incident_commander.planning.policy import get_bounds
@@ -157,6 +160,10 @@ def add_log_facts(
 ) -> Hypothesis:
     """Add the facts from other agents' logs that this voter may plan with."""
     hypothesis = add_reported_facts(hypothesis, case.diagnosis(), read_logs=read_logs)
+    is_fitting = plan.autonomy is not None and read_facts(plan.autonomy).link is Link.FITTING
+    if relies_on_readers and is_fitting and hypothesis.facts.get(CHANGE_FIT) == ChangeFit.TIMING:
+        # Only a log can show that an error names the change, and the log readers check that.
+        hypothesis = hypothesis.model_copy(update={"facts": hypothesis.facts | {CHANGE_FIT: ChangeFit.FITTING.value}})
     if relies_on_readers and plan.reverts_invalid_edit:  # The error may postdate the published diagnosis.
         return hypothesis.model_copy(update={"facts": hypothesis.facts | {REJECTED_IN_LOGS: "true"}})
     return hypothesis
@@ -258,8 +265,11 @@ def compare_with_expected(case: Case, plan: Plan, expected: Plan, rulebook: Rule
         )
     except Refusal as refusal:
         return _reject_stale(refusal)
-    if expected.approval_reason and not plan.approval_reason:
-        return Ballot(Decision.REJECT, VoteReason.APPROVAL_NEEDED, expected.approval_reason)
+    if is_more_automatic(plan, expected):
+        return Ballot(Decision.REJECT, VoteReason.APPROVAL_NEEDED, expected.approval_reason or "")
+    was_requested = (approval := case.incident.spec.approval) is not None and approval.plan_digest == plan.digest
+    if was_requested and (change := explain_changed_evidence(plan, expected)):
+        return Ballot(Decision.REJECT, VoteReason.PLAN_STALE, f"the evidence has changed since the request: {change}")
     return None
 
 
@@ -304,7 +314,8 @@ def _require_same(plan: Plan, expected: Plan, rulebook: Rulebook) -> None:
         raise Refusal("Differs", "this agent measured a different symptom")
     if (plan.delivery, plan.repository_change) != (expected.delivery, expected.repository_change):
         raise Refusal("Differs", "the plan's delivery or repository change differs")
-    if plan.cause is Cause.HARMFUL_CHANGE and expected.cause is not plan.cause and not plan.approval_reason:
+    is_unattended = not plan.approval_reason or plan.unanswered_seconds
+    if plan.cause is Cause.HARMFUL_CHANGE and expected.cause is not plan.cause and is_unattended:
         raise Refusal("Differs", "this agent's own measurements do not show the harm")
     if expected.reverts_invalid_edit and not plan.reverts_invalid_edit:
         raise Refusal("Differs", "the plan would let an undo restore an invalid edit")

@@ -13,13 +13,17 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.reasons import Reason
+from incident_commander.consensus._autonomy.late_rules import OTHER_WORKLOAD, STRICTER_POLICY
 from incident_commander.consensus.log_readers import mark_unconfirmed
 from incident_commander.errors import Refusal
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.kube import fields
 from incident_commander.guards.chain import BEFORE_APPROVAL, evaluate
 from incident_commander.guards.enabled import explain_disabled_action
 from incident_commander.guards.guard import Breaker, GuardInput, GuardVerdict, PastAttempt, deny
 from incident_commander.planning._approval.proposers import explain_untrusted_proposer
+from incident_commander.planning._approval.writes import list_writes
+from incident_commander.planning._autonomy.decision import explain_stricter_policy, relies_on_safe_fixes
 from incident_commander.planning._fix_proposals.relevance import list_other_objects
 from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.policy import get_mode, select_policy
@@ -122,11 +126,23 @@ class Rulebook:
         for step in plan.steps:
             policy = self._policy_for(step.target)
             if reason := explain_untrusted_proposer(plan, policy):
-                return mark_unconfirmed(plan, reason)
+                return mark_unconfirmed(plan, reason, STRICTER_POLICY)
             if get_mode(policy) is not Mode.AUTO:
-                return mark_unconfirmed(plan, f"the policy of {step.target} requires approval")
+                return mark_unconfirmed(plan, f"the policy of {step.target} requires approval", STRICTER_POLICY)
         if plan.is_standing_fix and (others := list_other_objects(plan, self.situations)):
-            return mark_unconfirmed(plan, f"{others[0][0]} does not belong to {plan.object}")
+            return mark_unconfirmed(plan, f"{others[0][0]} does not belong to {plan.object}", OTHER_WORKLOAD)
+        return plan
+
+    def apply_affected_policies(self, plan: Plan) -> Plan:
+        """Return the plan, marked as needing approval if an object that it affects has not opted into safe fixes."""
+        if self.mode is not Mode.AUTO or (plan.approval_reason and not plan.unanswered_seconds):
+            return plan
+        for write in list_writes(plan, self.situations) if relies_on_safe_fixes(plan) else ():
+            workloads = (build_target_ref(dependant.workload) for dependant in write.impact.direct_dependants)
+            objects = (write.situation.target, *(dependant.workload for dependant in write.impact.direct_dependants))
+            for ref, obj in zip((write.step.target, *workloads), objects, strict=True):
+                if reason := explain_stricter_policy(str(ref), self._policy_for(ref, obj)):
+                    return mark_unconfirmed(plan, reason, STRICTER_POLICY)
         return plan
 
     def certain(self, plan: Plan) -> GuardVerdict | None:

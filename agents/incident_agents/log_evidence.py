@@ -12,13 +12,13 @@ from incident_agents.agent import Case
 from incident_agents.diagnosis.case import Case as DiagnosisCase
 from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts, is_status_or_scrape_alert
 from incident_commander.api import kinds
-from incident_commander.api._approval_reason import format_approval_reason
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import LOG_APPROVAL_REASON, Plan
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import CitationKind, Diagnosis, Hypothesis
-from incident_commander.consensus.digest import with_digest
+from incident_commander.consensus._autonomy.late_rules import UNSHARED_LOGS
+from incident_commander.consensus._autonomy.record import add_evidence
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.kube import pods
 from incident_commander.evidence.kube.owners import list_pods
@@ -95,5 +95,4 @@ def has_application_alert(case: DiagnosisCase, ref: TargetRef) -> bool:
 
 def require_log_approval(plan: Plan) -> Plan:
     """Return the plan with ``LOG_APPROVAL_REASON`` as its first reason for approval."""
-    reason = format_approval_reason(LOG_APPROVAL_REASON, plan.approval_reason)
-    return with_digest(plan.model_copy(update={"approval_reason": reason}))
+    return add_evidence(plan, UNSHARED_LOGS, LOG_APPROVAL_REASON, is_first=True)

@@ -19,6 +19,7 @@ from weakref import WeakValueDictionary
 
 import structlog
 
+from incident_agents._current_harm import mark_ended_harm
 from incident_agents._proposed.backends import require_measured_backends
 from incident_agents._proposed.warm_up import require_warmed_up
 from incident_agents._rulebook import Rulebook
@@ -268,7 +269,7 @@ class RulebookReader:
         matches, unmatched = await match_symptoms(
             self._metrics, incident, hypotheses, untried, self._operator_namespace, now
         )
-        hypotheses = [*hypotheses, *matches]
+        hypotheses = [*await mark_ended_harm(self._cluster, self._metrics, incident, hypotheses, now), *matches]
         # While RevertChange is disabled, agents lack permission to read its targets and cannot plan it.
         unreadable = {ActionName.REVERT_CHANGE} & self._disabled
         disabled = [
@@ -294,13 +295,19 @@ class RulebookReader:
             now=issued_at,
             tried=tried,
         )
-        derived = derive(situations=rulebook.situations, check=rulebook.refuse)
+        derived = derive(
+            situations=rulebook.situations, check=rulebook.refuse, restrict=rulebook.apply_affected_policies
+        )
         if derived.plans and (stuck := list_stuck_pods(derived.plans[0], rulebook.situations)):
             rulebook = await read([*refs, *pods, *map(build_target_ref, stuck)])
-            derived = derive(situations=rulebook.situations, check=rulebook.refuse)
+            derived = derive(
+                situations=rulebook.situations, check=rulebook.refuse, restrict=rulebook.apply_affected_policies
+            )
         if called := await self._add_remote_callers(derived.plans, rulebook.situations, now):
             rulebook = replace(rulebook, situations={**rulebook.situations, **called})
-            derived = derive(situations=rulebook.situations, check=rulebook.refuse)
+            derived = derive(
+                situations=rulebook.situations, check=rulebook.refuse, restrict=rulebook.apply_affected_policies
+            )
         names = dict.fromkeys(
             runbook.metadata.name for _, runbook in match_runbooks(incident, hypotheses, disabled, tried)
         )
@@ -314,7 +321,8 @@ class RulebookReader:
         self, plans: Sequence[Plan], situations: Mapping[str, Situation], now: datetime
     ) -> dict[str, Situation]:
         """Return the situations of the automatically reverted targets that have callers in other namespaces."""
-        writes = (w for p in plans if not (p.approval_reason or p.proposal_only) for w in list_writes(p, situations))
+        automatic = (p for p in plans if not p.proposal_only and (not p.approval_reason or p.unanswered_seconds))
+        writes = (write for plan in automatic for write in list_writes(plan, situations))
         reverted = {str(write.step.target): services for write in writes if (services := list_reverted_services(write))}
         if not reverted:
             return {}

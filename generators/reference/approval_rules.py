@@ -1,37 +1,98 @@
-"""The approval rules reference."""
+"""The reference of the autonomy table and its approval rules."""
 
 from __future__ import annotations
 
-from incident_commander.planning._approval.table import RULES, WriteRule
+from enum import Flag
 
-_HEAD = """\
-# Approval rules
+from generators.reference.decision_tables import format_conditions, format_facts
+from incident_commander.api._autonomy import AutonomyDecision
+from incident_commander.consensus._autonomy.facts import AutonomyFacts
+from incident_commander.consensus._autonomy.late_rules import LATE_RULES
+from incident_commander.consensus._autonomy.recency import MAX_VOTE_AGE, REVOTE_AFTER
+from incident_commander.consensus._autonomy.record import format_name
+from incident_commander.consensus._autonomy.table import AUTONOMY_TABLE
+from incident_commander.planning._approval.table import RULES, PlanRule, WriteRule
 
-<!-- Made by `make generate` from operator/incident_commander/planning/_approval/table.py; change that. -->
+_DECISIONS = {
+    AutonomyDecision.WITHDRAW: "withdraw",
+    AutonomyDecision.REPORT: "report",
+    AutonomyDecision.ASK: "ask",
+    AutonomyDecision.ASK_THEN_APPLY: "ask, then apply",
+    AutonomyDecision.APPLY: "**apply**",
+}
+_PAGE = r"""\# Autonomy table and approval rules
 
-Even in mode Auto, a plan waits for approval if one of these rules applies. The approval request and
-`status.plan.approvalReason` give the reasons. [Rollbacks and reverts](../rollbacks.md) explains the common cases.
+<!-- Made by `make generate` from operator/incident_commander/consensus/_autonomy/; change that. -->
 
-Every voting agent evaluates all rules. The executor repeats those that need only the objects, immediately before each
-write. A setting waives a rule only if every matching [RemediationPolicy](remediationpolicies.md) has it in its `spec`.
+One table decides who applies a plan in mode Auto. The planner reduces the plan to the [facts](#facts) below, and **the
+first row that matches decides**. Mode Approve asks where the table would apply, and mode Observe only recommends.
+[Policies](../policies.md#what-it-does-by-itself) explains the five answers. `status.plan.autonomy` holds the row's
+code and the facts.
 
-| Rule | Applies when | Waived by | Repeated by the `approval` guard |
+| When | Decision | Code | Reason |
 |---|---|---|---|
-"""
-_TAIL = """
-Three more reasons come from earlier decisions and from the vote, and no setting waives them:
+{rows}
 
-- A user [rejected](../deciding.md) an earlier plan for the same target. The executor repeats this check.
-- The plan rests on logs that only the diagnosis agent can read.
-- An agent that reads logs did not approve the plan, and too few others can read logs to [overrule](consensus.md) it.
-"""
+Every voting agent derives the answer for itself, and objects to a plan that is more automatic than its own.
+[Guards](guards.md), budgets, freeze windows and GitOps ownership apply to every answer.
+
+## Approval rules
+
+Each rule that applies is evidence for one fact, and can only make that fact worse. Without `safeFixes.enabled`, any
+rule that applies makes the plan wait for approval. A setting waives a rule only if every matching
+[RemediationPolicy](remediationpolicies.md) has it in its `spec`. The executor repeats the rules that need only the
+objects, immediately before each write.
+
+| Rule | Applies when | Evidence for | Waived by | Repeated by the executor |
+|---|---|---|---|---|
+{rules}
+
+These rules need the attempt history, other Incidents or the vote, and no setting waives them. The executor repeats the
+first two.
+
+| Rule | Applies when | Evidence for |
+|---|---|---|
+{late_rules}
+
+## Writes that have waited
+
+A decision holds for the evidence on which it was made. If a revert, a pod replacement or an unanswered request has
+waited for more than {revote} seconds, the agents vote on the same plan again. The executor does not start it on votes
+that are more than {max_age} seconds old. The approval stays valid, and the extra round does not count towards
+`consensus.maxRounds`.
+
+In that vote, each agent diagnoses again and measures the last minute's requests. Nothing is written if the failure has
+ended or become mild, or if the way back has a doubt that the request did not show, such as a Job that has run since. A
+plan that is still needed is then requested again. An automatic undo that has waited for more than {max_age} seconds
+follows a new [verdict](verdicts.md) in the same way.
+
+## Facts
+
+{facts}"""
 
 
 def page() -> str:
     """Render the page."""
-    rows = []
-    for rule in RULES:
-        waivers = " or ".join(f"`{waiver.setting}`" for waiver in rule.waivers)
-        is_repeated = isinstance(rule, WriteRule)
-        rows.append(f"| {rule.code} | {rule.description} | {waivers} | {'yes' if is_repeated else 'no'} |\n")
-    return "".join([_HEAD, *rows, _TAIL])
+    rows = (
+        f"| {format_conditions(row)} | {_DECISIONS[row.decision]} | `{format_name(row.rule)}` | {row.rule.value} |"
+        for row in AUTONOMY_TABLE
+    )
+    return _PAGE.format(
+        rows="\n".join(rows),
+        rules="\n".join(map(_format_rule, RULES)),
+        late_rules="\n".join(f"| {r.code} | {r.description} | {_format_value(r.value)} |" for r in LATE_RULES),
+        revote=REVOTE_AFTER.seconds,
+        max_age=MAX_VOTE_AGE.seconds,
+        facts=format_facts(AutonomyFacts),
+    )
+
+
+def _format_rule(rule: WriteRule | PlanRule) -> str:
+    evidence = " ".join((rule.weigh.__doc__ or "").split()).split(". ", 1)[-1] if rule.weigh else ""
+    waivers = " or ".join(f"`{waiver.setting}`" for waiver in rule.waivers)
+    cells = (evidence or _format_value(rule.value), waivers, "yes" if isinstance(rule, WriteRule) else "no")
+    return f"| {rule.code} | {rule.description} | {' | '.join(cells)} |"
+
+
+def _format_value(value: Flag) -> str:
+    return f"{type(value).__name__} `{format_name(value)}`"

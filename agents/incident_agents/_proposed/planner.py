@@ -15,14 +15,14 @@ from incident_agents.preflight import RulebookReader
 from incident_agents.resolution.propose import build_proposal, has_same_hold
 from incident_agents.verification.vote import CheckAvailability, describe_measurement
 from incident_commander.api import kinds
-from incident_commander.api._approval_reason import format_approval_reason
 from incident_commander.api._fix_proposal import FixProposal
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import FixProposalRef, Plan
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import Decision, Proposal
-from incident_commander.consensus.digest import with_digest
+from incident_commander.consensus._autonomy.late_rules import INTERRUPTED_WAIT, OTHER_WORKLOAD
+from incident_commander.consensus._autonomy.record import add_evidence
 from incident_commander.consensus.log_readers import mark_unconfirmed
 from incident_commander.errors import Refusal
 from incident_commander.evidence.collect.scope import Scope
@@ -47,8 +47,9 @@ Links = dict[str, str | None]
 def add_approval_reasons(plan: Plan, links: Links) -> Plan:
     """Require approval for each change to another workload."""
     doubts = (link or f"no link from {ref} to {plan.object} was found without logs" for ref, link in links.items())
-    reason = format_approval_reason(*doubts, plan.approval_reason)
-    return with_digest(plan.model_copy(update={"approval_reason": reason}))
+    for doubt in reversed(list(doubts)):
+        plan = add_evidence(plan, OTHER_WORKLOAD, doubt, is_first=True)
+    return plan
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,7 +95,9 @@ class FixPlanner:
         plan = candidates.plans[0]
         interrupted = incident.status.fix_run.interrupted if incident.status.fix_run else None
         if interrupted is not None and interrupted.phase in (Phase.PENDING, Phase.PLANNING):
-            plan = mark_unconfirmed(plan, "the Incident was waiting for a guard or for another Incident")
+            plan = mark_unconfirmed(
+                plan, "the Incident was waiting for a guard or for another Incident", INTERRUPTED_WAIT
+            )
         return plan, rulebook
 
     async def check_relevance(

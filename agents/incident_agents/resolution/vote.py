@@ -11,6 +11,7 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason, VoteReason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Decision, Proposal
+from incident_commander.consensus._autonomy.review import is_more_automatic
 from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Refusal
 from incident_commander.gitops.plans import attach_change
@@ -42,8 +43,10 @@ def vote(
     """
     proposed = [attach_change(own, plan.repository_change) for own in proposal.plans] if proposal else []
     proposed = [  # The coordinator adds the reasons for approval that other voters or other Incidents raised.
-        with_digest(own.model_copy(update={"approval_reason": plan.approval_reason}))
-        if plan.approval_reason and plan.approval_reason.startswith(own.approval_reason or "")
+        with_digest(own.model_copy(update={"approval_reason": plan.approval_reason, "autonomy": plan.autonomy}))
+        if plan.approval_reason
+        and plan.approval_reason.startswith(own.approval_reason or "")
+        and not is_more_automatic(plan, own)
         else own
         for own in proposed
     ]

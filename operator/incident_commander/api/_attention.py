@@ -28,6 +28,7 @@ class AttentionReason(enum.StrEnum):
     DECLINED = "Declined"
     CLAIMED = "Claimed"
     APPROVAL_REQUIRED = "ApprovalRequired"
+    MILD_HARM = "MildHarm"
     RECOMMENDED = "Recommended"
     ESCALATED = "Escalated"
     FIX_BLOCKED = "FixBlocked"

@@ -33,12 +33,14 @@ class Concern(Model):
     """The rule's code."""
     message: Text
     """What the rule found."""
+    fact: ShortText = ""
+    """The fact of the autonomy table for which it is evidence, such as WayBack."""
     warns: bool = False
     """Whether this is evidence that the fix may do harm or may not help."""
 
 
 class Autonomy(Model):
-    """Who applies the plan in mode Auto, and why."""
+    """Whether mode Auto applies the plan or asks first, and why."""
 
     decision: AutonomyDecision
     """The answer under the matching policies."""
@@ -49,7 +51,7 @@ class Autonomy(Model):
     reason: Text
     """The deciding reason, with its evidence."""
     harm: ShortText
-    """The cost of waiting: Down, Serious, Mild, Blocked, Ended or Forecast."""
+    """The cost of waiting: Down, Serious, Mild, Blocked, Forecast or Unknown."""
     link: ShortText
     """How the plan's object is tied to the failure: Proven, Fitting, Timing, Shared or Refuted."""
     way_back: ShortText
@@ -59,7 +61,9 @@ class Autonomy(Model):
     disruption: ShortText
     """The effect on pods that serve successfully: None, Rolling or Serving."""
     author: ShortText
-    """Who suggested the plan: Operator or Proposer."""
+    """The source of the plan: Operator, Team or Proposer."""
+    consent: ShortText = ""
+    """What the policies allow: SafeFixes, Basic, Withheld or Required."""
     concerns: Annotated[list[Concern], Field(max_length=MAX_CONCERNS)] = []
     """The approval rules that apply and that no setting waives."""
     safe_fixes: bool = False

@@ -109,7 +109,7 @@ def list_policy_settings(preset: Preset, namespaces: Sequence[str]) -> list[Sett
             Setting(
                 "safeFixes.enabled",
                 True,
-                "In mode Auto, apply a fix if the harm is serious, the cause fits and the way back is known to be safe.",
+                "In mode Auto, apply a fix if the harm is serious, the cause fits and the way back is safe.",
             ),
             Setting(
                 "safeFixes.waitSeconds",

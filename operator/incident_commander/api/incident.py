@@ -804,6 +804,8 @@ class DestinationStatus(Model):
     """Serial number of a timeline entry that could not be delivered, if any."""
     reported: Timestamp | None = None
     """Time the destination accepted or rejected the report."""
+    requested: int | None = None
+    """Serial number of the last approval request that the destination accepted as a message of its own."""
     advice_at: Timestamp | None = None
     """Time of the last investigation whose advice was sent."""
     insights_at: Timestamp | None = None

@@ -15,7 +15,7 @@ from pydantic import Field
 
 from incident_commander.api._approval_reason import LOG_APPROVAL_REASON as LOG_APPROVAL_REASON
 from incident_commander.api._approval_reason import parse_approval_markers
-from incident_commander.api._autonomy import Autonomy
+from incident_commander.api._autonomy import Autonomy, AutonomyDecision
 from incident_commander.api._jobs import PlannedJob
 from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.causes import Cause
@@ -432,6 +432,18 @@ class Plan(Model):
     def rests_on_logs(self) -> bool:
         """Whether the plan needs approval because only the diagnosis agent can check its evidence."""
         return LOG_APPROVAL_REASON in parse_approval_markers(self.approval_reason or "")
+
+    @property
+    def unanswered_seconds(self) -> int | None:
+        """The wait after which mode Auto applies the plan without a response. Only a signed record can allow that."""
+        autonomy = self.autonomy
+        is_allowed = autonomy and autonomy.safe_fixes and autonomy.decision is AutonomyDecision.ASK_THEN_APPLY
+        return autonomy.wait_seconds if autonomy and is_allowed else None
+
+    @property
+    def is_only_reported(self) -> bool:
+        """Whether the harm is too mild for its request to page."""
+        return self.autonomy is not None and self.autonomy.decision is AutonomyDecision.REPORT
 
     @property
     def is_symptom_only(self) -> bool:

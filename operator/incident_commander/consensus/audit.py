@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from datetime import timedelta
 
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Certificate, Incident, Outcome, Phase, RoundDecision
@@ -244,7 +245,14 @@ def _check_approval(plan: Plan, incident: Incident) -> Iterator[Finding]:
     if (incident.status.mode != Mode.APPROVE and plan.approval_reason is None) or not acted:
         return
     claim = "a user approved exactly this plan before it was executed"
-    if approval is None:
+    state = incident.status.approval
+    if plan.unanswered_seconds and (approval is None or approval.plan_digest != plan.digest):
+        earliest = plan.issued_at + timedelta(seconds=plan.unanswered_seconds)
+        due = max(earliest, state.applies_at) if state and state.applies_at and not state.wait_cancelled else None
+        has_waited = due is not None and all(attempt.started_at >= due for attempt in acted)
+        detail = f"the signed wait is {plan.unanswered_seconds} s"
+        yield Finding("the request got no response for the whole wait before the plan was executed", has_waited, detail)
+    elif approval is None:
         yield Finding(claim, False, "spec.approval is empty")
     elif approval.plan_digest != plan.digest or approval.decision != "Approve":
         yield Finding(claim, False, f"spec.approval is {approval.decision} for plan {approval.plan_digest}")

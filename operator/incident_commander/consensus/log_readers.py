@@ -12,6 +12,8 @@ from incident_commander.api.incident import Member
 from incident_commander.api.plan import Plan
 from incident_commander.api.role import LOG_READERS
 from incident_commander.api.statement import Statement, Vote
+from incident_commander.consensus._autonomy.late_rules import VOTER_DOUBT
+from incident_commander.consensus._autonomy.record import LateRule, add_evidence
 from incident_commander.consensus.digest import with_digest
 from incident_commander.consensus.membership import tolerated_faults
 
@@ -35,12 +37,13 @@ def explain_missing_readers(plan: Plan, approvals: Sequence[Statement], members:
     if confirmed > faults or (not missing and len(readers) > faults):
         return ""
     may_have_access = confirmed + len(missing)
-    if may_have_access <= 2 * faults and plan.approval_reason is not None:
+    if may_have_access <= 2 * faults and plan.approval_reason is not None and not plan.unanswered_seconds:
         return ""
     detail = f"; missing approval from {', '.join(missing)}" if missing else ""
     return f"{faults + 1} approvals must come from agents that read the logs, but the plan has {confirmed}{detail}"
 
 
-def mark_unconfirmed(plan: Plan, reason: str = UNCONFIRMED_REASON) -> Plan:
-    """Return the plan as one that a user must approve. An existing reason is kept."""
-    return with_digest(plan.model_copy(update={"approval_reason": plan.approval_reason or reason}))
+def mark_unconfirmed(plan: Plan, reason: str = UNCONFIRMED_REASON, rule: LateRule = VOTER_DOUBT) -> Plan:
+    """Return the plan as one that a user must approve. An existing reason for that is kept."""
+    is_waiting = plan.approval_reason is not None and not plan.unanswered_seconds
+    return with_digest(plan) if is_waiting else add_evidence(plan, rule, reason)

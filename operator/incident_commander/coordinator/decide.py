@@ -13,6 +13,7 @@ from incident_commander.api.plan import Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Diagnosis
+from incident_commander.coordinator._approval.revote import is_revote_requested
 from incident_commander.coordinator._attention.decision import add_attention
 from incident_commander.coordinator._attention.final_check import add_final_check
 from incident_commander.coordinator._failure.baseline import add_baseline
@@ -38,8 +39,34 @@ from incident_commander.coordinator.phases.prediction import await_preventive_ap
 from incident_commander.coordinator.phases.recovery import describe_healthy_target, has_symptom_cleared
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import TargetState, View
+from incident_commander.guards._recent_verdict import is_verdict_outdated
 from incident_commander.history.reports.verdicts import get_applied_attempt
 from incident_commander.planning._change_steps import blames_deletion
+
+
+def _follow_execution(view: View) -> Transition:
+    """Follow the executor, unless the plan has gone stale or its votes have aged before the write."""
+    status, draft = view.incident.status, Draft(view.incident, view.now)
+    if view.stale:
+        return vote.replace_stale_plan(view, draft, view.stale)
+    if status.plan is not None and execution.current_attempt(view.incident) is None and is_revote_requested(status):
+        return vote.vote_again(view, draft, status.plan, "the write has waited")
+    return execution.follow(view)
+
+
+def _follow_undo(view: View) -> Transition:
+    """Follow the undo, unless the executor has asked for a new verdict."""
+    status = view.incident.status
+    if not (status.verification and status.execution.waiting_until):
+        return execution.follow_undo(view)
+    if not is_verdict_outdated(view.incident, status.execution.waiting_until):
+        return execution.follow_undo(view)
+    message = "the undo has waited, so the service is measured again"
+    unjudged = status.verification.model_copy(update={"result": None, "effect": None, "conclusion": None})
+    draft = Draft(view.incident, view.now, is_quiet=True)
+    draft.set(phase=Phase.VERIFYING, verification=unjudged, deadline=unjudged.deadline, message=message)
+    return draft.record(Reason.VERDICT_OUTDATED, message, event=False).build(0.0)
+
 
 _PHASE_HANDLERS = {
     Phase.PENDING: diagnosis.begin,
@@ -47,10 +74,10 @@ _PHASE_HANDLERS = {
     Phase.PLANNING: diagnosis.plan_again,
     Phase.VOTING: vote.count,
     Phase.AWAITING_APPROVAL: await_preventive_approval,
-    Phase.EXECUTING: execution.follow,
+    Phase.EXECUTING: _follow_execution,
     Phase.AWAITING_MERGE: gitops.await_merge,
     Phase.VERIFYING: verification.verify,
-    Phase.ROLLING_BACK: execution.follow_undo,
+    Phase.ROLLING_BACK: _follow_undo,
 }
 
 
@@ -135,8 +162,6 @@ def _advance(view: View) -> Transition:
         return gitops.verify_resume(view) or resume_incident(view, apply_hold(view, draft) or draft.build())
     if phase is not Phase.PENDING and (ended := _finish_if_obsolete(view, draft)) is not None:
         return ended
-    if phase is Phase.EXECUTING and view.stale:
-        return vote.replace_stale_plan(view, draft, view.stale)
     return _PHASE_HANDLERS[phase](view)
 
 

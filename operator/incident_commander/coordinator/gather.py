@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 
@@ -43,6 +44,7 @@ from incident_commander.evidence._service.gather import read_state
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.runway import read_runway
 from incident_commander.evidence.situation import read_situation
+from incident_commander.guards._unanswered import is_unanswered
 from incident_commander.guards.gather import read_policy
 from incident_commander.planning._symptoms import apply_plan_target, list_matching_alerts
 from incident_commander.planning.policy import get_bounds
@@ -177,6 +179,7 @@ async def _gather_for_phase(
         policy=policy,
         target=state,
         target_object=obj,
+        plan_objects=await _read_plan_objects(context.cluster, incident),
         stale=stale,
         observation=observation,
         undo_seen=undo_seen,
@@ -279,6 +282,19 @@ async def _check_plan_targets(cluster: Cluster, incident: Incident, state: Targe
             return step_state, ""
         stale = stale or (describe_changed_field(step, obj) if obj is not None else "")
     return state, stale
+
+
+async def _read_plan_objects(cluster: Cluster, incident: Incident) -> tuple[Object, ...]:
+    """Read the objects whose edit would cancel the wait for a response."""
+    plan = incident.status.plan
+    if incident.status.phase is not Phase.AWAITING_APPROVAL or plan is None or not is_unanswered(incident, plan):
+        return ()
+    refs = {str(ref): ref for ref in (incident.spec.target_ref, plan.object, *(s.target for s in plan.steps)) if ref}
+    objects: list[Object | None] = []
+    for ref in refs.values():
+        with suppress(Forbidden):  # The executor checks the objects that it writes.
+            objects.append((await _read_target(cluster, ref))[0])
+    return tuple(filter(None, objects))
 
 
 async def _recheck_stuck_pods(cluster: Cluster, incident: Incident) -> str:

@@ -16,7 +16,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.paging import Problem
 from incident_commander.coordinator._attention.decision import add_attention
-from incident_commander.coordinator._attention.impact import LOOKBACK, measure_impact
+from incident_commander.coordinator._attention.impact import measure_impact
 from incident_commander.coordinator._paging.gather import try_read_service
 from incident_commander.coordinator._verification.queues import check_worker_failure
 from incident_commander.coordinator.alerts import check_alerts_resolved
@@ -35,6 +35,7 @@ from incident_commander.coordinator.status_patch import status_patch
 from incident_commander.coordinator.transition import Transition
 from incident_commander.coordinator.view import CoordinatorSettings, View
 from incident_commander.errors import Conflict, NotFound, Unavailable
+from incident_commander.evidence._service.recovery import LOOKBACK
 from incident_commander.evidence.collect.gatherer import poll_target
 from incident_commander.evidence.health import assess_workload_health
 from incident_commander.evidence.kube.owners import find

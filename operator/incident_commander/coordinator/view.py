@@ -108,6 +108,8 @@ class View:
     undo_waits: str = ""
     """Why the restored pod template is not rolling out; empty if it is."""
     target_object: Object | None = None
+    plan_objects: tuple[Object, ...] = ()
+    """The Incident's target and the plan's objects; read only while a request may go ahead without a response."""
     symptoms: Symptoms | None = None
     """The target's present failure; read only while the Incident could hide a new one."""
     has_symptom_runbook: bool = False

@@ -20,12 +20,14 @@ from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.reasons import Reason
 from incident_commander.api.runbook import Runbook
+from incident_commander.consensus._autonomy.recency import find_quorum_time
 from incident_commander.errors import Forbidden, Invalid, NotFound, Refusal
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.situation import read_situation
 from incident_commander.executor import gather, record
 from incident_commander.executor.certified import certified_plan
 from incident_commander.executor.write import write
+from incident_commander.guards._unanswered import is_unanswered
 from incident_commander.guards.chain import CHAIN, evaluate, first_denial, waiting_until
 from incident_commander.guards.gather import (
     TargetContext,
@@ -249,6 +251,9 @@ def evaluate_guards(
     """
     attempt, surroundings = record.find_attempt(incident), reading.context
     uid, attempt_id = incident.metadata.uid, attempt.id if attempt is not None else None
+    certificate = incident.status.consensus.certificate if attempt is None else None
+    if is_unanswered(incident, plan):  # No user has reviewed it, so every guard treats it as automatic.
+        plan = plan.model_copy(update={"approval_reason": None})
     verdicts = evaluate(
         GuardInput(
             now=now,
@@ -271,6 +276,7 @@ def evaluate_guards(
             disabled_actions=disabled_actions,
             custom_fields=custom_fields,
             reverts_objects=reverts_objects,
+            voted_at=find_quorum_time(certificate) if certificate is not None else None,
         ),
         chain,
     )

@@ -8,7 +8,9 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
+from datetime import datetime
 
 import structlog
 
@@ -33,7 +35,8 @@ from incident_commander.executor.gitops.sources import SourceReader
 from incident_commander.executor.ledger import Ledger
 from incident_commander.executor.locks import Locks
 from incident_commander.executor.step_writer import AttemptSuperseded, StepWriter
-from incident_commander.executor.undo import note_undone, undo_last_attempt
+from incident_commander.executor.undo import explain_late_undo, note_undone, undo_last_attempt
+from incident_commander.guards._recent_verdict import is_verdict_outdated
 from incident_commander.guards.gather import read_breaker
 from incident_commander.guards.past_attempts import is_in_progress
 from incident_commander.ports import ChangeHistory, Clock, Cluster, NullTelemetry, Telemetry
@@ -42,6 +45,7 @@ _log = structlog.get_logger(__name__)
 
 LEDGER_SAVE_SECONDS = 2.0
 """Interval between saves of the ledger."""
+_VERDICT_POLL_SECONDS = 5.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -238,6 +242,10 @@ class Executor:
         async with self._targets.hold(_list_lock_names(*incident.undo_attempts[-1:])):
             if self._clock.now() - requested_at > MAX_READ_AGE:
                 return 0.0
+            if is_verdict_outdated(incident, requested_at) and not explain_late_undo(
+                incident, incident.undo_attempts[-1], requested_at
+            ):
+                return await self._request_verdict(incident, requested_at)
             undo = (
                 undo_partly
                 if any(map(incident.is_partial_undo_due, incident.undo_attempts[-1:]))
@@ -248,6 +256,14 @@ class Executor:
         self._wake_next()
         await self._trip_if_needed()
         return None
+
+    async def _request_verdict(self, incident: Incident, now: datetime) -> float:
+        """Record that the undo waits for the coordinator to measure the service again."""
+        execution = incident.status.execution
+        if execution.waiting_until is None or not is_verdict_outdated(incident, execution.waiting_until):
+            with suppress(Conflict):
+                await journal.store(self._cluster, incident, execution.model_copy(update={"waiting_until": now}))
+        return _VERDICT_POLL_SECONDS
 
     def _wake_next(self) -> None:
         """Requeue the Incident that has waited longest for a concurrency slot."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 
+from incident_commander.actions._restore.span import get_span
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType, find_condition
@@ -22,6 +23,8 @@ from incident_commander.evidence.kube.pod_history import (
 )
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander.planning._approval.proof import has_measured_harm
+from incident_commander.planning._autonomy.decision import relies_on_safe_fixes
+from incident_commander.planning._change_steps import FAILURE_LINK
 from incident_commander.planning.policy import needs_approval
 from incident_commander.planning.replacement.order import TAKES_ONE_POD
 from incident_commander.ports import Object
@@ -45,13 +48,11 @@ def check_release_grace(inputs: GuardInput) -> GuardVerdict:
 def _find_startup_end(inputs: GuardInput) -> datetime | None:
     """Return until when a slow start explains the unresponsive pods that the step replaces, if it does."""
     policy, step = inputs.policy, inputs.step
-    if (
-        inputs.plan.cause is not Cause.APP_NOT_ANSWERING
-        or policy is None
-        or needs_approval(policy.spec.mode, inputs.plan)
-    ):
+    may_be_starting = inputs.plan.cause is Cause.APP_NOT_ANSWERING or _is_safe_revert(inputs)
+    if not may_be_starting or policy is None or needs_approval(policy.spec.mode, inputs.plan):
         return None
-    minimum = timedelta(seconds=policy.spec.release_grace_seconds) if step.restores_revision else _MIN_STARTUP_TIME
+    is_revert = step.restores_revision or _is_safe_revert(inputs)
+    minimum = timedelta(seconds=policy.spec.release_grace_seconds) if is_revert else _MIN_STARTUP_TIME
     replicas = inputs.related.get(kinds.POD.resource, ())
     members = [pod for pod in _list_suspects(inputs) if not (pods.is_terminating(pod) or pods.is_finished(pod))]
     unready = [pod for pod in members if not pods.is_ready(pod)]
@@ -79,7 +80,15 @@ def _list_suspects(inputs: GuardInput) -> Sequence[Object]:
     is_restart = step.action is ActionName.RESTART_ROLLOUT and not any(
         "changedSinceStart" in h.facts for h in hypotheses
     )
-    return inputs.related.get(kinds.POD.resource, ()) if is_restart or step.restores_revision else ()
+    is_revert = step.restores_revision or (_is_safe_revert(inputs) and step.changes_pod_template)
+    return inputs.related.get(kinds.POD.resource, ()) if is_restart or is_revert else ()
+
+
+def _is_safe_revert(inputs: GuardInput) -> bool:
+    """Return True for the revert of a change whose failure has no named cause, under ``spec.safeFixes``."""
+    hypotheses = (h for h in inputs.incident.status.hypotheses if h.cause is Cause.HARMFUL_CHANGE)
+    is_unproven = inputs.plan.cause is Cause.HARMFUL_CHANGE and not any(FAILURE_LINK in h.facts for h in hypotheses)
+    return is_unproven and relies_on_safe_fixes(inputs.plan)
 
 
 def _find_hold_start(inputs: GuardInput) -> datetime | None:
@@ -90,7 +99,9 @@ def _find_hold_start(inputs: GuardInput) -> datetime | None:
 def _check_release(inputs: GuardInput) -> GuardVerdict:
     """Delay an automatic rollback until the release is ``spec.releaseGraceSeconds`` old, while all old pods serve."""
     policy = inputs.policy
-    if not inputs.step.restores_revision or policy is None or needs_approval(policy.spec.mode, inputs.plan):
+    is_restore = relies_on_safe_fixes(inputs.plan) and get_span(inputs.step) and inputs.step.changes_pod_template
+    is_rollback = inputs.step.restores_revision or is_restore
+    if not is_rollback or policy is None or needs_approval(policy.spec.mode, inputs.plan):
         return allow("NoAutomaticRollback")
     history, seconds = RevisionHistory(inputs.target, inputs.related), policy.spec.release_grace_seconds
     if not seconds or (released_at := history.released_at) is None:

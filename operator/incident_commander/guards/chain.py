@@ -8,6 +8,7 @@ from datetime import datetime
 
 from incident_commander.api.plan import Verb
 from incident_commander.api.reasons import Reason
+from incident_commander.guards._recent_votes import check_recent_votes
 from incident_commander.guards._release_grace import check_release_grace
 from incident_commander.guards.approval import check_approval
 from incident_commander.guards.attempts import check_max_attempts
@@ -55,6 +56,7 @@ CHAIN: tuple[tuple[str, Guard], ...] = (
     ("gitops", check_gitops),
     ("claim", check_claims),
     ("approval", check_approval),
+    ("recent-votes", check_recent_votes),
 )
 """The guards by name. Permanent denials come before temporary ones."""
 
@@ -68,16 +70,17 @@ TEMPORARY_REASONS = frozenset(
         Reason.HOURLY_BUDGET_SPENT,
         Reason.RELEASE_GRACE_PERIOD,
         Reason.STARTUP_GRACE_PERIOD,
+        Reason.VOTES_OUTDATED,
     }
 )
 """Denial reasons that expire with time and do not indicate a problem with the plan."""
 BEFORE_APPROVAL: tuple[tuple[str, Guard], ...] = tuple(
-    entry for entry in CHAIN if entry[1] not in (check_approval, check_claims)
+    entry for entry in CHAIN if entry[1] not in (check_approval, check_claims, check_recent_votes)
 )
-"""The guards that can be evaluated before the vote: all except approval and claim."""
+"""The guards that can be evaluated before the vote: all except approval, claim and recent-votes."""
 _RATE_LIMITS = (check_cooldown, check_max_attempts, check_concurrency, check_hourly_budget, check_loop)
 AFTER_UNDO: tuple[tuple[str, Guard], ...] = tuple(
-    entry for entry in CHAIN if entry[1] not in (*_RATE_LIMITS, check_user_undo, check_approval)
+    entry for entry in CHAIN if entry[1] not in (*_RATE_LIMITS, check_user_undo, check_approval, check_recent_votes)
 )
 """The guards for removing the failing pods of an undone fix, which is neither a new attempt nor a new decision."""
 

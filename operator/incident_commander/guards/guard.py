@@ -96,6 +96,8 @@ class GuardInput:
     """The chart value ``executor.revertObjects``."""
     situation: Situation | None = None
     """Everything that was read about the target, so that the approval rules see what the planner saw."""
+    voted_at: datetime | None = None
+    """The time since which a quorum has voted. Set only by the executor, for a plan that has not started."""
 
     @property
     def is_reviewed_proposal(self) -> bool:

@@ -6,11 +6,11 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime
 
 from incident_commander.actions.action import Situation
-from incident_commander.api._approval_reason import format_approval_reason
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
 from incident_commander.api.plan import Plan, Step, Verb
-from incident_commander.consensus.digest import with_digest
+from incident_commander.consensus._autonomy.late_rules import EARLIER_REJECTION
+from incident_commander.consensus._autonomy.record import add_evidence
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.revisions import list_revisions, list_skipped_revisions
 from incident_commander.guards.guard import PastAttempt
@@ -76,8 +76,7 @@ def apply_rejections(
     for step in plan.steps:
         situation = situations.get(str(step.target))
         if situation is not None and (rejection := explain_rejection(plan, step, situation, history, now)):
-            reason = format_approval_reason(plan.approval_reason, rejection)
-            return with_digest(plan.model_copy(update={"approval_reason": reason}))
+            return add_evidence(plan, EARLIER_REJECTION, rejection)
     return plan
 
 

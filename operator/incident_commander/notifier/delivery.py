@@ -12,7 +12,7 @@ from typing import TypeVar
 import structlog
 
 from incident_commander.api.incident import Incident
-from incident_commander.api.notification_policy import ACTIONABLE_EVENTS
+from incident_commander.api.notification_policy import ACTIONABLE_EVENTS, NotificationEvent
 from incident_commander.api.paging import PageState
 from incident_commander.errors import NotDelivered
 from incident_commander.notifier.backoff import MAX_MESSAGE_AGE, DeliveryBackoff
@@ -240,6 +240,8 @@ class Delivery:
         _log.info("A message was sent", **log_fields)
         for incident, call in message.notifications:
             state = record_delivery(incident, self._ledger.mark(incident).status, call, now)
+            if is_single and call.event == NotificationEvent.APPROVAL_REQUIRED:
+                state = state.model_copy(update={"requested": call.serial})
             if is_single and len(thread) <= _MAX_THREAD_LENGTH:
                 state = state.model_copy(update={"thread": thread})
             elif not is_single and call.effect is PageState.TRIGGERED:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import enum
 import textwrap
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import count, takewhile
@@ -18,6 +19,7 @@ from incident_commander.api.statement import Hypothesis
 MEASURED_HARM = "measuredHarm"
 LAST_WORKING_STATE, FAILURE_LINK, SUSPECTED_CHANGE = "lastWorkingState", "failureLink", "suspectedChange"
 NEXT_REMEDY, REVERT_EFFECTS, UNUSUAL_EDIT = "nextRemedy", "revertEffects", "unusualEdit"
+REQUEST_HARM, CHANGE_FIT = "requestHarm", "changeFit"
 MIN_BULK_WORKLOADS = 3
 """The same edit of this many workloads is one change, which gets one plan."""
 FACT_BY_ACTION: Mapping[ActionName, str] = {
@@ -29,6 +31,14 @@ FACT_BY_ACTION: Mapping[ActionName, str] = {
 OWN_PARAMETERS = ("toRevision", VERSIONS, RETRY)
 """The parameters that differ between the objects of one Runbook step."""
 _MAX_FACT_LENGTH = 256
+
+
+class ChangeFit(enum.StrEnum):
+    """The values of the fact ``changeFit``. It is absent if the failure may have another cause."""
+
+    FITTING = "Fitting"
+    TIMING = "Timing"
+    REFUSALS = "Refusals"
 
 
 class Reversal(NamedTuple):

@@ -11,7 +11,6 @@ from incident_commander.actions.action import Situation
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.actions.drain_node import pods_to_evict
 from incident_commander.actions.ownership import find_declared_owner
-from incident_commander.api._approval_reason import format_approval_reason
 from incident_commander.api.incident import Incident
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.meta import TargetRef
@@ -32,19 +31,20 @@ from incident_commander.api.reasons import VoteReason
 from incident_commander.api.runbook import Runbook, RunbookStep
 from incident_commander.api.statement import LOCALISER, Hypothesis
 from incident_commander.api.stored_text import has_appended_command
-from incident_commander.consensus.digest import with_digest
+from incident_commander.consensus._autonomy.review import is_more_automatic
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.planning import template
 from incident_commander.planning._advice import prepend_remedy
+from incident_commander.planning._approval.derivation import Derivation
 from incident_commander.planning._approval.intent import (
     is_substitute,
     overrides_user_edit,
     reverts_invalid_edit,
 )
 from incident_commander.planning._approval.replacement import add_blast_radius
-from incident_commander.planning._approval.table import Derivation, judge_plan
 from incident_commander.planning._approval.writes import list_writes
+from incident_commander.planning._autonomy.decision import decide_autonomy
 from incident_commander.planning._change_steps import expand_step, find_offer, fits_change
 from incident_commander.planning._custom_fixes import require_offered
 from incident_commander.planning._custom_resources import require_field_offered, resolve_resource
@@ -163,10 +163,12 @@ def derive_candidates(
     now: datetime,
     tried: Collection[str],
     check: Callable[[Plan], None] = lambda _: None,
+    restrict: Callable[[Plan], Plan] = lambda plan: plan,
 ) -> Candidates:
     """Derive and rank the plans that the policy allows, skipping the Runbooks named in ``tried``.
 
-    ``check`` raises ``Refusal`` to reject a plan that could never be executed.
+    ``check`` raises ``Refusal`` to reject a plan that could never be executed. ``restrict`` may first make it need
+    approval.
 
     Plans are ranked by confidence, Runbook priority and lower risk; those in ``status.doubts`` are demoted. There is at
     most one plan per Runbook and one escalation-only plan.
@@ -179,7 +181,7 @@ def derive_candidates(
             continue
         advised = _mention_reverted_fix(mention_offer(hypothesis, runbook, hypotheses, tried), runbook, declined)
         try:
-            plan = derive(incident, advised, runbook, situations, policy, now)
+            plan = restrict(derive(incident, advised, runbook, situations, policy, now))
             check(plan)
         except Refusal as refusal:
             if refusal.reason != "NotEdited":  # A revert does not apply to an object that no client changed.
@@ -199,11 +201,8 @@ def derive_candidates(
     chosen: list[Plan] = []
     for hypothesis, runbook, plan in insert_offer(plans, offered, hypotheses):
         if not (plan.only_asks and any(other.only_asks for other in chosen)):
-            chosen.append(
-                _add_replacements(
-                    plan, partial(derive, incident, hypothesis, runbook, situations, policy, now), situations, check
-                )
-            )
+            derive_with = partial(derive, incident, hypothesis, runbook, situations, policy, now)
+            chosen.append(_add_replacements(plan, derive_with, situations, check, restrict))
     return Candidates(tuple(chosen[:MAX_PLANS]), tuple(declined))
 
 
@@ -231,17 +230,21 @@ def _list_missing_actions(
 
 
 def _add_replacements(
-    plan: Plan, derive_with: Callable[[Sequence[Object]], Plan], situations: Situations, check: Callable[[Plan], None]
+    plan: Plan,
+    derive_with: Callable[[Sequence[Object]], Plan],
+    situations: Situations,
+    check: Callable[[Plan], None],
+    restrict: Callable[[Plan], Plan],
 ) -> Plan:
     """Extend a plan to replace its stuck pods, unless that would get the fix refused or make it wait for approval."""
     if not (stuck := list_stuck_pods(plan, situations)):
         return plan
     try:
-        extended = derive_with(stuck)
+        extended = restrict(derive_with(stuck))
         check(extended)
     except Refusal:
         return plan
-    return plan if extended.approval_reason and not plan.approval_reason else extended
+    return plan if is_more_automatic(plan, extended) else extended
 
 
 def _prefer_keeping_edits(plans: list[tuple[Hypothesis, Runbook, Plan]], situations: Situations) -> None:
@@ -432,8 +435,7 @@ def derive(
     else:
         require_confidence(plan, hypothesis, situations, policy)
     plan = add_blast_radius(plan, situations, policy)
-    reasons = judge_plan(Derivation(incident, hypothesis, runbook, situations, policy, plan))
-    return with_digest(plan.model_copy(update={"approval_reason": format_approval_reason(*reasons)}))
+    return decide_autonomy(Derivation(incident, hypothesis, runbook, situations, policy, plan))
 
 
 def _build_step(

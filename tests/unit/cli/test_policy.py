@@ -98,7 +98,7 @@ def test_auto_lists_each_runbook_once_and_the_rules_that_apply():
 def test_auto_waives_no_rule_that_applies_by_default():
     policy = RemediationPolicy.model_validate(build_policy(Preset.AUTO, "shop", ["shop"]))
     default = policy.model_copy(update={"spec": RemediationPolicySpec()})
-    assert list(iter_active_rules(policy)) == list(iter_active_rules(default))
+    assert set(iter_active_rules(policy)) >= set(iter_active_rules(default))
 
 
 def test_the_effects_follow_the_policy():

@@ -23,6 +23,7 @@ GOES_ON = {
         "QuorumReached",
         "ApprovedByPerson",
         "ApprovedByPolicy",
+        "ApprovedAfterWait",
     ),
     *("ServiceRecovered", "RecoveryWithdrawn"),
     *("PlanApplied", "VerificationPassed", "UndoStarted", "UndoRequested", "Remediated", "HandedBack"),

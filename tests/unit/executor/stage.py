@@ -155,6 +155,10 @@ class Stage:
         )
         await self.status(phase=Phase.EXECUTING.value, plan=plan.to_json(), consensus=consensus.to_json())
 
+    async def vote_again(self) -> None:
+        """Renew the certificate of a plan that has waited, as the coordinator and the agents would."""
+        await self.certify((await self.incident()).status.plan)
+
     def vote(self, plan: Plan, role: Role, round_: int, seconds: float) -> RecordedVote:
         now = self.world.clock.now()
         body = Vote(round=round_, plan_digest=plan.digest, decision=Decision.APPROVE, reason="Yes")

@@ -25,6 +25,7 @@ async def test_a_restart_that_was_planned_during_another_fix_is_stale(planned_af
     await second.certify(await second.plan())
     await first.settle(120)
     await first.status(phase=Phase.RESOLVED.value)
+    await second.vote_again()
     await second.executor().reconcile(second.home, second.inc)
     attempt = await second.attempt()
     assert attempt.outcome is outcome, attempt.message

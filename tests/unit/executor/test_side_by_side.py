@@ -53,6 +53,7 @@ async def test_a_write_that_hangs_holds_up_no_other_target_and_no_undo() -> None
     await third.prepare()
     await one.executor().reconcile("shop", "third")
     await third.status(phase=Phase.ROLLING_BACK.value)
+    await one.vote_again()
     hanging = Hanging(one, "web")
     executor = one.executor(hanging)  # type: ignore[arg-type]
     slow = asyncio.create_task(executor.reconcile("shop", "inc"))

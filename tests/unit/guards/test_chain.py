@@ -17,7 +17,7 @@ NAMES = [
     "enabled", "opt-in", "scope", "deny-list", "policy", "prevention", "blast-radius", "undone",
     "target-lock", "cooldown", "release-grace", "attempts", "concurrency",
     "hourly-budget", "min-healthy", "disruption-budget", "freeze", "circuit-breaker", "loop", "gitops", "claim",
-    "approval",
+    "approval", "recent-votes",
 ]  # fmt: skip
 
 

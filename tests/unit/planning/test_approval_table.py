@@ -20,8 +20,9 @@ from incident_commander.evidence._workloads.revisions_order import identify_temp
 from incident_commander.evidence.dependants import Dependant
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.kube.revisions import list_revisions
-from incident_commander.planning._approval.table import Derivation, judge_plan, judge_write
+from incident_commander.planning._approval.derivation import Derivation
 from incident_commander.planning._approval.writes import Write
+from incident_commander.planning._autonomy.decision import decide_autonomy, judge_write
 from incident_commander.planning.data import require_data_kept
 from incident_commander.ports import Version
 from incident_commander.ports._revision_records import Observed
@@ -43,7 +44,8 @@ def blame(**facts):
 
 def judge(plan, situation, rules, **facts):
     """Return the planner's reasons. Unless facts of the diagnosis decide, the executor must agree."""
-    reasons = judge_plan(Derivation(Incident(), blame(**facts), RUNBOOK, {str(plan.object): situation}, rules, plan))
+    derivation = Derivation(Incident(), blame(**facts), RUNBOOK, {str(plan.object): situation}, rules, plan)
+    reasons = [concern.message for concern in decide_autonomy(derivation).autonomy.concerns]
     if not facts:
         assert judge_write(Write(plan, plan.steps[0], situation, NOW), rules) == next(iter(reasons), None)
     return "; ".join(reasons)

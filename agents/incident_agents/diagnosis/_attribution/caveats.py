@@ -21,6 +21,7 @@ from incident_commander.evidence._workloads.changes import Change, ChangeKind
 from incident_commander.evidence._workloads.ownership import selects_template
 from incident_commander.planning._approval.callers import describe_newer_caller
 
+_REFUSED = "the requests are denied, rate-limited or get other client errors (4xx), which may be intended"
 _MIN_AFFECTED_REQUESTS = 5
 _FADED_FRACTION = 0.6
 _MIN_DECLINE, _MIN_DECLINING_SAMPLES, _MAX_REBOUND = 0.03, 3, 0.1
@@ -36,7 +37,7 @@ _OUTAGE_SECONDS, _CHRONIC_SECONDS = 60, 3600
 def iter_caveats(symptom: Symptom, step: Step) -> Iterator[str]:
     """Describe why the step may be intended, random or temporary."""
     if symptom.is_refusal:
-        yield "the requests are denied, rate-limited or get other client errors (4xx), which may be intended"
+        yield _REFUSED
     if (rate := average(symptom.traffic or (), step.last_normal_at)) is not None:
         share = step.after - step.before if symptom.quantity.is_ratio else 1
         seconds = max(symptom.scrape_seconds, symptom.points[-1][0] - step.last_normal_at)
@@ -65,12 +66,19 @@ def iter_change_caveats(case: Case, outage: Outage, change: Change) -> Iterator[
     restarted = {str(edit.object) for edit in change.edits if edit.revision and change.kind is not ChangeKind.RESTART}
     for ref in sorted(restarted & outage.path & case.by_ref.keys()):
         yield from _iter_restart_effects(outage, case.by_ref[ref])
-    for reading in outage.stepped:
-        if reading.subject in change.workloads and reading.symptom.is_refusal:
-            yield f"{reading.subject} refuses the requests, which may be intended"
+    yield from iter_refusals(outage, change)
     yield from _iter_newer_indirect_callers(case, change)
     if outage.symptom.may_be_one_scrape and not any(map(is_regression, case.source_alerts)):
         yield "one bad scrape could explain it, as in a brief warm-up"
+
+
+def iter_refusals(outage: Outage, change: Change) -> Iterator[str]:
+    """Describe the client errors that the change may cause on purpose."""
+    if outage.symptom.is_refusal:
+        yield _REFUSED
+    for reading in outage.stepped:
+        if reading.subject in change.workloads and reading.symptom.is_refusal:
+            yield f"{reading.subject} refuses the requests, which may be intended"
 
 
 def _iter_newer_indirect_callers(case: Case, change: Change) -> Iterator[str]:

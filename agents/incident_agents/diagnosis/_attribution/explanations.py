@@ -11,6 +11,7 @@ from incident_agents.diagnosis._attribution.outages import Outage
 from incident_agents.diagnosis._attribution.replicas import describe_affected_pods
 from incident_agents.diagnosis._attribution.suspect import Suspect
 from incident_agents.diagnosis._attribution.traffic import describe_affected_group
+from incident_agents.diagnosis._attribution.urgency import assess_change_fit
 from incident_agents.diagnosis._failure.errors import choose_error
 from incident_agents.diagnosis._failure.fit import assess_fit
 from incident_agents.diagnosis.case import Case
@@ -23,7 +24,7 @@ from incident_commander.evidence._attribution.table import Decision, Rule
 from incident_commander.evidence._causes import facts as causes
 from incident_commander.evidence._workloads.changes import ChangeKind
 from incident_commander.evidence.logs.gist import extract_message
-from incident_commander.planning._change_steps import FAILURE_LINK, LAST_WORKING_STATE
+from incident_commander.planning._change_steps import CHANGE_FIT, FAILURE_LINK, LAST_WORKING_STATE
 
 _MAX_QUOTE_LENGTH = 160
 _BASES = {Link.PROOF: causes.Basis.REPORTED, Link.SYMPTOM: causes.Basis.REPORTED, Link.LOGGED: causes.Basis.OBSERVED}
@@ -75,6 +76,8 @@ def explain(
     )
     facts = {LAST_WORKING_STATE: "true"} if is_offer and suspect.decision is not Decision.NAME else {}
     facts |= {FAILURE_LINK: link} if suspect.link and (is_offer or not is_measured) else {}
+    if not is_measured and (fit := assess_change_fit(case, suspect, is_quoted=bool(link))):
+        facts[CHANGE_FIT] = fit.value
     facts |= finding.facts
     affected = finding.affected | ({failure.workload.ref} if failure.workload else set())
     comparison = _compare(case, suspect, chosen.citation if chosen else None)

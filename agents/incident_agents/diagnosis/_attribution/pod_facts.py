@@ -154,5 +154,12 @@ def _has_replaced_healthy_pods(breakdown: Breakdown, change: Change) -> bool:
     return breakdown.at_start and was_healthy and is_alone and not workload.surges
 
 
+def has_served_before(breakdown: Breakdown, change: Change) -> bool:
+    """Return True if the workload is known to have worked just before the change."""
+    workload = breakdown.workload
+    ran_until_change = any(change.at - run.end <= MIN_HEALTHY_RUN for run in _list_healthy_runs(breakdown))
+    return ran_until_change or any((fields.created(pod) or change.at) < change.at for pod in workload.ready)
+
+
 def _list_healthy_runs(breakdown: Breakdown) -> list[HealthyRun]:
     return [run for run in read_healthy_runs(breakdown.workload) if run.end - run.start >= MIN_HEALTHY_RUN]

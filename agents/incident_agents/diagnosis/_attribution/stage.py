@@ -30,6 +30,7 @@ from incident_agents.diagnosis._attribution.suspects import (
     list_suspects,
 )
 from incident_agents.diagnosis._attribution.traffic import describe_affected_group, find_traffic_change
+from incident_agents.diagnosis._attribution.urgency import grade_outage
 from incident_agents.diagnosis._attribution.workers import find_queue, iter_queue_findings
 from incident_agents.diagnosis._failure.failure import find_failure
 from incident_agents.diagnosis.case import Case, cached_per_case
@@ -38,6 +39,7 @@ from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, explains
 from incident_commander.api.causes import Cause
 from incident_commander.api.hypothesis_check import HypothesisCheck
 from incident_commander.api.statement import MIN_CONFIDENCE
+from incident_commander.consensus._autonomy.record import format_name
 from incident_commander.evidence import citing
 from incident_commander.evidence._attribution.facts import Alternative, Link, Timing
 from incident_commander.evidence._attribution.table import Decision, Rule
@@ -47,7 +49,7 @@ from incident_commander.evidence._symptoms.symptom import Quantity
 from incident_commander.evidence._workers.health import QUEUE_FACT
 from incident_commander.evidence._workloads.changes import ChangeKind
 from incident_commander.evidence.kube.storage import has_claims
-from incident_commander.planning._change_steps import NEXT_REMEDY
+from incident_commander.planning._change_steps import NEXT_REMEDY, REQUEST_HARM
 
 _ANALYSER = "regressions"
 _TIMING_CAUSES = (Cause.CRASH_AFTER_ROLLOUT, Cause.CONFIGURATION_CHANGED, Cause.REPLICAS_CHANGED)
@@ -226,6 +228,8 @@ def add_symptom(case: Case, finding: Finding) -> Finding:
     if queue := find_queue(case, finding):
         finding = replace(finding, facts={QUEUE_FACT: queue.queue, **finding.facts})
     outage = next((o for o in find_outages(case) if not finding.affected or o.path & finding.affected), None)
+    if outage and finding.cause is not Cause.UNKNOWN and (harm := grade_outage(outage, str(finding.object))):
+        finding = replace(finding, facts={REQUEST_HARM: format_name(harm), **finding.facts})
     if outage is None or outage.cite() in finding.evidence:
         return finding
     if finding.cause is not Cause.UNKNOWN:

@@ -56,6 +56,11 @@ COMMON: Mapping[str, str] = {
     "unusualEdit": "`true` if no policy lets the operator revert the edit without approval",
     "queue": "the worker's queue, if the failure shows only in its backlog and consumption",
     "unproven": "why any fix for this hypothesis needs approval",
+    "requestHarm": "`Down`, `Serious`, `Mild` or `Ended`: the harm that the latest samples of the alert's series show",
+    "changeFit": (
+        "for an unproven change that nothing else rivals: `Fitting` if the failure points to it or its pods never "
+        "worked, `Timing` if it only came with the failure, or `Refusals` if it may refuse requests on purpose"
+    ),
     "lasting": "the permanent fix for the latest revision, if a rollback is the immediate fix",
     "avoid": "actions that are harmful or useless in this case, beyond the usual ones for the cause",
 }

@@ -27,6 +27,7 @@ _CLOSURES: dict[Outcome | None, Request] = {
     Outcome.REJECTED: Request.DECLINED,
     Outcome.ROLLED_BACK: Request.DECLINED,
 }
+_IF_MILD = {Request.APPROVAL: Request.REPORT, Request.RECOMMENDATION: Request.REPORT}
 
 
 def assess_page(incident: Incident, fix: Fix, due: datetime | None, reading: OutageReading, now: datetime) -> PageFacts:
@@ -37,6 +38,8 @@ def assess_page(incident: Incident, fix: Fix, due: datetime | None, reading: Out
         deadline, reading = Deadline.PASSED, OutageReading(Outage.REPORTED, Cover.NONE)
     claim = Claim.NONE if incident.current_claim is None else Claim.HELD
     request = _assess_request(entry) if entry else Request.NONE
+    if incident.status.plan is not None and incident.status.plan.is_only_reported:
+        request = _IF_MILD.get(request, request)
     return PageFacts(request, _assess_problem(incident, entry), claim, fix, deadline, reading.outage, reading.cover)
 
 

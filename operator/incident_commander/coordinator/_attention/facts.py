@@ -16,6 +16,8 @@ class Request(Flag):
     """Nothing has been asked of users."""
     APPROVAL = auto()
     """A plan awaits an approval, or its pull request a merge."""
+    REPORT = auto()
+    """A plan was offered or recommended in a notification, because its harm is [mild](approval-rules.md#harm)."""
     RECOMMENDATION = auto()
     """A plan was recorded but not applied, as in mode Observe or a long freeze window."""
     TAKEOVER = auto()

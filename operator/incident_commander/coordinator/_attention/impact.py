@@ -16,12 +16,11 @@ from incident_commander.coordinator.phases.execution import find_running_job
 from incident_commander.evidence._promql_syntax import PromQLError
 from incident_commander.evidence._service.comparison import Trend, compare_service
 from incident_commander.evidence._service.history import ServiceHistory
+from incident_commander.evidence._service.recovery import LOOKBACK
 from incident_commander.evidence._symptoms.rules import find_alert_rules
 from incident_commander.evidence._symptoms.signals import derive_signal, is_about_application, iter_conditions
 from incident_commander.verification._service.harm import measure_latest
 
-LOOKBACK = timedelta(minutes=25)
-"""Reaches back past an alert rule's range and ``for``, to a time without the failure."""
 _BASELINE_WINDOW = timedelta(minutes=5)
 
 

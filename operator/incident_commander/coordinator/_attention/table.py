@@ -36,6 +36,13 @@ PAGE_TABLE = (
         Fix.OUTDATED,
     ),
     _row(State.NEEDED, Reason.APPROVAL_REQUIRED, "A request for a decision pages immediately.", Request.APPROVAL),
+    _row(
+        State.NOT_YET,
+        Reason.MILD_HARM,
+        "A fix for a mild effect pages no one, unless an outage begins while it awaits approval.",
+        Request.REPORT,
+        Outage.UNREAD | Outage.ABSENT | Outage.BRIEF,
+    ),
     _row(State.NEEDED, Reason.RECOMMENDED, "A fix that a user must apply pages immediately.", Request.RECOMMENDATION),
     _row(State.NEEDED, Reason.ESCALATED, "An escalation pages immediately, with or without impact.", Request.TAKEOVER),
     _row(State.NEEDED, Reason.FIX_BLOCKED, "An obstacle that needs a user pages immediately.", Request.UNBLOCKING),

@@ -10,7 +10,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.reasons import Reason
 from incident_commander.coordinator._attention.deadline import MIN_WORKING_TIME
 from incident_commander.coordinator._attention.facts import POLL_INTERVAL, Cover, Outage, OutageReading
-from incident_commander.coordinator._attention.impact import LOOKBACK, assess_outage, measure_impact
+from incident_commander.coordinator._attention.impact import assess_outage, measure_impact
 from incident_commander.coordinator._attention.later_alerts import describe_overdue_alert
 from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator._paging.gather import try_read_service
@@ -18,6 +18,7 @@ from incident_commander.coordinator._relations.failure import Failure, notifies_
 from incident_commander.coordinator._relations.links import MAX_UNHEALTHY_WAIT
 from incident_commander.coordinator.gather import CoordinatorContext
 from incident_commander.coordinator.view import View
+from incident_commander.evidence._service.recovery import LOOKBACK
 from incident_commander.evidence._workloads.rollouts import desired_pods, ready_pods
 from incident_commander.history.words.story import began_at
 from incident_commander.ports.cache import TTLCache

@@ -9,6 +9,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, IncidentStatus, Outcome, Phase
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
+from incident_commander.coordinator._approval.revote import is_revote
 from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator._relations.facts import Fix, Stage, Step
 from incident_commander.coordinator._relations.failure import (
@@ -23,6 +24,7 @@ from incident_commander.coordinator.transition import Transition
 from incident_commander.coordinator.view import View
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.mounts import read_by
+from incident_commander.guards._unanswered import is_unanswered
 from incident_commander.history.reports.verdicts import is_manual
 from incident_commander.planning._approval.onset import is_revert
 from incident_commander.planning._change_steps import find_offer, list_restored_targets
@@ -96,7 +98,9 @@ def find_intent(view: View, alone: Transition) -> Intent | None:
     if after.phase is Phase.ESCALATED:
         return Intent(view, incident, Step.PAGE)
     if after.phase is Phase.AWAITING_APPROVAL:
-        return Intent(view, incident, Step.ASK, after.plan)
+        return None if is_revote(after) else Intent(view, incident, Step.ASK, after.plan)
+    if before.phase is Phase.AWAITING_APPROVAL and after.phase is Phase.VOTING and after.plan is not None:
+        return Intent(view, incident, Step.OFFER, after.plan) if is_unanswered(incident, after.plan) else None
     if after.timeline[-1].reason == Reason.SELF_HEALED:
         return Intent(view, incident, Step.CLOSE)
     return _classify_proposal(view, incident) if is_planning and _pursues_plan(after) else None

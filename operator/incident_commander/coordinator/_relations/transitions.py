@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime
 
-from incident_commander.api._approval_reason import format_approval_reason
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import Cascade, Outcome, Phase
@@ -13,7 +12,8 @@ from incident_commander.api.paging import RelatedIncident
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE
-from incident_commander.consensus.digest import with_digest
+from incident_commander.consensus._autonomy.late_rules import COMMON_CAUSE
+from incident_commander.consensus._autonomy.record import add_evidence
 from incident_commander.coordinator._relations.facts import Breadth, Kind, Step
 from incident_commander.coordinator._relations.failure import (
     Failure,
@@ -90,8 +90,7 @@ def turn_into_offer(view: View, draft: Draft, plan: Plan) -> Plan:
         draft.record(Reason.SHARED_CAUSE, note, event=False)  # The request then pages for the others too.
     if plan.proposal_only:
         return plan.model_copy(update={"summary": f"{plan.summary.rstrip('.')}. {note}"})
-    reason = format_approval_reason(plan.approval_reason, note.rstrip("."))
-    return with_digest(plan.model_copy(update={"approval_reason": reason}))
+    return add_evidence(plan, COMMON_CAUSE, note.rstrip("."))
 
 
 def wait_for_root(view: View) -> Transition | None:

@@ -8,7 +8,6 @@ import structlog
 
 from incident_commander.api.incident import Incident
 from incident_commander.coordinator._attention.facts import POLL_INTERVAL
-from incident_commander.coordinator._attention.impact import LOOKBACK
 from incident_commander.coordinator._failure.tracking import read_related
 from incident_commander.coordinator._paging.gather import try_read_service
 from incident_commander.coordinator._severity.decision import is_enabled, may_escalate
@@ -16,6 +15,7 @@ from incident_commander.coordinator._severity.harm import CHRONIC_AFTER, describ
 from incident_commander.coordinator.gather import CoordinatorContext
 from incident_commander.coordinator.view import View
 from incident_commander.errors import ClusterError
+from incident_commander.evidence._service.recovery import LOOKBACK
 from incident_commander.history.words.story import began_at
 from incident_commander.ports import Object
 from incident_commander.ports.cache import TTLCache

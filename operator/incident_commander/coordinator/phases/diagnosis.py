@@ -16,6 +16,7 @@ from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import AlertState, Assessment, Diagnosis, Forecast, Proposal
+from incident_commander.coordinator._approval.withdrawal import await_alerts
 from incident_commander.coordinator._failure.restart import explain_no_further_fix, is_withdrawing_request
 from incident_commander.coordinator._paging.rollback_wait import continue_rollback_wait, start_rollback_wait
 from incident_commander.coordinator._relations.failure import get_planning_reason, is_waiting
@@ -265,16 +266,10 @@ def _handle_proposal(view: View, draft: Draft, proposal: Proposal | None) -> Tra
     if proposal.rejected != incident.status.rejected_plans:
         draft.set(rejected_plans=proposal.rejected)
     plans = [plan for plan in proposal.plans if is_acceptable(plan, incident)]
+    if all(plan.only_asks for plan in plans[:1]) and (waiting := await_alerts(view, draft, proposal)):
+        return waiting
     if not plans:
-        message = proposal.message or "no runbook matches this cause and target"
-        if proposal.provisional and (planned := find_condition(incident.status.conditions, ConditionType.PLANNED)):
-            message = (
-                message
-                if planned.reason == Reason.PLAN_STALE and proposal.rejected
-                else f"{planned.message}; {message}"
-            )
-        draft.condition(ConditionType.PLANNED, False, Reason.NO_PLAN, message)
-        return request_second_opinion(view) or escalate(draft, Reason.NO_PLAN, message)
+        return _handle_missing_plan(view, draft, proposal)
     plan = plans[0]
     if obstacle := explain_no_further_fix(incident):
         message = f"no fix is applied because {obstacle}. Recommended: {plan.summary or plan.steps[0].summary}"
@@ -295,6 +290,15 @@ def _handle_proposal(view: View, draft: Draft, proposal: Proposal | None) -> Tra
         return await_change(view, draft, shown)
     draft.record(Reason.PLANNED, plan.summary or plan.steps[0].summary)
     return open_round(view, draft, turn_into_offer(view, draft, shown))
+
+
+def _handle_missing_plan(view: View, draft: Draft, proposal: Proposal) -> Transition:
+    message = proposal.message or "no runbook matches this cause and target"
+    if proposal.provisional and (planned := find_condition(view.incident.status.conditions, ConditionType.PLANNED)):
+        is_explained = planned.reason == Reason.PLAN_STALE and proposal.rejected
+        message = message if is_explained else f"{planned.message}; {message}"
+    draft.condition(ConditionType.PLANNED, False, Reason.NO_PLAN, message)
+    return request_second_opinion(view) or escalate(draft, Reason.NO_PLAN, message)
 
 
 def _describe_previous_attempt(incident: Incident) -> str:

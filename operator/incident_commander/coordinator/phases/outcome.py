@@ -126,6 +126,9 @@ def _describe_exhausted_limits(view: View, draft: Draft) -> str:
     if rounds < max_rounds and attempts < max_attempts and consensus.round < MAX_ROUNDS:
         return ""
     used = f"{rounds} of {max_rounds} rounds and {attempts} of {max_attempts} attempts used"
+    outdated -= sum(
+        p.decision is RoundDecision.OUTDATED and bool(p.retriable) for p in consensus.history if p.round > earlier
+    )
     return f"{used}, and {outdated} plans became outdated before a decision" if outdated else used
 
 

@@ -8,8 +8,10 @@ from datetime import timedelta
 
 from incident_commander.api.agent import Quarantine
 from incident_commander.api.conditions import ConditionType
+from incident_commander.api.detection import is_detected
 from incident_commander.api.incident import (
     MAX_ROUNDS,
+    AlertStatus,
     ApprovalState,
     Consensus,
     Incident,
@@ -34,8 +36,10 @@ from incident_commander.consensus.log_readers import UNCONFIRMED_REASON, mark_un
 from incident_commander.consensus.membership import MIN_MEMBERS, list_members, quorum, tolerated_faults
 from incident_commander.consensus.suspicion import build_suspicion, detect_equivocation, detect_false_evidence
 from incident_commander.consensus.tally import Tally, require_log_readers, tally
+from incident_commander.coordinator._approval.revote import is_revote, is_revote_due
+from incident_commander.coordinator._approval.wait import explain_no_wait, follow_wait
 from incident_commander.coordinator._relations.transitions import apply_hold
-from incident_commander.coordinator.phases.outcome import replan_or_escalate
+from incident_commander.coordinator.phases.outcome import escalate, replan_or_escalate
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.errors import InvalidStatement
@@ -44,6 +48,9 @@ from incident_commander.planning._approval.permissions import explain_unchecked_
 from incident_commander.planning._symptoms import apply_plan_target
 from incident_commander.planning.policy import needs_approval
 from incident_commander.planning.tried import FAILED_READS
+
+_MAX_REVOTE = MAX_ROUNDS // 2
+"""The last round that is repeated for missing votes, which leaves rounds for a new plan."""
 
 
 def open_round(view: View, draft: Draft, plan: Plan) -> Transition:
@@ -130,6 +137,8 @@ def count(view: View) -> Transition:
             draft.record(Reason.STATEMENT_REFUSED, suspicion.message, warning=True)
     if result.decision is RoundDecision.CERTIFIED and status.plan is not None:
         return _certify_plan(view, draft, status.plan, votes, result)
+    if is_revote(status) and status.plan is not None:
+        return _handle_failed_revote(view, draft, status.plan, votes, result)
     return _handle_failed_round(view, draft, votes, result)
 
 
@@ -215,6 +224,8 @@ def _certify_plan(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote
     )
     message = f"{result.approvals} of {len(status.consensus.members)} approve, {status.consensus.quorum} were needed"
     draft.condition(ConditionType.CONSENSUS_REACHED, True, Reason.QUORUM_REACHED, message)
+    if is_revote(status):
+        return _resume_after_revote(view, draft.record(Reason.QUORUM_REACHED, message, event=False))
     if (held := apply_hold(view, draft)) is not None:
         return held
     draft.record(Reason.QUORUM_REACHED, message)
@@ -228,6 +239,7 @@ def _certify_plan(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote
                 required=True,
                 plan_digest=plan.digest,
                 expires_at=deadline,
+                wait_cancelled=explain_no_wait(view, plan, deadline),
                 permissions=list_required_permissions(plan) or None,
             ),
             message=f"waiting for approval of plan {plan.digest[:19]}…: {plan.summary}"[:1024],
@@ -242,6 +254,36 @@ def _certify_plan(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote
     if view.mode is Mode.AUTO:
         return execute(view, draft, Reason.APPROVED_BY_POLICY, "the policy's mode is Auto")
     return _recommend(view, draft, plan)
+
+
+def vote_again(view: View, draft: Draft, plan: Plan, reason: str) -> Transition:
+    """Open another round on a certified plan, so that the agents read its evidence again. Its approval stays valid."""
+    message = f"{reason}; the agents check the harm and the way back again"
+    if view.incident.status.consensus.round >= MAX_ROUNDS:
+        return escalate(draft, Reason.VOTES_OUTDATED, f"{reason}, but no round is left to check the plan again")
+    closed = discard_round(view, message)
+    history = [*closed.history[:-1], closed.history[-1].model_copy(update={"retriable": True})]
+    draft.set(consensus=closed.model_copy(update={"history": history}))
+    draft.record(Reason.VOTES_OUTDATED, message, event=False).is_quiet = True
+    return open_round(view, draft, plan)
+
+
+def _handle_failed_revote(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote], result: Tally) -> Transition:
+    """Repeat a round that only lacked votes. Otherwise the evidence has changed, which needs a new plan."""
+    objections = [vote.message for vote in votes if vote.decision is not Decision.APPROVE]
+    if result.decision is RoundDecision.OPEN and not objections and view.incident.status.consensus.round < _MAX_REVOTE:
+        return vote_again(view, draft, plan, "too few agents voted")
+    reasons = _join_reasons(objections)[:900] or result.message
+    return replace_stale_plan(view, draft, f"the agents no longer approve the plan: {reasons}")
+
+
+def _resume_after_revote(view: View, draft: Draft) -> Transition:
+    """Return to the phase that called the vote, without announcing it again."""
+    status, draft.is_quiet = view.incident.status, True
+    if status.approval is not None and status.approval.plan_digest == status.consensus.plan_digest:
+        return draft.set(phase=Phase.AWAITING_APPROVAL, deadline=status.approval.expires_at).build(0.0)
+    seconds = view.settings.execution_seconds
+    return draft.set(phase=Phase.EXECUTING, deadline=view.after(seconds)).build(float(seconds))
 
 
 def _recommend(view: View, draft: Draft, plan: Plan) -> Transition:
@@ -325,6 +367,10 @@ def await_approval(view: View) -> Transition:
     approval = incident.spec.approval
     digest = status.plan.digest if status.plan else ""
     decided = approval if approval is not None and approval.plan_digest == digest else None
+    if view.overdue and decided is None and status.plan is not None and status.plan.is_only_reported:
+        message = "the change stays, because its effect is mild and its revert was not approved"
+        draft.condition(ConditionType.APPROVED, False, Reason.APPROVAL_EXPIRED, message)
+        return draft.end(Phase.CLOSED, Outcome.EXPIRED, Reason.APPROVAL_EXPIRED, message, resolved=False).build()
     if view.overdue and (decided is None or decided.decision == "Approve"):
         problem = (
             f"the approval by {decided.approver} was not processed"
@@ -338,8 +384,12 @@ def await_approval(view: View) -> Transition:
         return draft.end(Phase.ESCALATED, Outcome.EXPIRED, Reason.APPROVAL_EXPIRED, message, resolved=False).build()
     if status.plan is not None and view.mode is Mode.OBSERVE:
         return _recommend(view, draft, status.plan)  # A stricter policy applies immediately.
-    if conflict := (view.stale, None) if view.stale else _find_policy_conflict(view):
+    is_due = decided is None and status.plan is not None and follow_wait(view, draft, status.plan)
+    stale = view.stale or (_explain_grown_harm(incident) if decided is None else "")
+    if conflict := (stale, None) if stale else _find_policy_conflict(view):
         return replace_stale_plan(view, draft, *conflict)
+    if is_due:
+        return _execute_on_recent_votes(view, draft, Reason.APPROVED_BY_WAIT, "the request got no response in time")
     if approval is None or approval.plan_digest != digest:
         return draft.build(view.until_deadline(view.settings.look_seconds))
     if status.approval is not None:
@@ -353,7 +403,24 @@ def await_approval(view: View) -> Transition:
         # The executor would refuse it too, but that uses up one of the author's attempts.
         draft.condition(ConditionType.APPROVED, False, Reason.NOT_APPROVED, omission)
         return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.NOT_APPROVED, omission, resolved=False).build()
-    return execute(view, draft, Reason.APPROVED, f"{approval.approver} approved the plan{comment}")
+    return _execute_on_recent_votes(view, draft, Reason.APPROVED, f"{approval.approver} approved the plan{comment}")
+
+
+def _explain_grown_harm(incident: Incident) -> str:
+    """Name a team's alert that has joined the Incident since the plan was only reported."""
+    plan = incident.status.plan
+    alerts = (a for a in incident.spec.alerts if a.status is AlertStatus.FIRING and not is_detected(a))
+    alert = next((a for a in alerts if plan and plan.is_only_reported), None)
+    return f"the harm is no longer mild: {alert.name} is firing" if alert else ""
+
+
+def _execute_on_recent_votes(view: View, draft: Draft, reason: Reason, message: str) -> Transition:
+    plan = view.incident.status.plan
+    if plan is not None and is_revote_due(view):
+        return vote_again(view, draft, plan, message)
+    announced = next((entry.phase for entry in reversed(view.incident.status.timeline) if entry.phase), None)
+    draft.is_quiet = announced is Phase.EXECUTING
+    return execute(view, draft, reason, message)
 
 
 def discard_round(view: View, message: str, unmet_confidence: int | None = None) -> Consensus:

@@ -11,7 +11,7 @@ from incident_commander.evidence._requests.sources import RequestSignal
 from incident_commander.evidence._service.statistics import MIN_EVIDENCE, add_min_effect, weigh_samples
 
 MIN_TRAFFIC_RATIO = 0.3
-MIN_ERROR_INCREASE, _MIN_SLOWDOWN_MILLISECONDS = 0.03, 100
+MIN_ERROR_INCREASE, MIN_SLOWDOWN_MILLISECONDS = 0.03, 100
 _HALF_VALUE_MILLISECONDS = 2000
 """When errors are weighed against latency, a response that takes this long counts as half a failure."""
 _MIN_EXPECTED_REQUESTS = 20
@@ -180,7 +180,7 @@ def _is_slower(high: RequestCounts, low: RequestCounts, min_evidence: float) -> 
     if high.latency_milliseconds is None or low.latency_milliseconds is None or not (high.requests and low.requests):
         return False
     slow, fast = high.latency_milliseconds, max(low.latency_milliseconds, 1)
-    if slow < add_min_effect(RequestSignal.LATENCY, fast, _MIN_SLOWDOWN_MILLISECONDS):
+    if slow < add_min_effect(RequestSignal.LATENCY, fast, MIN_SLOWDOWN_MILLISECONDS):
         return False
     return weigh_samples(RequestSignal.LATENCY, (slow, high.requests), (fast, low.requests)) >= min_evidence
 

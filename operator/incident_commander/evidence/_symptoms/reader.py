@@ -50,6 +50,8 @@ _ADDRESS = re.compile(r"(?:[\d.]+|\[[\da-f:]+\]):\d+")
 _POD_SUFFIX = re.compile(r"(?:(?:-[bcdfghjklmnpqrstvwxz2456789]{6,10})?-[a-z0-9]{5}|-\d+)$")
 _MAX_RATIO_OVERSHOOT = 0.2
 """Rates of two counters are extrapolated separately, so a share can leave the range of 0 to 1 by a little."""
+_DENIALS = frozenset({"401", "402", "403", "407", "410", "423", "429", "451"})
+"""The status codes with which a server refuses a request on purpose."""
 _DETAIL_LABELS = ("reason", "type", "cause", "kind")
 _MAX_SERIES, _MAX_SERVICES = 100, 20
 _HISTORY_BEFORE_ALERT, _MAX_HISTORY = timedelta(minutes=75), timedelta(hours=12)
@@ -97,7 +99,9 @@ class SymptomReader:
             symptom = replace(symptom, quantity=Quantity.GAUGE)
         if (step := symptom.step) is None:
             return symptom
-        symptom = replace(symptom, is_refusal=await self._is_client_shift(symptom, step, value, own))
+        codes = await self._list_client_errors(symptom, step, value, own)
+        may_be_denial = not codes or not all(code.isdigit() and code not in _DENIALS for code in codes)
+        symptom = replace(symptom, is_refusal=bool(codes), may_be_denial=may_be_denial)
         if not splits:
             return symptom
         by_label = {}
@@ -111,10 +115,10 @@ class SymptomReader:
         appeared = await self.query(_limit(new), datetime.fromtimestamp(step.first_bad_at, UTC))
         return replace(symptom, splits=by_label, began_as_new_series=bool(own(appeared)))
 
-    async def _is_client_shift(
+    async def _list_client_errors(
         self, symptom: Symptom, step: Step, value: Node, own: Callable[[list[Series]], list[Series]]
-    ) -> bool:
-        """Return True if less than half of a step in failures remains without client errors, overall or lately."""
+    ) -> set[str]:
+        """Return the client errors' codes if less than half of a step in failures remains without them, or lately."""
         recent = max(step.first_bad_at, symptom.points[-1][0] - symptom.window_seconds)
         starts = (step.first_bad_at, recent) if symptom.is_ongoing(self._now) else (step.first_bad_at,)
         selectors = [Selector(selector.matchers) for selector in tree.list_selectors(value)]
@@ -122,22 +126,24 @@ class SymptomReader:
             named = (m._replace(value=PROBE_STATUS) if m.value == PROBE_SUCCESS else m for m in selectors[0].matchers)
             results = own(await self.query(Selector(tuple(named))))
             failed = [(at, float(400 <= v < 500)) for s in results for at, v in s.points if not 200 <= v < 400]
-            return any((average(failed, start) or 0) > 0.5 for start in starts)
+            codes = {f"{v:.0f}" for s in results for at, v in s.points if at >= step.first_bad_at and 400 <= v < 500}
+            return codes if any((average(failed, start) or 0) > 0.5 for start in starts) else set()
         if symptom.quantity not in (Quantity.ERROR_RATIO, Quantity.SLOW_RATIO):
-            return False
+            return set()
         if is_client_error_metric(symptom.metric):
-            return True
+            return {"4xx"}
         series = [s for node in dict.fromkeys(selectors) for s in own(await self.query(_limit(node), self._now))]
         pairs = {pair for s in series for pair in s.labels.items() if is_outcome(*pair) or pair[0] in _DETAIL_LABELS}
         present = sorted({m for k, v in pairs if (m := build_client_error_matcher(k)).matches({k: v})})
         if not present:
-            return False
+            return set()
         without = tree.add_matchers(value, *(matcher._replace(operator="!~") for matcher in present))
         rest, whole = (
             [(average(points, start) or 0) - (get_baseline(points, step) or 0) for start in starts]
             for points in (_combine(own(await self.query(without)), max), symptom.points)
         )
-        return any(part < total / 2 for part, total in zip(rest, whole, strict=True))
+        codes = {v for k, v in pairs if build_client_error_matcher(k).matches({k: v})}
+        return codes if any(part < total / 2 for part, total in zip(rest, whole, strict=True)) else set()
 
     async def read_services(self, condition: Condition) -> list[Symptom]:
         """Measure each service in the condition's result, split by replica."""

@@ -26,6 +26,7 @@ _FIELDS = (
     "window_seconds",
     "began_as_new_series",
     "is_refusal",
+    "may_be_denial",
 )
 
 
@@ -86,6 +87,7 @@ def _decode(parts: dict[str, list[Series]]) -> Symptom:
         labels=parts["labels"][0].labels,
         began_as_new_series=settings["began_as_new_series"] == "True",
         is_refusal=settings.get("is_refusal") == "True",
+        may_be_denial=settings.get("may_be_denial") != "False",
         queue=TypeAdapter(QueueHealth).validate_json(settings["queue"]) if "queue" in settings else None,
         counts=tuple(sorted(counts, key=lambda interval: interval.end)),
     )

@@ -89,6 +89,8 @@ class Symptom:
     """Whether an input series appeared at the step. Its rate then shows one scrape later."""
     is_refusal: bool = False
     """Whether the step consists of client errors (4xx), such as denials, rate limits or removed routes."""
+    may_be_denial: bool = True
+    """False if the status codes show that none of those client errors denies or limits access."""
     counts: Sequence[Interval] = ()
     """The requests of each scrape around a recent step in errors, if their source is known."""
     estimate: Level | None = None
@@ -142,6 +144,12 @@ class Symptom:
         if self.quantity is Quantity.AVAILABILITY:
             return latest == 0
         return self.quantity is Quantity.ERROR_RATIO and latest >= _TOTAL_ERROR_RATIO
+
+    @property
+    def is_total_since_onset(self) -> bool:
+        """Whether every request fails, although a long range may still include earlier successes."""
+        level = self.level.value if self.quantity is Quantity.ERROR_RATIO and self.level else 0
+        return self.is_total_failure or level >= _TOTAL_ERROR_RATIO
 
     @property
     def may_be_one_scrape(self) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from dataclasses import replace
 from itertools import pairwise
 
@@ -22,12 +23,12 @@ from incident_commander.evidence.kube.pods import all_containers
 from incident_commander.evidence.kube.revisions import normalise_template
 from incident_commander.planning._approval.invalid_edits import may_be_invalid
 from incident_commander.planning._approval.sensitive_edits import (
-    find_sensitive_edit,
     is_database_service,
+    iter_sensitive_edits,
     switches_data,
 )
 from incident_commander.planning._approval.writes import Write, read_template
-from incident_commander.planning.config_values import diff_container_settings
+from incident_commander.planning.config_values import ValueChange, diff_container_settings
 from incident_commander.ports import Object
 
 _ADDRESS_FIELD = re.compile(r"/(?:env/\d+/value|args|image)$|/metadata/")
@@ -38,14 +39,19 @@ def explain_sensitive_edit(write: Write) -> str | None:
     """Name the sensitive category of any change that the step takes back."""
     if not _may_be_deliberate(write):
         return None
-    situation, services = write.situation, write.situation.related.get(kinds.SERVICE.resource, ())
-    edits = [(write.after, write.before), *_list_crossed_edits(write)]
-    categories = (find_sensitive_edit(*_read_both_settings(old, new, situation), services) for old, new in edits)
-    if category := _find_sensitive_target(write) or next(filter(None, categories), None):
+    situation, categories = write.situation, (category for category, _ in iter_sensitive_settings(write))
+    if category := find_sensitive_target(write) or next(categories, None):
         return f"the plan reverts an edit of {write.step.target} that involves {category}, which {MAY_BE_DELIBERATE}"
     if deleted := _list_deleted_config(write.after, situation) - _list_deleted_config(write.before, situation):
         return f"{min(deleted)} was deleted, so its settings cannot be compared with those that replaced them"
     return None
+
+
+def iter_sensitive_settings(write: Write) -> Iterator[tuple[str, ValueChange]]:
+    """Yield the sensitive settings of every change that the step takes back, with their categories."""
+    services = write.situation.related.get(kinds.SERVICE.resource, ())
+    for old, new in [(write.after, write.before), *_list_crossed_edits(write)]:
+        yield from iter_sensitive_edits(*_read_both_settings(old, new, write.situation), services)
 
 
 def explain_valid_edit(write: Write) -> str | None:
@@ -107,7 +113,8 @@ def _leads_nowhere(write: Write) -> bool:
     return bool(changes) and all(change.is_dangling(services) for change in changes)
 
 
-def _find_sensitive_target(write: Write) -> str | None:
+def find_sensitive_target(write: Write) -> str | None:
+    """Return the category of a reverted scaling or Service edit, if it is sensitive."""
     kind, target = write.step.target.kind, write.situation.target
     restored, current = fields.mapping(write.after, "spec"), fields.mapping(write.before, "spec")
     if kind in SCALED and 0 in (restored.get("replicas"), current.get("replicas")):

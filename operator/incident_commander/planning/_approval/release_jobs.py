@@ -21,11 +21,11 @@ _HOOK_LEAD_TIME = timedelta(minutes=5)
 
 
 def explain_release_job(write: Write) -> str | None:
-    """Name a Job, hook or init container that ran with the replaced image or since, and that could change data."""
+    """Name the latest Job, hook or init container that could change data, and ran with the replaced image or since."""
     if not goes_back_unvouched(write):
         return None
     situation = write.situation
-    runs = (*situation.job_history.runs, *situation.job_runs)
+    runs = sorted((*situation.job_history.runs, *situation.job_runs), key=lambda run: run.started_at, reverse=True)
     if run := next((r for r in runs if _ran_with_release(r, write) and may_concern(r, situation.target)), None):
         subject = f"the {run.hook} hook {run.name}" if run.hook else f"Job {run.name}"
         when = "after" if run.started_at > _date_release(write) and not run.hook else "with"

@@ -14,8 +14,9 @@ from incident_commander.api.statement import Hypothesis
 from incident_commander.evidence._job_runs import list_images
 from incident_commander.evidence._workloads.revisions_order import identify_template, is_rollback
 from incident_commander.evidence._workloads.rollouts import desired_pods
-from incident_commander.evidence.kube import pods
-from incident_commander.evidence.kube.image_tags import has_floating_tag
+from incident_commander.evidence.kube import fields, pods
+from incident_commander.evidence.kube.image_tags import has_floating_tag, is_version_jump, split_image
+from incident_commander.evidence.kube.mounts import pod_spec
 from incident_commander.evidence.kube.revisions import Revision, list_skipped_upgrades, list_upgraded_containers
 from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.trim import iter_annotations
@@ -80,6 +81,23 @@ def explain_lost_first_log(
         return None
     writes = (replace(write, policy=policy) for write in list_writes(plan, situations) if list_replaced_images(write))
     return next(filter(None, (explain_crossed_upgrade(write, {"migrationUnknown": doubt}) for write in writes)), None)
+
+
+def explain_version_jump(write: Write) -> str | None:
+    """Name an upgrade that is large enough to have migrated data, since some servers do that without logging it."""
+    history = write.situation.revision_history
+    restored, current = (
+        {fields.text(c, "name"): split_image(fields.text(c, "image"))[1] for c in pods.all_containers(pod_spec(t))}
+        for t in map(read_template, (write.after, write.before))
+    )
+    for name in sorted(list_replaced_images(write) & restored.keys()) if goes_back_unvouched(write) else ():
+        has_started = history.has_started(name)
+        if is_version_jump(restored[name], current[name]) and (
+            not history.is_unused if has_started is None else has_started
+        ):
+            versions = f"from {restored[name]} to {current[name]}"
+            return f"container {name} went {versions}, and so large an upgrade may migrate data without logging it"
+    return None
 
 
 def list_replaced_images(write: Write) -> set[str]:

@@ -29,13 +29,20 @@ _CATEGORIES = {
         r"|(?:white|black|block) ?list\w*|blocked|ban(?:ned)?|trusted|cors|csrf|m?tls|ssl\w*|hba|\w*secur(?:e|ity)"
         r"|(?:un)?signed|signatures?|verify|hmac|jwks|mfa|2 fa|t?otp|captcha|ca|revoked?|restrict\w*|admin only|cidrs?"
         r"|(?:ip|geo) (?:filter|block)\w*|block (?:ips?|countries|bots)|(?:public|guest|remote) access"
+        r"|sign ?in|private|invite only"
         r"|service account|source ranges?|protected|firewall|waf|(?:return|respond|status) 40[13])\b"
+    ),
+    "a rate limit": re.compile(
+        r"\b(?:rate ?limit\w*|limit (?:req|conn|rate|rps|rpm)\w*|throttl\w*|max (?:rps|qps)"
+        r"|(?:return|respond|status) 429)\b"
     ),
     "a maintenance switch": re.compile(
         r"\b(?:maint(?:enance)?|read ?only|drain\w*|paused?|suspend\w*|offline|freeze|frozen|lockdown|kill ?switch"
         r"|shed(?:ding)?|(?:dis|en)able writes?|writes? (?:dis|en)abled|downtime|(?:return|respond|status) 503)\b"
     ),
 }
+ADDRESSES = ("a database address", "a database port", "an external address")
+"""The categories after which data may already be in the new place."""
 _MAINTENANCE_IMAGE = compile_lazily(r"\b(?:maintenance|downtime|offline)\b")
 _TUNING = compile_lazily(
     r"\b(?:timeout|size|mem|memory|workers?|threads?|pool|cache|buffers?|packet|connections?|delay)\b"
@@ -58,10 +65,16 @@ _MAX_DEPTH = 16
 
 def find_sensitive_edit(before: Object, after: Object, services: Sequence[Object]) -> str | None:
     """Return the category of the first sensitive difference between two versions of an object, or None."""
+    return next((category for category, _ in iter_sensitive_edits(before, after, services)), None)
+
+
+def iter_sensitive_edits(
+    before: Object, after: Object, services: Sequence[Object]
+) -> Iterator[tuple[str, ValueChange]]:
+    """Yield each sensitive difference between two versions of an object, with its category."""
     for context, change in _diff_settings(before, after, ()):
         if category := _classify(context, change, services):
-            return category
-    return None
+            yield category, change
 
 
 def is_database_service(service: Object) -> bool:

@@ -1,42 +1,36 @@
-"""The table of approval rules. The proposer and every voter evaluate all rows, and the executor each ``WriteRule``."""
+"""The approval rules, which are the evidence for the facts of the autonomy table."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Iterator
+from enum import Flag
 from typing import NamedTuple
 
 from incident_commander.actions._job_risks import explain_interruption
 from incident_commander.actions._restore.step import explain_doubt
-from incident_commander.actions.action import Situation
-from incident_commander.api.incident import Incident
-from incident_commander.api.plan import Plan
+from incident_commander.api._approval_reason import MAY_BE_DELIBERATE
 from incident_commander.api.policy import RemediationPolicy, RemediationPolicySpec, UserEdits
-from incident_commander.api.runbook import Runbook
-from incident_commander.api.statement import Hypothesis
-from incident_commander.errors import Refusal
-from incident_commander.planning._approval import callers, harmful_changes, intent, onset, permissions, proof, revisions
+from incident_commander.consensus._autonomy.facts import Author, Consent, Disruption, Intent, Link, WayBack
+from incident_commander.planning._approval import (
+    callers,
+    harmful_changes,
+    intent,
+    onset,
+    permissions,
+    proof,
+    protective_edits,
+    revisions,
+)
+from incident_commander.planning._approval.derivation import Derivation
 from incident_commander.planning._approval.proposers import explain_reduced_capacity, explain_untrusted_proposer
 from incident_commander.planning._approval.release_jobs import explain_release_job, explain_unwatched_jobs
-from incident_commander.planning._approval.replacement import list_shortfalls
 from incident_commander.planning._approval.secret_edits import explain_unrestored_secret
-from incident_commander.planning._approval.writes import Write, list_writes
+from incident_commander.planning._approval.writes import Write
+from incident_commander.planning._autonomy import disruption, link
 from incident_commander.planning._custom_fixes import explain_custom_fix
 from incident_commander.planning.blast_radius import explain_pending_config
 from incident_commander.planning.data import explain_data_loss
 from incident_commander.planning.prevention import check_prevention
-
-
-@dataclass(frozen=True, slots=True)
-class Derivation:
-    """A plan with everything that it was derived from."""
-
-    incident: Incident
-    hypothesis: Hypothesis
-    runbook: Runbook
-    situations: Mapping[str, Situation]
-    policy: RemediationPolicy | None
-    plan: Plan
 
 
 class Waiver(NamedTuple):
@@ -47,12 +41,18 @@ class Waiver(NamedTuple):
 
 
 class WriteRule(NamedTuple):
-    """A rule that judges one write from the objects alone. Its test returns the reason for approval, if any."""
+    """A rule that judges one write from the objects alone. Its test describes what it found, if it applies."""
 
     code: str
     description: str
     test: Callable[[Write], str | None]
     waivers: tuple[Waiver, ...] = ()
+    value: Flag = WayBack.UNKNOWN
+    """The value that it gives a fact. With ``weigh``, the executor assumes this most favourable one."""
+    weigh: Callable[[Derivation], Flag] | None = None
+    """Chooses the value from the diagnosis. The reference quotes its docstring after the first sentence."""
+    brief: Callable[[Derivation], str] | None = None
+    """The finding for an approver, if the test's names a policy's field."""
 
 
 class PlanRule(NamedTuple):
@@ -62,6 +62,19 @@ class PlanRule(NamedTuple):
     description: str
     test: Callable[[Derivation], str | None]
     waivers: tuple[Waiver, ...] = ()
+    value: Flag = WayBack.UNKNOWN
+    weigh: Callable[[Derivation], Flag] | None = None
+    brief: Callable[[Derivation], str] | None = None
+
+
+def _weigh_approver(derivation: Derivation) -> Flag:
+    """Weigh a required permission. Consent `Required`, or Author `Proposer` for a FixProposal."""
+    return Author.PROPOSER if derivation.plan.fix_proposal else Consent.REQUIRED
+
+
+def _weigh_migration(derivation: Derivation) -> Flag:
+    """Weigh a migration. WayBack `Unsafe` if it was observed, else `Unknown`."""
+    return WayBack.UNSAFE if "migrated" in derivation.hypothesis.facts else WayBack.UNKNOWN
 
 
 _OVERRIDE = Waiver("userEdits: Override", lambda spec: spec.user_edits is UserEdits.OVERRIDE)
@@ -71,12 +84,15 @@ _MEASURED = Waiver("approval.forMeasuredHarm: false", lambda spec: not spec.appr
 _WORKERS = Waiver("workers.automaticFixes: true", lambda spec: spec.workers.automatic_fixes)
 _DISPOSABLE = Waiver("limits.deleteEmptyDirData: true", lambda spec: spec.limits.delete_empty_dir_data)
 _NO_SAFE_FIXES = Waiver("safeFixes.enabled: false", lambda spec: not spec.safe_fixes.enabled)
+_REVERTS_EDIT = f"the plan reverts an edit, which {MAY_BE_DELIBERATE}"
+_RESTORES_STATE = "the policy asks before a return to an earlier recorded state"
 
 RULES: tuple[WriteRule | PlanRule, ...] = (
     WriteRule(
         "InterruptedJob",
         "The step suspends a Job with `evenIfUnsafe`, so its work may not be safe to repeat.",
         lambda w: explain_interruption(w.situation.target, w.situation.related) if w.step.interrupts_job else None,
+        value=WayBack.UNKNOWN,
     ),
     WriteRule(
         "ApproverPermissions",
@@ -85,63 +101,83 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         "or it suspends a Job with `evenIfUnsafe`, "
         "or it comes from a FixProposal or a standing Runbook and is not low-risk.",
         lambda w: permissions.explain_required_approver(w.step, w.plan),
+        value=Consent.REQUIRED,
+        weigh=_weigh_approver,
     ),
     WriteRule(
         "ProposedFix",
         "The plan comes from a low-risk FixProposal whose author is not listed in `autoProposers`, "
         "or that was proposed over HTTP through the MCP server.",
         lambda w: explain_untrusted_proposer(w.plan, w.policy),
+        value=Author.PROPOSER,
+        brief=lambda d: "a proposed fix needs approval",
     ),
     WriteRule(
         "ReducedCapacity",
         "A FixProposal or a standing Runbook lowers replicas, HPA bounds, requests or limits.",
         explain_reduced_capacity,
+        value=Consent.REQUIRED,
     ),
     PlanRule(
         "Unproven",
         "The evidence suggests the fix, but the harm was not measured or has another explanation.",
         lambda d: proof.explain_missing_proof(d.plan, d.hypothesis),
+        value=Link.FITTING,
+        weigh=link.weigh_missing_proof,
     ),
     PlanRule(
         "ForwardedAlert",
         "The Incident has an alert that a caller in another namespace of its group forwarded.",
         lambda d: proof.explain_forwarded_alert(d.incident, d.plan),
+        value=Consent.REQUIRED,
     ),
     PlanRule(
         "CustomFix",
         "The plan runs a custom fix or acts without a diagnosis, and its Runbook is not listed in `autoRunbooks`.",
         lambda d: explain_custom_fix(d.plan, d.runbook, d.policy),
+        value=Consent.REQUIRED,
+        brief=lambda d: f"Runbook {d.plan.runbook} is a team's own fix, which needs approval",
     ),
     PlanRule(
         "Prevention",
         "The plan acts on a forecast, unless it only restarts a stateless Deployment for its memory or certificate "
         "under `prevention: Auto`.",
         lambda d: check_prevention(d.incident, d.plan, d.policy, (s.target for s in d.situations.values())),
+        value=Consent.REQUIRED,
+        brief=lambda d: "the plan acts on a forecast, before anything has failed",
     ),
     WriteRule(
         "UnfitRevision",
         "The restored pod template was withdrawn or has failed.",
         revisions.explain_unfit_revision,
+        value=WayBack.UNSAFE,
     ),
     PlanRule(
         "UnprovenRevision",
         "Nothing shows that the restored revision was healthy, or that the current one fails.",
         lambda d: revisions.explain_unproven_revision(d.plan, d.hypothesis, d.situations),
+        value=WayBack.UNKNOWN,
     ),
     WriteRule(
         "NewerCaller",
         "A configured caller of the target, or a producer for its queue, was released since the reverted change.",
         callers.explain_newer_caller,
+        value=WayBack.UNKNOWN,
     ),
     PlanRule(
         "TooFewPods",
         "Replacing the pods would fall below `limits.minHealthyPercent` or a PodDisruptionBudget.",
-        lambda d: "; ".join(dict.fromkeys(s.message for s in list_shortfalls(d.plan, d.situations, d.policy))),
+        disruption.explain_shortfalls,
+        value=Disruption.NONE,
+        weigh=disruption.weigh_shortfalls,
+        brief=disruption.summarize_shortfalls,
     ),
     PlanRule(
         "PossibleMigration",
         "The logs cannot rule out that the reverted release migrated data, or an unknown image follows a migration.",
         lambda d: revisions.explain_reported_migration(d.plan, d.hypothesis, d.situations, d.policy),
+        value=WayBack.UNKNOWN,
+        weigh=_weigh_migration,
     ),
     PlanRule(
         "LostFirstLog",
@@ -154,11 +190,18 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         "The step goes back behind a recorded migration, a newer image that could write to a persistent volume, "
         "or a release whose logs are gone.",
         revisions.explain_crossed_upgrade,
+        value=WayBack.UNKNOWN,
     ),
     WriteRule(
         "ReleaseJob",
         "A Job, hook or init container that could change data ran with the replaced image, or since.",
         explain_release_job,
+    ),
+    WriteRule(
+        "VersionJump",
+        "The replaced image has run, and its tag is a new major version or skips a minor one.",
+        revisions.explain_version_jump,
+        (_NO_SAFE_FIXES,),
     ),
     WriteRule(
         "UnwatchedJobs",
@@ -177,52 +220,78 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         "Replacing the pods deletes `emptyDir` data that other replicas may not have.",
         lambda w: explain_data_loss(w.plan, None),
         (_DISPOSABLE,),
+        value=WayBack.UNSAFE,
     ),
     PlanRule(
         "PendingConfig",
         "The new pods would load configuration edits that have not been rolled out.",
         lambda d: explain_pending_config(d.plan.blast_radius, d.runbook, d.hypothesis),
+        value=WayBack.UNKNOWN,
     ),
     WriteRule(
         "SideEffects",
         "The pods are protected or recovering data, or their replacements could differ or fail to start.",
         lambda w: "; ".join(dict.fromkeys(w.impact.differences)),
+        value=WayBack.UNKNOWN,
     ),
     PlanRule(
         "InexactRevert",
         "The plan reverts only a part of the change, or also discards a later release.",
         lambda d: proof.explain_inexact_revert(d.plan, d.hypothesis),
+        value=WayBack.UNKNOWN,
     ),
     PlanRule(
         "UnusualEdit",
         "The reverted edit was repeated, stopped a workload, or set a field such as a Service's `externalName`.",
         lambda d: proof.explain_unusual_edit(d.plan, d.hypothesis),
+        value=Intent.PROTECTIVE,
     ),
     WriteRule(
         "IncompleteRestore",
         "A changed value is redacted, the restored object refers to a missing backend or configuration, or a "
         "workload with volume claims is scaled.",
         lambda w: explain_doubt(w.step, w.situation, w.plan.steps),
+        value=WayBack.UNKNOWN,
     ),
     WriteRule(
         "SharedConfig",
         "Another workload may rely on the ConfigMap edit.",
         harmful_changes.explain_relying_reader,
+        value=WayBack.UNKNOWN,
     ),
     PlanRule(
         "LowConfidence",
         "The diagnosis is confident enough to offer the revert, but not to run it.",
         lambda d: proof.explain_weak_diagnosis(d.plan, d.hypothesis, d.situations),
+        value=Link.FITTING,
+        weigh=link.weigh_low_confidence,
     ),
     PlanRule(
         "FailureOnset",
         "The workload was failing before the change, or ran healthily for minutes after it.",
         lambda d: onset.find_onset_conflict(d.plan, d.hypothesis, d.situations),
+        value=Link.SHARED,
     ),
     PlanRule(
         "FailingDependency",
         "New pods would probably fail like the current ones, for example because a dependency is unreachable.",
         lambda d: onset.find_dependency_conflict(d.plan, d.hypothesis),
+        value=Link.SHARED,
+    ),
+    WriteRule(
+        "ChangedAddress",
+        "The reverted change moved the address of a database, a bucket, a queue or an external service.",
+        protective_edits.explain_changed_address,
+        (_NO_SAFE_FIXES,),
+        value=WayBack.UNKNOWN,
+    ),
+    WriteRule(
+        "ProtectiveEdit",
+        "The step reverts or counteracts a change to a credential, access control, a rate limit or a maintenance "
+        "switch, a cordon, or scaling to zero.",
+        protective_edits.explain_protective_edit,
+        (_NO_SAFE_FIXES, _OVERRIDE),
+        value=Intent.PROTECTIVE,
     ),
     WriteRule(
         "SensitiveEdit",
@@ -230,78 +299,75 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         "switch or scaling to zero.",
         harmful_changes.explain_sensitive_edit,
         (_OVERRIDE,),
+        value=Intent.PROTECTIVE,
     ),
     WriteRule(
         "HarmfulEdit",
         "A harmful change is a valid edit of a setting, rather than a release.",
         harmful_changes.explain_valid_edit,
         (_OVERRIDE, _HARMFUL_EDITS),
+        value=Intent.ORDINARY,
+        brief=lambda d: _REVERTS_EDIT,
     ),
     WriteRule(
         "UserEdit",
         "The step reverts or counteracts a user's valid edit, such as a scale-down, without measured harm.",
         intent.explain_user_edit,
         (_OVERRIDE,),
+        value=Link.FITTING,
+        weigh=link.weigh_user_edit,
     ),
     PlanRule(
         "AcceptedEdit",
         "No error shows that the application rejects the reverted ConfigMap or CronJob edit.",
         lambda d: intent.explain_accepted_edit(d.plan, d.hypothesis, d.situations),
         (_OVERRIDE,),
+        value=Link.FITTING,
+        weigh=link.weigh_user_edit,
     ),
     WriteRule(
         "RecordedVersion",
         "The step restores a version from the change journal, for example of a re-created object.",
         proof.explain_recorded_version,
         (_RESTORE,),
+        value=WayBack.SAFE,
+        brief=lambda d: _RESTORES_STATE,
     ),
     PlanRule(
         "LastWorkingState",
         "The plan returns to the last state that worked, for example across several releases.",
         lambda d: proof.explain_last_working_state(d.plan, d.hypothesis),
         (_RESTORE,),
+        value=WayBack.SAFE,
+        brief=lambda d: _RESTORES_STATE,
     ),
     WriteRule(
         "MeasuredHarm",
         "The revert rests on measured errors or latency. This rule is off by default.",
         proof.explain_measured_harm,
         (_MEASURED,),
+        value=Consent.REQUIRED,
+        brief=lambda d: "the policy asks before any revert for errors or latency",
     ),
     PlanRule(
         "QueueWorker",
         "The failure shows only in a queue's backlog and consumption.",
         lambda d: proof.explain_worker_fix(d.plan, d.hypothesis),
         (_WORKERS,),
+        value=Link.FITTING,
+        weigh=link.weigh_worker_fix,
+        brief=lambda d: "the failure shows only in a queue",
     ),
 )
 """The rules, in the order in which ``Plan.approval_reason`` gives their reasons."""
 
 
-def judge_plan(derivation: Derivation) -> list[str]:
-    """Return every reason why the plan needs approval. Raises ``Refusal`` if the policy forbids a preventive plan."""
-    writes = [replace(w, policy=derivation.policy) for w in list_writes(derivation.plan, derivation.situations)]
-    reasons: list[str | None] = []
-    for rule in iter_active_rules(derivation.policy):
-        reasons += [rule.test(derivation)] if isinstance(rule, PlanRule) else [_apply(rule, w) for w in writes]
-    return list(dict.fromkeys(filter(None, reasons)))
-
-
-def judge_write(write: Write, policy: RemediationPolicy | None) -> str | None:
-    """Return the first reason why a write needs approval, whatever its plan claims."""
-    write = replace(write, policy=policy)
-    reasons = (_apply(rule, write) for rule in iter_active_rules(policy) if isinstance(rule, WriteRule))
-    return next(filter(None, reasons), None)
+def is_waived(rule: WriteRule | PlanRule, spec: RemediationPolicySpec) -> bool:
+    """Return True if one of the policy's settings switches the rule off."""
+    return any(waiver.is_set(spec) for waiver in rule.waivers)
 
 
 def iter_active_rules(policy: RemediationPolicy | None) -> Iterator[WriteRule | PlanRule]:
     """Yield the rules that the policy does not waive."""
     spec = RemediationPolicySpec() if policy is None else policy.spec
-    return (rule for rule in RULES if not any(waiver.is_set(spec) for waiver in rule.waivers))
-
-
-def _apply(rule: WriteRule, write: Write) -> str | None:
-    """Run a rule's test. A write that cannot be judged needs approval."""
-    try:
-        return rule.test(write)
-    except Refusal as refusal:
-        return str(refusal)
+    return (rule for rule in RULES if not is_waived(rule, spec))

@@ -9,8 +9,11 @@ from datetime import datetime
 from incident_commander.actions.action import Situation
 from incident_commander.api import kinds
 from incident_commander.api._approval_reason import MIN_HEALTHY_SETTING
+from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.api.policy import RemediationPolicy
+from incident_commander.consensus._autonomy.facts import Harm
+from incident_commander.consensus._autonomy.record import read_facts
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.selectors import matches_selector
 from incident_commander.planning.policy import get_bounds
@@ -29,11 +32,21 @@ class Shortfall:
     remaining: int
     retry_at: datetime | None = None
     is_unknown: bool = False
+    floor_of: TargetRef | None = None
+    """The object whose pods fall below ``minHealthyPercent``, if that is the limit."""
+    brief: str = ""
+    """The message without the policy's field."""
+
+    def is_floor_of(self, workload: TargetRef) -> bool:
+        """Return True if the limit is the workload's ``minHealthyPercent``."""
+        return self.floor_of is not None and str(self.floor_of) == str(workload)
 
     def is_declared_in(self, plan: Plan) -> bool:
-        """Return True if the plan requests approval for at least this much disruption."""
+        """Return True if the plan requests approval for at least this much disruption, or the pods serve nothing."""
         declared = plan.blast_radius.min_ready_pods if plan.blast_radius is not None else None
-        return bool(plan.approval_reason) and declared is not None and declared <= self.remaining
+        signed = read_facts(plan.autonomy) if plan.autonomy and plan.autonomy.safe_fixes else None
+        is_down = signed is not None and signed.harm is Harm.DOWN and self.is_floor_of(plan.object)
+        return (bool(plan.approval_reason) or is_down) and declared is not None and declared <= self.remaining
 
 
 def find_floor_shortfall(
@@ -47,12 +60,9 @@ def find_floor_shortfall(
     if not disruption.falls_below(floor):
         return None
     owner = "the workload" if step.target.kind == "Pod" else step.target
-    return Shortfall(
-        f"the fix may leave {disruption.remaining} of {disruption.desired} pods of {owner} ready, "
-        f"but the policy requires {floor} ({percent} %, {MIN_HEALTHY_SETTING})",
-        disruption.remaining,
-        disruption.retry_at,
-    )
+    brief = f"the fix may leave {disruption.remaining} of {disruption.desired} pods of {owner} ready"
+    message = f"{brief}, but the policy requires {floor} ({percent} %, {MIN_HEALTHY_SETTING})"
+    return Shortfall(message, disruption.remaining, disruption.retry_at, floor_of=step.target, brief=brief)
 
 
 def find_budget_shortfall(step: Step, disruption: Disruption | Unknown, situation: Situation) -> Shortfall | None:

@@ -1,0 +1,121 @@
+"""The only facts that the autonomy table may read. Each has its own type and exactly one value.
+
+Except for ``Harm``, the values are ordered by how much they speak against an automatic write.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, fields, replace
+from enum import Flag, auto
+from typing import Any
+
+
+class Harm(Flag):
+    """The cost of waiting, as it is measured now."""
+
+    DOWN = auto()
+    """No pod is ready, every request fails, the team's probe fails, or a worker consumes nothing."""
+    SERIOUS = auto()
+    """A team's alert fires, pods are lost, or errors or latency rose by what verification would call harm."""
+    BLOCKED = auto()
+    """A rollout has failed, and the old pods still provide all capacity."""
+    MILD = auto()
+    """Errors or latency rose measurably, but by less than that, and none of the team's alerts fires."""
+    FORECAST = auto()
+    """Nothing has failed yet."""
+    UNKNOWN = auto()
+    """Neither an alert nor a measurement shows a failure, as in an Incident that a user opened."""
+    ENDED = auto()
+    """The latest scrapes are normal again, although an alert's window may still include the failure."""
+
+
+class Link(Flag):
+    """How the change that the plan makes is tied to the failure."""
+
+    PROVEN = auto()
+    """The measured harm began with the reverted change, and nothing else fits."""
+    FITTING = auto()
+    """A diagnosed cause leads to the plan. Or the reverted change is the only one on the failure's path, and its pods
+    have failed from their start or an error names it."""
+    TIMING = auto()
+    """The reverted change came with the failure and nothing else explains it, or the plan restarts what hangs."""
+    SHARED = auto()
+    """Another cause is possible: a dependency, another change, or something that other failing workloads share."""
+    REFUTED = auto()
+    """The plan only replaces pods whose failure has survived a restart, and the new ones would be the same."""
+
+
+class WayBack(Flag):
+    """Whether the state that the plan leads to works with today's data, configuration and callers."""
+
+    SAFE = auto()
+    """It served before, and nothing has come to depend on the change. New pods lose no data and load nothing new."""
+    UNKNOWN = auto()
+    """Evidence for that is missing, or raises a doubt."""
+    UNSAFE = auto()
+    """A migration was observed, that state has failed or was withdrawn, or local data would be lost."""
+
+
+class Intent(Flag):
+    """Whether the reverted or counteracted change may do its harm on purpose."""
+
+    ORDINARY = auto()
+    """It is a release or a setting that is not meant to stop requests."""
+    PROTECTIVE = auto()
+    """It concerns access control, a credential, a rate limit, maintenance or a stop, or it was made again after a
+    revert. Client errors on a part of the requests may be intended too."""
+
+
+class Disruption(Flag):
+    """The effect of the write on pods that serve successfully."""
+
+    NONE = auto()
+    """It stops none of them."""
+    ROLLING = auto()
+    """It replaces them while enough others serve."""
+    SERVING = auto()
+    """It leaves fewer than the policy or a PodDisruptionBudget requires."""
+
+
+class Author(Flag):
+    """The source of the plan."""
+
+    OPERATOR = auto()
+    """The voters derive it from a diagnosis. A proposal with the same writes is the same plan."""
+    TEAM = auto()
+    """A team's Runbook that needs no diagnosis, or a proposer that the policy lists."""
+    PROPOSER = auto()
+    """Any other user or model."""
+
+
+class Consent(Flag):
+    """What the matching policies allow."""
+
+    SAFE_FIXES = auto()
+    """They all set `safeFixes.enabled`, and the author is the operator."""
+    BASIC = auto()
+    """That is not so, and no approval rule applies."""
+    WITHHELD = auto()
+    """That is not so, and an approval rule applies."""
+    REQUIRED = auto()
+    """A rule applies that always needs an approver."""
+
+
+@dataclass(frozen=True, slots=True)
+class AutonomyFacts:
+    """The inputs of the autonomy table."""
+
+    harm: Harm
+    link: Link
+    way_back: WayBack = WayBack.SAFE
+    intent: Intent = Intent.ORDINARY
+    disruption: Disruption = Disruption.NONE
+    author: Author = Author.OPERATOR
+    consent: Consent = Consent.BASIC
+
+    def add_evidence(self, value: Flag) -> AutonomyFacts:
+        """Return the facts after an approval rule has found this value. Evidence never improves a fact."""
+        name = next(field.name for field in fields(self) if isinstance(getattr(self, field.name), type(value)))
+        worse: dict[str, Any] = {name: value} if value.value > getattr(self, name).value else {}
+        facts = replace(self, **worse)
+        return replace(facts, consent=Consent.WITHHELD) if facts.consent is Consent.BASIC else facts

@@ -1,0 +1,34 @@
+"""Decide when the agents vote on a certified plan again, because its write has waited. Pure."""
+
+from __future__ import annotations
+
+from incident_commander.api.incident import IncidentStatus, RoundDecision
+from incident_commander.api.reasons import Reason
+from incident_commander.consensus._autonomy.recency import REVOTE_AFTER, needs_recent_votes
+from incident_commander.coordinator.view import View
+
+
+def is_revote_due(view: View) -> bool:
+    """Return True if the plan's evidence must be read again before it is executed."""
+    plan, certificate = view.incident.status.plan, view.incident.status.consensus.certificate
+    is_old = certificate is not None and view.now - certificate.issued_at > REVOTE_AFTER
+    return is_old and plan is not None and needs_recent_votes(plan)
+
+
+def is_revote_requested(status: IncidentStatus) -> bool:
+    """Return True if only the age of the current certificate keeps the executor waiting."""
+    denials, until = (
+        [guard.reason for guard in status.execution.guards if not guard.allowed],
+        status.execution.waiting_until,
+    )
+    certificate = status.consensus.certificate
+    is_current = until is not None and certificate is not None and until > certificate.issued_at + REVOTE_AFTER
+    return is_current and denials == [Reason.VOTES_OUTDATED]
+
+
+def is_revote(status: IncidentStatus) -> bool:
+    """Return True if the current round is about a plan that an earlier round has certified."""
+    digest = status.consensus.plan_digest
+    return any(
+        (past.plan_digest, past.decision) == (digest, RoundDecision.OUTDATED) for past in status.consensus.history
+    )

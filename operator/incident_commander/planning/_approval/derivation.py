@@ -1,0 +1,31 @@
+"""The input of the rules that judge a whole plan."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+from incident_commander.actions.action import Situation
+from incident_commander.api.incident import Incident
+from incident_commander.api.plan import Plan
+from incident_commander.api.policy import RemediationPolicy
+from incident_commander.api.runbook import Runbook
+from incident_commander.api.statement import Hypothesis
+
+
+@dataclass(frozen=True, slots=True)
+class Derivation:
+    """A plan with everything that it was derived from."""
+
+    incident: Incident
+    hypothesis: Hypothesis
+    runbook: Runbook
+    situations: Mapping[str, Situation]
+    policy: RemediationPolicy | None
+    plan: Plan
+
+    @property
+    def workload(self) -> Situation | None:
+        """The state of the object that the diagnosis is about, if it was read and exists."""
+        situation = self.situations.get(str(self.plan.object))
+        return situation if situation is not None and not situation.is_deleted else None

@@ -1,0 +1,1 @@
+"""Measure the facts of the autonomy table for a plan."""

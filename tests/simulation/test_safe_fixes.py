@@ -1,0 +1,154 @@
+"""The autonomy table under the preset auto: what is applied, reported, requested or withdrawn."""
+
+import pytest
+
+from incident_commander.api import kinds
+from incident_commander.api._presets import Preset
+from incident_commander.api.incident import Outcome, Phase
+from incident_rehearsal.behaviour import Exit
+from tests.simulation.preset_shop import PresetShop
+
+CRASH = {"exit_after": 1.0, "exit": Exit(1, ("panic: nil map",))}
+SINGLE = {"strategy": "Recreate", "replicas": 1}
+RELEASED = {"safeFixes.enabled": False}
+
+
+def if_edited(behaviour):
+    return lambda context: behaviour if context.env["MODE"] != "fast" or "EXTRA" in context.env else {}
+
+
+def edit_mode(shop):
+    shop.upgrade_settings(MODE="careful")
+
+
+def recreate(shop):
+    body = shop.web.build_deployment()
+    body["spec"]["replicas"] = 2
+    body["spec"]["template"]["spec"]["containers"][0]["env"] = [{"name": "EXTRA", "value": "1"}]
+    shop.world.api.delete(kinds.DEPLOYMENT, "shop", "web")
+    shop.world.apply(kinds.DEPLOYMENT, "shop", body)
+
+
+OUTAGES = {
+    "a setting crashes the pod": (CRASH, edit_mode),
+    "a setting fails every request": ({"error_ratio": 1.0}, edit_mode),
+    "a variable fails every request": ({"error_ratio": 1.0}, lambda shop: shop.web.roll_out(env={"EXTRA": "1"})),
+    "the Deployment is re-created": (CRASH, recreate),
+    "the memory limit is lowered": (
+        {},
+        lambda s: s.web.roll_out(container={"resources": {"limits": {"memory": "32Mi"}}}),
+    ),
+}
+
+
+@pytest.mark.parametrize(("behaviour", "change"), OUTAGES.values(), ids=OUTAGES)
+async def test_the_only_pod_is_restored_without_a_page(behaviour, change):
+    shop = await PresetShop(if_edited(behaviour), **SINGLE).settle()
+    change(shop)
+    autonomy = await shop.decide()
+    assert (autonomy.decision, autonomy.harm, autonomy.way_back) == ("Apply", "Down", "Safe"), autonomy
+    assert await shop.run(900, lambda: shop.status.outcome is Outcome.REMEDIATED), shop.status.message
+    assert not shop.pages
+
+
+@pytest.mark.parametrize(("preset", "policy"), [(Preset.AUTO, RELEASED), (Preset.APPROVE, {}), (Preset.OBSERVE, {})])
+async def test_other_policies_write_nothing_and_record_what_auto_would_do(preset, policy):
+    shop = await PresetShop(if_edited(CRASH), preset=preset, policy=policy, **SINGLE).settle()
+    edit_mode(shop)
+    assert (await shop.decide()).with_safe_fixes == "Apply"
+    await shop.run(600)
+    assert shop.pages
+    assert not shop.writes
+
+
+async def test_a_partly_working_pod_is_not_recreated_without_approval():
+    shop = await PresetShop(if_edited({"error_ratio": 0.3}), **SINGLE).settle()
+    edit_mode(shop)
+    autonomy = await shop.decide()
+    assert (autonomy.decision, autonomy.disruption) == ("Ask", "Serving")
+    assert autonomy.reason == "the fix may leave 0 of 1 pods of Deployment/shop/web ready"
+
+
+@pytest.mark.parametrize(
+    ("setting", "value", "row"),
+    [
+        ("DB_HOST", "green.db.example.com", "UnknownWayBack"),
+        ("MAINTENANCE", "on", "ProtectiveChange"),
+        ("RATE_LIMIT", "1", "ProtectiveChange"),
+    ],
+)
+async def test_a_failover_or_a_deliberate_block_is_never_reverted_alone(setting, value, row):
+    shop = await PresetShop(lambda c: {"error_ratio": 1.0} if c.env.get(setting) == value else {}, **SINGLE).settle()
+    shop.upgrade_settings(**{setting: value})
+    autonomy = await shop.decide()
+    assert (autonomy.decision, autonomy.rule) == ("Ask", row)
+    assert setting in autonomy.reason
+    assert value not in autonomy.reason.split()
+    await shop.run(1000)
+    assert not shop.writes
+
+
+async def test_the_policy_of_another_reader_keeps_its_approval():
+    shop = PresetShop(if_edited(CRASH), **SINGLE)
+    spec = {"mode": "Auto", "match": {"kinds": ["ConfigMap"]}, "actions": ["RevertChange"]}
+    shop.world.apply(kinds.REMEDIATION_POLICY, None, {"metadata": {"name": "settings"}, "spec": spec})
+    edit_mode(await shop.settle())
+    autonomy = await shop.decide()
+    assert (autonomy.decision, autonomy.concerns[-1].code) == ("Ask", "StricterPolicy")
+
+
+async def release_slower(seconds, **options):
+    shop = await PresetShop(
+        lambda context: {"delay_seconds": seconds} if context.tag == "2" else {}, **options
+    ).settle()
+    shop.web.roll_out(tag="2")
+    await shop.decide()
+    return shop
+
+
+@pytest.mark.parametrize("policy", [{}, RELEASED])
+async def test_a_slightly_slower_release_stays_and_pages_no_one(policy):
+    shop = await release_slower(0.07, policy=policy)
+    assert (shop.status.plan.autonomy.decision, shop.status.attention.reason) == ("Report", "MildHarm")
+    await shop.run(3600)
+    assert (shop.status.phase, shop.status.outcome) == (Phase.CLOSED, Outcome.EXPIRED)
+    assert (len(shop.system.incidents()), shop.writes, shop.pages) == (1, [], [])
+    assert shop.notices
+
+
+async def test_a_reported_plan_can_be_approved():
+    shop = await release_slower(0.07)
+    await shop.run(300)
+    shop.approve()
+    assert await shop.run(900, lambda: shop.status.outcome is Outcome.REMEDIATED), shop.status.message
+
+
+@pytest.mark.parametrize("delay", [60, 1200], ids=["while it is offered", "after the offer expired"])
+async def test_a_mild_effect_that_becomes_an_outage_is_not_left_alone(delay):
+    shop = await release_slower(0.07)
+    await shop.run(delay)
+    shop.change_running_pods(error_ratio=0.6)
+    assert await shop.run(600, lambda: bool(shop.pages or shop.writes))
+
+
+async def test_a_restart_that_the_kubelet_has_tried_is_withdrawn():
+    state = {"is_stuck": False}
+    shop = PresetShop(lambda _: {"accepts_probes": lambda: not state["is_stuck"]})
+    probe = {"httpGet": {"path": "/healthz", "port": "http"}, "periodSeconds": 5, "failureThreshold": 8}
+    shop.web.roll_out(container={"livenessProbe": probe})
+    await shop.run(4000)
+    state["is_stuck"] = True
+    await shop.decide()
+    await shop.run(900)
+    assert "FixRefuted" in {plan.reason for plan in shop.status.rejected_plans or ()}
+    assert shop.pages
+    assert not shop.writes
+
+
+@pytest.mark.parametrize(
+    ("tag", "decision"), [("1.4.2", "Apply"), ("1.5.0", "Apply"), ("1.7.0", "Ask"), ("2.0.0", "Ask")]
+)
+async def test_a_large_upgrade_may_have_migrated_silently(tag, decision):
+    shop = PresetShop(lambda context: {"error_ratio": 0.4} if context.tag == tag else {}, tags=("1.4.1", tag))
+    (await shop.settle()).web.roll_out(tag=tag)
+    assert (await shop.decide()).decision == decision
