@@ -65,5 +65,7 @@ def _describe_auto(autonomy: Autonomy) -> str:
 
 
 def _describe_concern(concern: Concern) -> str:
-    settings = [f"spec.{waiver.setting}" for rule in RULES if rule.code == concern.code for waiver in rule.waivers]
+    """Name the rule's waivers. Switching safe fixes off is none, because other rules then take its place."""
+    waivers = (waiver.setting for rule in RULES if rule.code == concern.code for waiver in rule.waivers)
+    settings = [f"spec.{setting}" for setting in waivers if not setting.startswith("safeFixes.")]
     return f"{concern.code}: {concern.message}" + (f" (waived by {' or '.join(settings)})" if settings else "")

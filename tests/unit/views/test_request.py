@@ -1,5 +1,6 @@
 """A request shows what decides, and the evidence against a fix stands beside every command for it."""
 
+from dataclasses import replace
 from datetime import timedelta
 
 import pytest
@@ -81,6 +82,24 @@ def test_a_request_has_one_reason_the_warnings_the_write_and_the_default():
     approval = words(Stage.of(waiting).run("approve", "web-crash", answer="n\n").out)
     for text in (page, show(waiting), approval, str(build_brief(build_detail(waiting)) | {"hypotheses": []})):
         assert (text.count(QUOTE), "cart was released" in text, "spec.revert" in text) == (1, True, False)
+
+
+@pytest.mark.parametrize("ending", ["", ", but the policy requires 1 (51 %, spec.limits.minHealthyPercent)"])
+def test_the_reason_is_not_repeated_as_a_caution(ending):
+    reason = "the fix may leave 0 of 1 pods of Deployment/shop/web ready"
+    plan = decide(reason=reason, concerns=[Concern(code="TooFewPods", message=reason + ending, warns=True)])
+    assert summarise(request(plan)).caution is None
+
+
+def test_a_full_request_keeps_what_it_would_write():
+    notice = build_notice(request(decide(concerns=[NEWER_CALLER])), 1, "ApprovalRequired", NOW, {"A": "https://a.b"})
+    facts = build_content(replace(notice, changes=("data.A 1 → 0", "data.B 1 → 0"))).facts
+    assert (facts[0][0], facts[1]) == ("Plan", ("Change", "data.A 1 → 0 (and 1 more)"))
+
+
+def test_an_expired_plan_is_advised_only_with_its_risk():
+    summary = summarise(escalate(plan=decide(concerns=[NEWER_CALLER]), outcome=Outcome.EXPIRED))
+    assert ("cart was released" in summary.caution, summary.next.startswith("If you accept that risk")) == (True, True)
 
 
 def test_the_wide_output_has_the_row_the_facts_and_the_waivers():

@@ -95,7 +95,7 @@ def classify_notice(notice: Notice) -> tuple[str, Stage]:
 class Content:
     """A notification as at most ``MAX_LINES`` lines of plain text, plus the author, diff and reason of a proposed fix.
 
-    A request always keeps its plan, even as an additional line. Each destination escapes its own markup.
+    A request keeps its plan and first changed field even beyond that. Each destination escapes its own markup.
     """
 
     stage: Stage
@@ -171,15 +171,16 @@ def build_content(notice: Notice, *, buttons: bool = False) -> Content:
     )
     used_lines = 1 + len(message.splitlines()) + sum(map(bool, (next_step, links, footer))) + len(command_lines)
     used_lines += len(options)
-    trimmed = _trim_facts(facts, max(bool(notice.plan and notice.act_by), MAX_LINES - used_lines))
-    plan = tuple(fact for fact in trimmed if fact[0] == "Plan" and notice.act_by)  # An approver needs it first.
+    requested = {name: facts.pop(name) for name in ("Plan", "Change") if notice.act_by}
+    write = _trim_facts(requested, max(len(requested), MAX_LINES - used_lines - sum(map(any, facts.values()))))
+    others = _trim_facts(facts, max(0, MAX_LINES - used_lines - len(write)))
     return Content(
         stage=stage,
         tone=_select_tone(stage, notice.severity),
         verdict=sanitise_line(f"{'TEST, ' if notice.test else ''}{title}: {subject}{location}"),
         message=message,
         next_step=next_step,
-        facts=list_proposal_facts(notice) + plan + options + trimmed[len(plan) :],
+        facts=list_proposal_facts(notice) + write + options + others,
         footer=sanitise_line(" · ".join(filter(None, footer))),
         commands=command_lines,
         links=tuple(links),

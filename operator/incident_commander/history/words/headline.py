@@ -221,6 +221,9 @@ def _describe_progress(incident: Incident, plan: str) -> str:
         return f"{plan} is available"
     if phase is Phase.VOTING and (approver := find_approver(incident)):
         return f"{approver} approved {plan}, and the agents are checking that it is still safe"
+    attempts = incident.status.execution.list_attempts(incident.status.plan) if incident.status.plan else []
+    if phase is Phase.EXECUTING and attempts and attempts[-1].outcome is StepOutcome.APPLIED:
+        return _PROGRESS[Phase.VERIFYING]
     if phase is Phase.VERIFYING and incident.status.recovery:
         return "the service has recovered and verification continues"
     return _PROGRESS.get(phase, "{plan} is pending").format(plan=plan)

@@ -8,11 +8,9 @@ from incident_commander.actions.helm_drift import describe_waiting_commands
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.plan import Plan, Verb
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.history._attempts import has_undoable_change
-from incident_commander.history._request import is_unattended
 from incident_commander.history.words.text import join_sentences
 from incident_commander.planning._fix_proposals.draft import build_draft_command
 from incident_commander.views._summary.advice import (
@@ -99,18 +97,10 @@ def _iter_open(step: NextStep, subject: Subject) -> Iterator[str]:
     status = subject.incident.status
     if step in (NextStep.DECIDE, NextStep.CONSIDER, NextStep.STOP_OR_ALLOW):
         yield f"{subject.format_command('reject')} rejects the plan"
-    if status.phase is Phase.EXECUTING and status.plan is not None and is_unattended(subject.incident):
-        yield _offer_later_undo(subject, status.plan)
     if subject.incident.spec.claim is not None:
         yield f"{subject.format_command('claim', '--release')} hands the Incident back to the operator"
     elif status.mode != Mode.OBSERVE and status.phase.awaits_fix and status.phase is not Phase.ROLLING_BACK:
         yield f"{subject.format_command('claim')} stops automatic changes"
-
-
-def _offer_later_undo(subject: Subject, plan: Plan) -> str:
-    if any(step.undo.possible for step in plan.steps if step.verb is not Verb.NONE):
-        return f"once the fix is applied, {subject.format_command('undo')} reverts it"
-    return ": ".join(filter(None, ("this fix cannot be undone", plan.steps[0].undo.reason)))
 
 
 def _iter_final(step: NextStep, facts: Facts, subject: Subject) -> Iterator[str]:

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from incident_commander.api._autonomy import AutonomyDecision
 from incident_commander.api._cautions import goes_back, list_avoided, list_cautions, list_plan_warnings
+from incident_commander.api._phrases import strip_namespace
 from incident_commander.api.incident import Phase
 from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Mode
 from incident_commander.api.statement import Hypothesis
-from incident_commander.history._request import is_unattended
+from incident_commander.history._request import is_report, is_unattended
 from incident_commander.history.words.text import join_sentences, shorten_clauses
 from incident_commander.views._summary.advice import find_revert_offer, list_open_reverts
 from incident_commander.views._summary.clauses import mark_commands, split_clauses
@@ -25,7 +26,7 @@ def describe_reason(subject: Subject, stage: Stage) -> list[str]:
     status, plan = subject.incident.status, subject.incident.status.plan
     if plan is None or (autonomy := plan.autonomy) is None:
         return []
-    if stage in AWAITING_APPROVAL:
+    if stage in AWAITING_APPROVAL or (stage is Stage.UNAPPLIED and is_report(subject.incident)):
         is_mode = autonomy.decision is AutonomyDecision.APPLY and status.mode == Mode.APPROVE
         return ["the policy requires an approval of every fix" if is_mode else mark_commands(autonomy.reason)]
     is_applied = status.phase in (Phase.EXECUTING, Phase.VERIFYING, Phase.RESOLVED)
@@ -42,7 +43,7 @@ def describe_cautions(subject: Subject, stage: Stage, cause: str, reason: str) -
         return []
     plan, hypotheses = subject.incident.status.plan, _list_relevant_hypotheses(subject)
     is_offered = plan is not None and not plan.only_asks and stage in _OFFERING_PLAN
-    warnings = _list_new_warnings(plan, cause, reason) if plan and is_offered else []
+    warnings = _list_new_warnings(plan, subject, cause, reason) if plan and is_offered else []
     is_forward = plan is not None and is_offered and not (any(map(goes_back, plan.steps)) or list_open_reverts(subject))
     has_migrated = any("migrated" in hypothesis.facts for hypothesis in hypotheses)
     if is_forward and not has_migrated:
@@ -68,8 +69,11 @@ def _drop_advice(hypothesis: Hypothesis) -> Hypothesis:
     return hypothesis.model_copy(update={"facts": hypothesis.facts | {"avoid": ""}})
 
 
-def _list_new_warnings(plan: Plan, cause: str, reason: str) -> list[str]:
-    clauses = (clause for warning in list_plan_warnings(plan) for clause in split_clauses(warning))
-    parts = (clause.partition(": ") for clause in clauses if clause.rstrip(".").lower() not in reason.lower())
+def _list_new_warnings(plan: Plan, subject: Subject, cause: str, reason: str) -> list[str]:
+    """Return the plan's warnings, except the one for which ``reason`` is the whole or a shorter wording."""
+    namespace, shown = subject.incident.metadata.namespace or "", reason.replace("`", "").rstrip(".").lower()
+    clauses = (strip_namespace(c, namespace) for warning in list_plan_warnings(plan) for c in split_clauses(warning))
+    new = (c for c in clauses if not (shown and (c.rstrip(".").lower() in shown or c.lower().startswith(shown))))
+    parts = (clause.partition(": ") for clause in new)
     texts = (lead if detail in cause else f"{lead}: {detail}" for lead, _, detail in parts)
     return list(dict.fromkeys(map(mark_commands, texts)))

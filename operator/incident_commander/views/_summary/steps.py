@@ -6,14 +6,15 @@ from collections.abc import Callable
 from datetime import timedelta
 
 from incident_commander.actions.helm_drift import describe_outdated_releases
-from incident_commander.api._cautions import goes_back
+from incident_commander.api._cautions import goes_back, list_plan_warnings
 from incident_commander.api._certainty import (
     read_confirming_command,
 )
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Phase
 from incident_commander.api.meta import format_deadline
-from incident_commander.api.plan import ACTION_TRAITS, MANUAL_UNDO_NOTE
+from incident_commander.api.plan import ACTION_TRAITS, MANUAL_UNDO_NOTE, Verb
+from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.stored_text import (
     mentions_command,
@@ -21,7 +22,8 @@ from incident_commander.api.stored_text import (
     read_brief,
     strip_commands,
 )
-from incident_commander.history._request import find_wait, get_apply_time
+from incident_commander.history._attempts import has_undoable_change
+from incident_commander.history._request import find_wait, get_apply_time, is_report, is_unattended
 from incident_commander.history.reports.verdicts import has_changes
 from incident_commander.history.words.commands import format_commands
 from incident_commander.history.words.git import describe_delivery, describe_git_follow_up
@@ -60,6 +62,8 @@ def describe_step(step: NextStep, subject: Subject) -> list[str]:
 
 def _wait(subject: Subject) -> list[str]:
     status = subject.incident.status
+    if status.phase is Phase.EXECUTING and is_unattended(subject.incident):
+        return ["no action is needed", _offer_undo(subject), _describe_delivery(subject)]
     due = status.attention and status.attention.due_at
     page = f"an outage that is not fixed by {due:%H:%M} UTC pages on-call" if due else ""
     return ["no action is needed yet", page, _describe_delivery(subject) if status.phase is Phase.EXECUTING else ""]
@@ -69,7 +73,19 @@ def _await_result(subject: Subject) -> list[str]:
     status = subject.incident.status
     since = subject.entry.at if subject.entry else status.deadline
     due = f", which is due by {format_deadline(status.deadline, since)}" if status.deadline and since else ""
-    return [f"wait for the result of the verification{due}"]
+    return [f"wait for the result of the verification{due}", _offer_undo(subject)]
+
+
+def _offer_undo(subject: Subject) -> str:
+    """Say how to undo a fix that no user has approved."""
+    incident, plan, undo = subject.incident, subject.incident.status.plan, subject.format_command("undo")
+    if plan is None or incident.status.mode != Mode.AUTO or not is_unattended(incident) or incident.spec.undo:
+        return ""
+    if not any(step.undo.possible for step in plan.steps if step.verb is not Verb.NONE):
+        return ": ".join(filter(None, ("this fix cannot be undone", plan.steps[0].undo.reason)))
+    if has_undoable_change(incident):
+        return f"to undo the fix, run {undo}"
+    return f"to undo the fix once it is applied, run {undo}" if incident.status.phase is Phase.EXECUTING else ""
 
 
 def _keep_looking(subject: Subject) -> list[str]:
@@ -83,7 +99,13 @@ def _keep_looking(subject: Subject) -> list[str]:
     confirmation = suggest_confirmation(subject)
     is_repeated = suspect is not None and f"`{read_confirming_command(suspect)}`" in " ".join(advice)
     checks = [] if is_repeated else [confirmation or ("" if advice else _inspect_suspect(subject))]
-    return ["the operator's fix may not help, so continue without its result", *checks, *advice, get_specifics(subject)]
+    return [
+        "the operator's fix may not help, so do not rely on it",
+        *checks,
+        *advice,
+        get_specifics(subject),
+        _offer_undo(subject),
+    ]
 
 
 def _decide(subject: Subject) -> list[str]:
@@ -177,7 +199,9 @@ def _apply_plan(subject: Subject) -> list[str]:
         sentences = _revert_cause(subject)
     else:
         sentences = ["apply the plan manually", _show_diff(subject)]
-    return [*sentences, describe_remaining_edit(subject)]
+    if plan is not None and plan.autonomy is not None and list_plan_warnings(plan):
+        sentences[0] = f"if you accept that risk, {sentences[0][0].lower()}{sentences[0][1:]}"
+    return ["this is not urgent" if is_report(subject.incident) else "", *sentences, describe_remaining_edit(subject)]
 
 
 def _show_diff(subject: Subject) -> str:

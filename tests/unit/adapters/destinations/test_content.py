@@ -41,7 +41,7 @@ def test_it_is_never_longer_than_a_screen(
 def test_each_kind_of_fact_has_its_line_before_one_has_two() -> None:
     notice = replace(NOTICE, evidence=("a", "b", "c", "d"), changes=("e", "f", "g"), wanted="Decide.")
     said = build_content(notice)
-    assert [name for name, _ in said.facts] == ["Plan", "Evidence", "Change", "Votes"]
+    assert [name for name, _ in said.facts] == ["Plan", "Change", "Evidence", "Votes"]
     assert ("Evidence", "a (and 3 more)") in said.facts
 
 
