@@ -6,6 +6,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from functools import partial
 
+from incident_agents._proposed.equal_plan import EqualPlans
 from incident_agents._proposed.planner import FixPlanner
 from incident_agents.agent import Agent
 from incident_agents.communication.agent import CommunicationAgent
@@ -111,7 +112,7 @@ def build_agent(
         cluster, operator_namespace, disabled_actions, history, metrics, custom_fields, reverts_objects, fix_proposals
     )
     verifier = VerificationAgent(cluster, metrics, rules, history)
-    fixes = FixPlanner(cluster, rules, evidence, verifier.probe_checks)
+    fixes = FixPlanner(cluster, rules, evidence, verifier.probe_checks, EqualPlans(cluster, rules, evidence, runbooks))
     agent: Agent
     match role:
         case Role.DETECTION:

@@ -3,7 +3,8 @@
 import pytest
 
 from incident_commander.api import kinds
-from incident_commander.api._presets import Preset
+from incident_commander.api._fix_proposal import FIX_PROPOSAL
+from incident_commander.api._presets import Preset, build_policy
 from incident_commander.api.incident import Outcome, Phase
 from incident_rehearsal.behaviour import Exit
 from tests.simulation.preset_shop import PresetShop
@@ -11,6 +12,8 @@ from tests.simulation.preset_shop import PresetShop
 CRASH = {"exit_after": 1.0, "exit": Exit(1, ("panic: nil map",))}
 SINGLE = {"strategy": "Recreate", "replicas": 1}
 RELEASED = {"safeFixes.enabled": False}
+WEB = {"kind": "Deployment", "name": "web"}
+REMOVE_VARIABLE = "spec: {template: {spec: {containers: [{name: web, env: null}]}}}"
 
 
 def if_edited(behaviour):
@@ -152,3 +155,35 @@ async def test_a_large_upgrade_may_have_migrated_silently(tag, decision):
     shop = PresetShop(lambda context: {"error_ratio": 0.4} if context.tag == tag else {}, tags=("1.4.1", tag))
     (await shop.settle()).web.roll_out(tag=tag)
     assert (await shop.decide()).decision == decision
+
+
+async def propose_under_auto(patch, *, is_rejected=False):
+    """Let the operator ask under the preset approve, switch to auto, and submit a patch of the Deployment."""
+    shop = await PresetShop(if_edited(CRASH), preset=Preset.APPROVE, **SINGLE).settle()
+    shop.web.roll_out(env={"EXTRA": "1"})
+    await shop.decide()
+    if is_rejected:
+        shop.approve("Reject")
+        await shop.run(30)
+    spec = {"author": "bot", "reason": "it may help", "steps": [{"target": WEB, "patch": patch}]}
+    shop.world.edit(kinds.REMEDIATION_POLICY, None, "shop", spec=build_policy(Preset.AUTO, "shop", ["shop"])["spec"])
+    shop.world.apply(FIX_PROPOSAL, "shop", {"metadata": {"name": "fix"}, "spec": spec})
+    await shop.run(120)
+    return shop
+
+
+async def test_a_proposal_that_equals_the_operators_plan_counts_as_that_plan():
+    shop = await propose_under_auto(REMOVE_VARIABLE)
+    assert shop.status.plan.fix_proposal.name == "fix"
+    assert (shop.status.plan.autonomy.decision, len(shop.writes)) == ("Apply", 1)
+
+
+async def test_a_proposal_that_also_changes_something_else_asks():
+    shop = await propose_under_auto(REMOVE_VARIABLE.replace("env: null", "env: null, args: [--debug]"))
+    assert shop.status.plan.fix_proposal.name == "fix"
+    assert (shop.status.phase, shop.writes) == (Phase.AWAITING_APPROVAL, [])
+
+
+async def test_a_proposal_does_not_apply_what_a_user_rejected():
+    shop = await propose_under_auto(REMOVE_VARIABLE, is_rejected=True)
+    assert not shop.writes

@@ -7,6 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
 
+from incident_agents._proposed.equal_plan import EqualPlans
 from incident_agents._review import Review, compare_with_expected
 from incident_agents._rulebook import Rulebook
 from incident_agents.agent import Ballot, Case
@@ -60,6 +61,7 @@ class FixPlanner:
     rules: RulebookReader
     source: EvidenceSource
     probe_checks: Callable[[Incident, Plan, datetime], Awaitable[CheckAvailability]]
+    equal_plans: EqualPlans | None = None
 
     async def derive(
         self, incident: Incident, proposal: FixProposal, now: datetime, issued_at: datetime
@@ -93,6 +95,8 @@ class FixPlanner:
         if not candidates.plans:
             raise Refusal(candidates.declined[0].reason, candidates.declined[0].message)
         plan = candidates.plans[0]
+        if self.equal_plans is not None:
+            plan = await self.equal_plans.adopt_autonomy(incident, plan, rulebook, now)
         interrupted = incident.status.fix_run.interrupted if incident.status.fix_run else None
         if interrupted is not None and interrupted.phase in (Phase.PENDING, Phase.PLANNING):
             plan = mark_unconfirmed(

@@ -20,7 +20,7 @@ from incident_commander.consensus._autonomy.facts import (
     Link,
     WayBack,
 )
-from incident_commander.consensus._autonomy.record import Evidence, build_autonomy, format_name, weigh
+from incident_commander.consensus._autonomy.record import Evidence, build_autonomy, format_name, read_facts, weigh
 from incident_commander.consensus._autonomy.table import Rule
 from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Refusal
@@ -69,6 +69,8 @@ def decide_autonomy(derivation: Derivation) -> Plan:
 def judge_write(write: Write, policy: RemediationPolicy | None) -> str | None:
     """Return why a write needs approval, whatever its plan claims. The certificate vouches for its harm and link."""
     write = replace(write, policy=policy)
+    if write.plan.fix_proposal and _get_author(write.plan) is Author.OPERATOR:
+        write = replace(write, plan=write.plan.model_copy(update={"fix_proposal": None}))
     rules = (rule for rule in iter_active_rules(policy) if isinstance(rule, WriteRule))
     evidence = [Evidence(rule.code, message, rule.value) for rule in rules if (message := _apply(rule, write))]
     spec = policy.spec if policy else RemediationPolicySpec()
@@ -95,6 +97,8 @@ def _measure_facts(derivation: Derivation) -> AutonomyFacts:
 
 def _get_author(plan: Plan) -> Author:
     """Return the author before the rules have checked whether the policy lists it."""
+    if plan.autonomy is not None and plan.autonomy.safe_fixes and read_facts(plan.autonomy).author is Author.OPERATOR:
+        return Author.OPERATOR  # The voters derived the same writes as a proposal.
     return Author.TEAM if plan.fix_proposal or plan.is_symptom_only else Author.OPERATOR
 
 

@@ -30,6 +30,7 @@ from incident_commander.guards.chain import BEFORE_APPROVAL
 from incident_commander.history.words.plans import describe_verification
 from incident_commander.planning._approval.permissions import list_required_permissions
 from incident_commander.planning._fix_proposals.relevance import list_config_readers
+from incident_commander.planning.policy import allows_safe_fixes
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics
 from incident_commander.settings import Settings
 from incident_commander.verification._service.served import USERS_SERVED
@@ -95,6 +96,8 @@ def _build_preview(
     restarted = {str(step.target) for step in plan.steps if step.changes_pod_template}
     if readers := [r for r in list_config_readers(plan, rulebook.situations) if reference(r.workload) not in restarted]:
         notes.append(f"the fix may end as Unverified: {describe_untested_readers(readers)}")
+    if incident.spec.alerts and plan.approval_reason and allows_safe_fixes(rulebook.policy):
+        notes.append("the fix needs no approval if it equals a plan that the operator would apply by itself")
     verification = plan.verification
     if not incident.spec.alerts:
         verification = verification.model_copy(update={"alert_resolved": False})
