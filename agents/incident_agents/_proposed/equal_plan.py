@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
@@ -37,7 +38,7 @@ class EqualPlans:
     cluster: Cluster
     rules: RulebookReader
     source: EvidenceSource
-    packaged: list[Runbook]
+    packaged: Sequence[Runbook]
 
     async def adopt_autonomy(self, incident: Incident, plan: Plan, rulebook: Rulebook, now: datetime) -> Plan:
         """Return the proposed plan with the answer of the agent's own best plan, if that has the same effect.
@@ -53,7 +54,7 @@ class EqualPlans:
         status, read_logs = incident.status, self.source.has_read_logs(evidence)
         reported = Diagnosis(hypotheses=status.hypotheses)
         hypotheses = [add_reported_facts(own, reported, read_logs=read_logs) for own in diagnosis.hypotheses]
-        runbooks = merge_runbooks(parse_runbooks(await self.cluster.list(RUNBOOK))[0], self.packaged)
+        runbooks = merge_runbooks(parse_runbooks(await self.cluster.list(RUNBOOK))[0], list(self.packaged))
         tried = tried_runbooks(status.current_rounds, status.current_attempts)
         diagnosed = [runbook for runbook in runbooks if runbook.spec.match.causes]
         derived, own_rulebook = await self.rules.candidates(incident, hypotheses, diagnosed, tried, now, plan.issued_at)
