@@ -37,9 +37,9 @@ class Release:
         self.web = Service(world, "shop", "web", self._behave, ("1.0", "1.1", "1.2"), 1)
         self.web.deploy()
 
-    async def fail(self) -> Release:
+    async def fail(self, tag: str = "1.1") -> Release:
         await self.system.engine.run(seconds=900)
-        self.web.roll_out(tag="1.1")
+        self.web.roll_out(tag=tag)
         await self.system.engine.run(seconds=480)
         return self
 
@@ -139,3 +139,26 @@ async def test_a_rejection_is_listed_with_its_reason() -> None:
     await release.system.engine.run(seconds=30)
     release.web.roll_out(tag="1.2")
     assert [(item.result, item.detail) for item in (await release.score()).disagreements] == [("Rejected", "not today")]
+
+
+@pytest.mark.parametrize(("action", "rejected", "undone"), [(Action.REJECT, 1, 0), (Action.APPROVE, 0, 1)])
+async def test_a_request_that_the_preset_would_have_skipped_is_counted_with_its_answer(
+    action: Action, rejected: int, undone: int
+) -> None:
+    release = await Release(Mode.APPROVE).fail("missing")
+    await release.decide(action)
+    await release.system.engine.run(seconds=720)
+    if undone:
+        await release.decide(Action.UNDO)
+    else:
+        release.web.roll_out(tag="1.2")
+    outages = (await release.score()).outages
+    assert (outages.total, outages.without_page, outages.avoidable) == (1, 0, 1)
+    assert (outages.avoidable_rejected, outages.avoidable_undone) == (rejected, undone)
+
+
+async def test_a_recommendation_records_that_the_preset_would_have_saved_its_page() -> None:
+    release = await Release(Mode.OBSERVE).fail("missing")
+    release.web.roll_out(tag="1.0")
+    outages = (await release.score()).outages
+    assert (outages.total, outages.avoidable) == (1, 1)

@@ -5,12 +5,14 @@ from __future__ import annotations
 import enum
 from collections.abc import Iterator, Sequence
 from datetime import datetime
+from itertools import takewhile
 from typing import Literal
 
 from incident_commander.api.feedback import FeedbackVerdict
 from incident_commander.api.incident import Attempt, CheckResult, Incident, Outcome, StepOutcome, StepRecord
 from incident_commander.api.meta import Model, ShortText
 from incident_commander.api.plan import ActionName, Plan, Step, Verb, name_replacement_step
+from incident_commander.api.reasons import Reason
 from incident_commander.history._attempts import EXECUTED_OUTCOMES
 from incident_commander.history._current import get_current_feedback as get_current_feedback
 from incident_commander.history._switches import SwitchEffect, SwitchPlace, list_obstacles
@@ -183,11 +185,14 @@ def _build_fix(
 
 
 def _measure_wait(incident: Incident, changed_at: datetime) -> int:
-    """Return the seconds from the quorum to the change, or 0 if the plan needs a user even in mode Auto."""
+    """Return the seconds from the first quorum to the change, or 0 if the plan needs a user even in mode Auto."""
     plan, certificate = incident.status.plan, incident.status.consensus.certificate
     if plan is None or certificate is None or plan.proposal_only or plan.approval_reason is not None:
         return 0
-    return max(0, round((changed_at - certificate.issued_at).total_seconds()))
+    # After an approval, the agents vote on the same plan again, which replaces its certificate.
+    entries = takewhile(lambda entry: entry.reason != Reason.PLANNED, reversed(incident.status.timeline))
+    quorums = (entry.at for entry in entries if entry.reason == Reason.QUORUM_REACHED)
+    return max(0, round((changed_at - min([certificate.issued_at, *quorums])).total_seconds()))
 
 
 def _list_actions(steps: Sequence[Step | StepRecord]) -> tuple[ActionName, ...]:
