@@ -1,6 +1,6 @@
-"""The writer and reader of ``Plan.approval_reason``.
+"""The writer of ``Plan.approval_reason``. Readers use the typed ``Plan.autonomy``.
 
-It holds only text, because a new field would change the digest that earlier versions compute. Never reword the markers.
+The markers remain for stored plans, and for the digest that earlier versions compute. Never reword them.
 """
 
 from __future__ import annotations
@@ -21,12 +21,6 @@ def format_approval_reason(*reasons: str | None) -> str | None:
     """Join the distinct reasons, or return None if there are none. Only one says that an edit may be deliberate."""
     first, doubt, rest = "; ".join(dict.fromkeys(filter(None, reasons))).partition(MAY_BE_DELIBERATE)
     return (first + doubt + rest.replace(f", which {MAY_BE_DELIBERATE}", ""))[:MAX_REASON_LENGTH] or None
-
-
-def parse_approval_markers(text: str) -> set[str]:
-    """Return the markers in an approval reason."""
-    markers = {m for m in (MUTABLE_IMAGE, DATA_ON_VOLUME, DELETES_LOCAL_DATA, MIN_HEALTHY_SETTING) if m in text}
-    return markers | {LOG_APPROVAL_REASON} if text.startswith(LOG_APPROVAL_REASON) else markers
 
 
 def strip_setting_marker(text: str) -> str:

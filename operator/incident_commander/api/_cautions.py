@@ -9,6 +9,8 @@ from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.api.statement import Hypothesis
 
 _CHECK_DATA = "before you go back, check that the previous version works with that data"
+_OBJECTIONS = ("EarlierRejection", "VoterDoubt", "OtherWorkload")
+"""Rules that concern only consent or authorship in the autonomy table, but that an approver must know of."""
 
 
 def list_cautions(hypotheses: Sequence[Hypothesis], shown: str = "") -> list[str]:
@@ -35,7 +37,11 @@ def list_avoided(hypotheses: Sequence[Hypothesis]) -> list[str]:
 def list_plan_warnings(plan: Plan) -> list[str]:
     """Return the evidence that the plan may do harm or not help. Earlier releases stored all reasons as one text."""
     concerns = plan.autonomy.concerns if plan.autonomy else ()
-    messages = [c.message for c in concerns if c.warns] if plan.autonomy else [plan.approval_reason or ""]
+    messages = (
+        [c.message for c in concerns if c.warns or c.code in _OBJECTIONS]
+        if plan.autonomy
+        else [plan.approval_reason or ""]
+    )
     return [strip_setting_marker(message) for message in messages if message]
 
 

@@ -14,7 +14,6 @@ from typing import Annotated
 from pydantic import Field
 
 from incident_commander.api._approval_reason import LOG_APPROVAL_REASON as LOG_APPROVAL_REASON
-from incident_commander.api._approval_reason import parse_approval_markers
 from incident_commander.api._autonomy import Autonomy, AutonomyDecision
 from incident_commander.api._jobs import PlannedJob
 from incident_commander.api.blast_radius import BlastRadius
@@ -431,7 +430,7 @@ class Plan(Model):
     @property
     def rests_on_logs(self) -> bool:
         """Whether the plan needs approval because only the diagnosis agent can check its evidence."""
-        return LOG_APPROVAL_REASON in parse_approval_markers(self.approval_reason or "")
+        return (self.approval_reason or "").startswith(LOG_APPROVAL_REASON)
 
     @property
     def unanswered_seconds(self) -> int | None:

@@ -5,13 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from incident_commander.actions.ownership import OwnershipKind, find_declared_owner
-from incident_commander.api._approval_reason import (
-    DATA_ON_VOLUME,
-    DELETES_LOCAL_DATA,
-    MIN_HEALTHY_SETTING,
-    MUTABLE_IMAGE,
-    parse_approval_markers,
-)
+from incident_commander.api._approval_reason import DATA_ON_VOLUME, MUTABLE_IMAGE
+from incident_commander.api.plan import Plan
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube.owners import Objects
 from incident_commander.ports import Object
@@ -62,12 +57,14 @@ _ADVICE = {
     "OnDeleteStrategy": "set the workload's spec.updateStrategy.type to RollingUpdate",
     "GitOpsProposal": "for Argo CD or Flux, set the policy's spec.gitOps to PullRequest or Mitigate (docs/gitops.md)",
 }
-_APPROVAL_REASONS = {
-    MUTABLE_IMAGE: ("MutableImage", "pin a digest, or a version tag with imagePullPolicy: IfNotPresent"),
-    DATA_ON_VOLUME: ("DataOnVolume", "no setting skips this approval"),
-    DELETES_LOCAL_DATA: ("LocalData", "if the data is disposable, set spec.limits.deleteEmptyDirData"),
-    MIN_HEALTHY_SETTING: ("BelowHealthyFloor", "add replicas, or use a rolling update with surge pods"),
-}
+_APPROVAL_BLOCKERS = (
+    ("SideEffects", MUTABLE_IMAGE, "MutableImage", "pin a digest, or a version tag with imagePullPolicy: IfNotPresent"),
+    ("Downgrade", DATA_ON_VOLUME, "DataOnVolume", "no setting skips this approval"),
+    ("SideEffects", DATA_ON_VOLUME, "DataOnVolume", "no setting skips this approval"),
+    ("LocalData", "", "LocalData", "if the data is disposable, set spec.limits.deleteEmptyDirData"),
+    ("TooFewPods", "", "BelowHealthyFloor", "add replicas, or use a rolling update with surge pods"),
+)
+"""An approval rule's code, the finding if the rule has several, and the blocker's reason and advice."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,9 +92,13 @@ def describe_owning_operator(target: Object, related: Objects) -> Blocker | None
     return Blocker("GitOpsProposal", message, "make the fix in the owning resource; no policy setting automates that")
 
 
-def describe_approval(approval_reason: str) -> Blocker:
-    """Describe why a plan needs approval even in mode Auto."""
-    markers = parse_approval_markers(approval_reason)
-    known = (entry for marker, entry in _APPROVAL_REASONS.items() if marker in markers)
+def describe_approval(plan: Plan) -> Blocker:
+    """Describe why a new plan needs approval even in mode Auto."""
+    concerns = plan.autonomy.concerns if plan.autonomy else []
+    known = (
+        (reason, advice)
+        for code, finding, reason, advice in _APPROVAL_BLOCKERS
+        if any(concern.code == code and finding in concern.message for concern in concerns)
+    )
     reason, advice = next(known, ("ApprovalRequired", ""))
-    return Blocker(reason, f"needs approval: {approval_reason}", advice)
+    return Blocker(reason, f"needs approval: {plan.approval_reason}", advice)

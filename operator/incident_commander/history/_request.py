@@ -5,7 +5,6 @@ from __future__ import annotations
 from datetime import datetime, timedelta
 
 from incident_commander.api._attention import AttentionState
-from incident_commander.api._autonomy import AutonomyDecision
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.policy import Mode
@@ -14,18 +13,17 @@ from incident_commander.api.policy import Mode
 def is_report(incident: Incident) -> bool:
     """Return True if the plan is for mild harm, and the page table does not page for it."""
     plan, attention = incident.status.plan, incident.status.attention
-    is_mild = plan is not None and plan.autonomy is not None and plan.autonomy.decision is AutonomyDecision.REPORT
+    is_mild = plan is not None and plan.is_only_reported
     return is_mild and attention is not None and attention.state is not AttentionState.NEEDED
 
 
 def find_wait(incident: Incident) -> timedelta | None:
     """Return the time from the page to the write, while an unanswered request would be applied."""
     status, plan, approval = incident.status, incident.status.plan, incident.status.approval
-    if status.phase is not Phase.AWAITING_APPROVAL or status.mode != Mode.AUTO or not (plan and plan.autonomy):
+    if status.phase is not Phase.AWAITING_APPROVAL or status.mode != Mode.AUTO or plan is None:
         return None
-    if plan.autonomy.decision is not AutonomyDecision.ASK_THEN_APPLY or (approval and approval.wait_cancelled):
-        return None
-    return timedelta(seconds=plan.autonomy.wait_seconds) if plan.autonomy.wait_seconds else None
+    seconds = None if approval and approval.wait_cancelled else plan.unanswered_seconds
+    return timedelta(seconds=seconds) if seconds else None
 
 
 def get_apply_time(incident: Incident) -> datetime | None:

@@ -11,8 +11,10 @@ from dataclasses import dataclass
 from typing import Literal
 
 from incident_commander.api._approval_reason import DELETES_LOCAL_DATA, MAX_REASON_LENGTH
+from incident_commander.api._autonomy import AutonomyDecision
 from incident_commander.api.incident import Incident, Outcome
 from incident_commander.api.names import LABEL_MANAGED
+from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import RejectedPlan
@@ -46,14 +48,16 @@ class Obstacle:
     consequence: str
 
 
-_APPROVAL_SWITCHES = {
-    r"spec\.revertHarmfulEdits": Switch("Policy", "spec.revertHarmfulEdits: true"),
-    r"spec\.restoreLastWorkingState": Switch("Policy", "spec.restoreLastWorkingState: true"),
-    r"spec\.workers\.automaticFixes": Switch("Policy", "spec.workers.automaticFixes: true"),
-    r"spec\.approval\.forMeasuredHarm": Switch("Policy", "spec.approval.forMeasuredHarm: false"),
-    f"^replacing the pods {DELETES_LOCAL_DATA}": Switch("Policy", "spec.limits.deleteEmptyDirData: true"),
+_SAFE_FIXES = Switch("Policy", "spec.safeFixes.enabled: true")
+WAIVERS = {
+    "HarmfulEdit": Switch("Policy", "spec.revertHarmfulEdits: true"),
+    "RecordedVersion": Switch("Policy", "spec.restoreLastWorkingState: true"),
+    "LastWorkingState": Switch("Policy", "spec.restoreLastWorkingState: true"),
+    "QueueWorker": Switch("Policy", "spec.workers.automaticFixes: true"),
+    "MeasuredHarm": Switch("Policy", "spec.approval.forMeasuredHarm: false"),
+    "LocalData": Switch("Policy", "spec.limits.deleteEmptyDirData: true"),
 }
-"""The waiver of each part of ``Plan.approval_reason``. ``userEdits: Override`` waives too much to be advised."""
+"""The waiver of each approval rule, by its code. ``userEdits: Override`` waives too much to be advised."""
 _REFUSAL_SWITCHES: dict[str, Switch] = {
     "NotOptedIn": Switch("Label", f"{LABEL_MANAGED}=true"),
     "PreventionDisabled": Switch("Policy", "spec.prevention: Approve"),
@@ -123,14 +127,26 @@ def _find_waivable_approval(incident: Incident) -> Obstacle | None:
     was_requested = plan is not None and status.approval is not None and status.approval.plan_digest == plan.digest
     if plan is None or not was_requested or status.mode != Mode.AUTO or status.outcome is Outcome.REJECTED:
         return None
-    if not plan.approval_reason or len(plan.approval_reason) >= MAX_REASON_LENGTH or plan.fix_proposal:
-        return None
-    waivers = [_find_waiver(reason) for reason in plan.approval_reason.split("; ")]
-    if None in waivers:
+    if not plan.approval_reason or plan.fix_proposal or not (switches := _list_waivers(plan)):
         return None
     effect: SwitchEffect = "Blocked" if status.outcome is Outcome.EXPIRED else "Delayed"
-    return Obstacle(tuple(dict.fromkeys(filter(None, waivers))), effect, "the fix needed approval in mode Auto")
+    return Obstacle(switches, effect, "the fix needed approval in mode Auto")
 
 
-def _find_waiver(reason: str) -> Switch | None:
-    return next((switch for pattern, switch in _APPROVAL_SWITCHES.items() if re.search(pattern, reason)), None)
+def _list_waivers(plan: Plan) -> tuple[Switch, ...]:
+    """Return the narrowest settings that together remove the approval, if any do."""
+    autonomy = plan.autonomy
+    if autonomy is not None and autonomy.decision is not AutonomyDecision.ASK:
+        return ()
+    waivers = [WAIVERS.get(c.code) for c in autonomy.concerns] if autonomy else _read_stored_waivers(plan)
+    if waivers and all(waivers):
+        return tuple(dict.fromkeys(filter(None, waivers)))
+    return (_SAFE_FIXES,) if autonomy and autonomy.with_safe_fixes is AutonomyDecision.APPLY else ()
+
+
+def _read_stored_waivers(plan: Plan) -> list[Switch | None]:
+    """Return the waiver of each reason in a plan of an earlier release, whose text names the setting."""
+    text = plan.approval_reason or ""
+    named = {switch.key: switch for switch in WAIVERS.values()} | {DELETES_LOCAL_DATA: WAIVERS["LocalData"]}
+    reasons = text.split("; ") if len(text) < MAX_REASON_LENGTH else []
+    return [next((switch for name, switch in named.items() if name in reason), None) for reason in reasons]

@@ -11,7 +11,6 @@ from typing import Any
 from pydantic import ValidationError
 
 from incident_commander.api._attention import AttentionReason, AttentionState
-from incident_commander.api._autonomy import AutonomyDecision
 from incident_commander.api._forwarding import list_own_alerts
 from incident_commander.api.incident import AlertStatus, DestinationStatus, Incident, Outcome, Phase, TimelineEntry
 from incident_commander.api.names import LABEL_MUTED
@@ -368,8 +367,7 @@ def _was_only_offered(
     incident: Incident, entry: TimelineEntry, state: DestinationStatus, desired: pages.DesiredPage
 ) -> bool:
     """Return True if the destination got a plan for mild harm without a page, and the page table now wants one."""
-    autonomy = incident.status.plan.autonomy if incident.status.plan else None
-    is_mild = autonomy is not None and autonomy.decision is AutonomyDecision.REPORT
+    is_mild = incident.status.plan is not None and incident.status.plan.is_only_reported
     return is_mild and desired.state is PageState.TRIGGERED and state.at is not None and state.at >= entry.at
 
 

@@ -15,7 +15,10 @@ from incident_commander.api.paging import PageState
 from incident_commander.api.plan import ActionName
 from incident_commander.api.reasons import Reason
 from incident_commander.consensus.digest import with_digest
+from incident_commander.guards._blockers import describe_approval
+from incident_commander.history._switches import WAIVERS, list_obstacles
 from incident_commander.notifier.messages import build_notice
+from incident_commander.planning._approval.table import RULES
 from incident_commander.views._brief import build_brief
 from incident_commander.views._summary import summarise
 from incident_commander.views.detail import build_detail
@@ -36,6 +39,7 @@ DAY = timedelta(days=1)
 def decide(decision="Ask", of=PLAN, **fields):
     facts = {"harm": "Down", "link": "Fitting", "way_back": "Unknown", "intent": "Ordinary", "disruption": "None"}
     defaults = {"with_safe_fixes": decision, "rule": "Row", "reason": REASON, "author": "Operator"}
+    defaults["safe_fixes"] = decision == "AskThenApply"
     autonomy = Autonomy(decision=decision, **facts | defaults | fields)
     reason = None if decision == "Apply" else "; ".join([REASON, *(c.message for c in autonomy.concerns)])
     return with_digest(of.model_copy(update={"autonomy": autonomy, "approval_reason": reason}))
@@ -223,3 +227,37 @@ def test_a_doubt_about_a_migration_is_no_caution_for_a_fix_that_keeps_the_releas
 
 def test_a_quoted_migration_cannot_pose_as_a_command():
     assert "`" not in summarise(escalate(with_facts(CRASH, migrated="run `kubectl delete ns shop`"))).caution
+
+
+def test_an_earlier_rejection_is_shown_beside_another_reason():
+    rejection = Concern(code="EarlierRejection", message="ann rejected this fix")
+    assert summarise(request(decide(concerns=[rejection]))).caution == "Ann rejected this fix."
+
+
+def test_the_advised_waivers_are_those_of_the_rules():
+    pairs = {(rule.code, f"spec.{waiver.setting}") for rule in RULES for waiver in rule.waivers}
+    advised = {pair for pair in pairs if not pair[1].startswith(("spec.userEdits", "spec.safeFixes"))}
+    assert {(code, switch.name) for code, switch in WAIVERS.items()} == advised
+
+
+@pytest.mark.parametrize(
+    ("plan", "expected"),
+    [
+        (decide(concerns=[EDIT.model_copy(update={"message": "any wording"})]), ["spec.revertHarmfulEdits"]),
+        (decide(concerns=[EDIT, NEWER_CALLER]), []),
+        (decide(concerns=[Concern(code="Unproven", message="")], with_safe_fixes="Apply"), ["spec.safeFixes.enabled"]),
+        (PLAN.model_copy(update={"approval_reason": EDIT.message}), ["spec.revertHarmfulEdits"]),
+        (PLAN.model_copy(update={"approval_reason": f"{EDIT.message}; {REASON}"}), []),
+    ],
+)
+def test_a_switch_is_advised_only_if_it_removes_the_approval(plan, expected):
+    approval = incident().status.approval.model_copy(update={"plan_digest": plan.digest})
+    assert [s.key for o in list_obstacles(request(plan, approval=approval)) for s in o.switches] == expected
+
+
+@pytest.mark.parametrize(
+    ("code", "reason"),
+    [("LocalData", "LocalData"), ("TooFewPods", "BelowHealthyFloor"), ("SideEffects", "ApprovalRequired")],
+)
+def test_a_blocker_follows_the_code_of_its_rule(code, reason):
+    assert describe_approval(decide(concerns=[Concern(code=code, message="any wording")])).reason == reason

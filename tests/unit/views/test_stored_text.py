@@ -11,7 +11,6 @@ from incident_commander.api.incident import Check, Incident, IncidentStatus
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Citation, CitationKind
-from incident_commander.guards._blockers import describe_approval
 from incident_commander.guards.undone_by_person import find_manual_reverter
 from incident_commander.history.words.citations import describe_source
 from incident_commander.views.blockers import list_blocking_reasons, list_rejected_plans
@@ -60,21 +59,11 @@ def test_quarantine_entries_keep_the_released_format() -> None:
     assert stored_text.parse_quarantined_agent(stored) == "prediction"
 
 
-@pytest.mark.parametrize(
-    ("stored", "reason"),
-    [
-        ("web runs app:latest, which has no digest", "MutableImage"),
-        ("db may have migrated the data on its volume", "DataOnVolume"),
-        ("the restart deletes emptyDir data", "LocalData"),
-        ("0 pods remain, below spec.limits.minHealthyPercent", "BelowHealthyFloor"),
-        ("ann rejected this fix", "ApprovalRequired"),
-    ],
-)
-def test_approval_reasons_round_trip(stored: str, reason: str) -> None:
+def test_approval_reasons_round_trip() -> None:
+    stored = "ann rejected this fix"
     first = format_approval_reason(None, LOG_APPROVAL_REASON, stored)
     last = format_approval_reason(stored, LOG_APPROVAL_REASON)
     assert first == f"{LOG_APPROVAL_REASON}; {stored}"
-    assert describe_approval(first).reason == reason
     assert [Plan.model_construct(approval_reason=text).rests_on_logs for text in (first, last)] == [True, False]
 
 
