@@ -31,6 +31,6 @@ export function PhaseBadge({ incident }: { incident: Summary }) {
 
 /** The time until an unanswered request is applied, or else until it expires. */
 export function RequestCountdown({ incident: { appliesAt, approveBy } }: { incident: Summary }) {
-  if (appliesAt) return <Countdown label="Applied in" until={appliesAt} />;
+  if (appliesAt) return <Countdown label="Applies in" until={appliesAt} />;
   return approveBy && <Countdown label="Expires in" until={approveBy} />;
 }

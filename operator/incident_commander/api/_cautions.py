@@ -36,12 +36,9 @@ def list_avoided(hypotheses: Sequence[Hypothesis]) -> list[str]:
 
 def list_plan_warnings(plan: Plan) -> list[str]:
     """Return the evidence that the plan may do harm or not help. Earlier releases stored all reasons as one text."""
-    concerns = plan.autonomy.concerns if plan.autonomy else ()
-    messages = (
-        [c.message for c in concerns if c.warns or c.code in _OBJECTIONS]
-        if plan.autonomy
-        else [plan.approval_reason or ""]
-    )
+    messages = [plan.approval_reason or ""]
+    if plan.autonomy is not None:
+        messages = [c.message for c in plan.autonomy.concerns if c.warns or c.code in _OBJECTIONS]
     return [strip_setting_marker(message) for message in messages if message]
 
 

@@ -29,7 +29,7 @@ class AutonomyView(View):
     under_auto: str
     """What the preset auto would do. Empty if the Incident is already handled that way."""
     facts: dict[str, str]
-    """The table's six inputs, by name."""
+    """The table's inputs, by name."""
     concerns: list[str]
     """Every approval rule that applies, with the policy settings that waive it."""
 
@@ -52,6 +52,7 @@ def build_autonomy_view(incident: Incident) -> AutonomyView | None:
             "Intent": autonomy.intent,
             "Disruption": autonomy.disruption,
             "Author": autonomy.author,
+            "Consent": autonomy.consent,
         },
         concerns=list(map(_describe_concern, autonomy.concerns)),
     )

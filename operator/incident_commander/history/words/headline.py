@@ -216,7 +216,7 @@ def _describe_progress(incident: Incident, plan: str) -> str:
     if phase is Phase.AWAITING_MERGE and any(attempt.pause for attempt in incident.status.execution.attempts[-1:]):
         return "GitOps reconciliation stays paused until a fix is in git"
     if find_wait(incident):
-        return f"{plan} is applied unless a user stops it"
+        return f"{plan} will be applied unless a user stops it"
     if phase is Phase.AWAITING_APPROVAL and is_report(incident):
         return f"{plan} is available"
     if phase is Phase.VOTING and (approver := find_approver(incident)):

@@ -92,20 +92,13 @@ def _keep_looking(subject: Subject) -> list[str]:
     """Keep the open page's advice, except for the commands that the operator is carrying out."""
     plan, suspect = subject.incident.status.plan, subject.suspect
     steps = plan.steps if plan else []
-    advice = []
-    if suspect is not None and not any(map(goes_back, steps)):
-        tried = [(command, step.target) for step in steps if (command := ACTION_TRAITS[step.action].subcommand)]
-        advice = [text for text in advise_on(subject, suspect) if text and strip_commands(text, tried) == text]
+    tried = [(command, step.target) for step in steps if (command := ACTION_TRAITS[step.action].subcommand)]
+    known = advise_on(subject, suspect) if suspect is not None and not any(map(goes_back, steps)) else []
+    advice = [text for text in (*known, get_specifics(subject)) if text and strip_commands(text, tried) == text]
     confirmation = suggest_confirmation(subject)
     is_repeated = suspect is not None and f"`{read_confirming_command(suspect)}`" in " ".join(advice)
     checks = [] if is_repeated else [confirmation or ("" if advice else _inspect_suspect(subject))]
-    return [
-        "the operator's fix may not help, so do not rely on it",
-        *checks,
-        *advice,
-        get_specifics(subject),
-        _offer_undo(subject),
-    ]
+    return ["the operator's fix may not help, so do not rely on it", *checks, *advice, _offer_undo(subject)]
 
 
 def _decide(subject: Subject) -> list[str]:
@@ -135,7 +128,7 @@ def _stop_or_allow(subject: Subject) -> list[str]:
     if applies_at and since:
         when = f"at {format_deadline(applies_at, since)}"
     return [
-        f"without a response, the plan is applied {when}",
+        f"without a response, the plan will be applied {when}",
         f"to stop it, run {subject.format_command('claim')}",
         "acknowledging the page in a paging service does not stop it",
         f"to apply it now, run {subject.format_command('approve')}",
