@@ -165,7 +165,7 @@ def test_a_caller_is_not_restarted_just_after_another_incident_fixed_its_service
     outage = Disruption("downtime", 0, {"component": "coordinator", "phase": "Diagnosing", "seconds": 120})
     fault, release = Fault("selector-typo", cart.key, 685), Activity("release", shipping.key, 501)
     trace = run_without_violations(Trial(213607, (cart, shipping), (fault,), (release,), (outage,)))
-    assert "EffectOfAnother" in trace or "AwaitingSharedFix" in trace
+    assert "restart Deployment/orders/shipping" not in trace
     assert "FixedByOtherIncident" in trace
 
 

@@ -26,6 +26,7 @@ from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import AlertState, Assessment, CitationKind, Diagnosis, Proposal, Statement, Vote
 from incident_commander.consensus.envelope import open_envelope, read_unverified
+from incident_commander.coordinator._approval.revote import is_revote_requested
 from incident_commander.coordinator._failure.baseline import is_failure_followed
 from incident_commander.coordinator._failure.tracking import add_symptoms
 from incident_commander.coordinator._relations.failure import Audience
@@ -143,7 +144,10 @@ async def _gather_for_phase(
         return replace(view, target=(await _read_target(context.cluster, target))[1])
     # Executing and Verifying reconcile often and ignore statements, so skip reading the Agents.
     needs_statements = (
-        is_checking or phase not in _ACTING_PHASES or is_cause_check_requested(incident.status.verification)
+        is_checking
+        or phase not in _ACTING_PHASES
+        or is_cause_check_requested(incident.status.verification)
+        or is_revote_requested(incident.status)
     )
     (obj, state), agents = await asyncio.gather(
         _read_target(context.cluster, target), read_agents(context.cluster) if needs_statements else _no_agents()
