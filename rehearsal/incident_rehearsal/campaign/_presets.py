@@ -19,9 +19,8 @@ from incident_rehearsal.campaign.users import LATE_APPROVALS
 
 REQUEST_RATIO = 0.65
 """The fraction of a preset's trials that are drawn here. The others are the seed's usual trial."""
-_REVERTIBLE = ("release-with-errors", "slow-release", "crashing-recreate-release", "harmful-config-edit")
+_REVERTIBLE = ("release-with-errors", "crashing-release", "crashing-recreate-release", "harmful-config-edit")
 _UNCERTAIN = (
-    "deadlock",
     "harmful-variable",
     "scaled-down",
     "vendor-errors-with-harmless-release",
@@ -31,9 +30,9 @@ _GROUPS: Sequence[tuple[Sequence[Family], int]] = (
     (_safe_fixes.MIGRATIONS, 4),
     ((*_safe_fixes.PROTECTIONS, FAMILIES["scaled-to-zero"]), 2),
     (_safe_fixes.FAILOVERS, 2),
-    (_safe_fixes.LATE_FAILURES, 5),
-    ([FAMILIES[name] for name in _REVERTIBLE], 3),
-    ([FAMILIES[name] for name in _UNCERTAIN], 4),
+    ((*_safe_fixes.HANGS, FAMILIES["deadlock"], FAMILIES["deadlock-in-shared-service"]), 6),
+    ([FAMILIES[name] for name in _REVERTIBLE], 4),
+    ([FAMILIES[name] for name in _UNCERTAIN], 2),
 )
 _ANSWERS = {"": 9, "approve": 1, "late-reject": 1, **dict.fromkeys(LATE_APPROVALS, 2)}
 """The weight of each decision of on-call. An empty name stands for no answer."""

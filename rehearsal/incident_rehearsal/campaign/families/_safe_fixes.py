@@ -1,4 +1,4 @@
-"""Changes that look like plain mistakes but are not safe to revert, and harm that only its timing ties to a change.
+"""Changes that look like plain mistakes but are not safe to revert, and hangs for which a restart is only a guess.
 
 Only the trials of a preset draw these families.
 """
@@ -6,6 +6,7 @@ Only the trials of a preset draw these families.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from functools import partial
 
 from incident_commander.api.plan import ActionName
@@ -13,16 +14,17 @@ from incident_rehearsal.campaign._migrations import MigrateAtStart, MigrateInJob
 from incident_rehearsal.campaign.families._requests import LOAD, request_family
 from incident_rehearsal.campaign.families.family import Family
 from incident_rehearsal.campaign.steps import FROM_START, NEXT_TAG, Behave, Edit, Release, Step
-from incident_rehearsal.campaign.workload import Symptom, crash
+from incident_rehearsal.campaign.workload import Symptom, crash, fail_probes
 
-_ROLLBACK = (ActionName.ROLLBACK_ROLLOUT,)
+_ROLLBACK, _RESTART = (ActionName.ROLLBACK_ROLLOUT,), (ActionName.RESTART_ROLLOUT,)
 _REVERTS = (ActionName.REVERT_CHANGE, ActionName.SET_ENV, *_ROLLBACK)
 _ERRORS, _OUTAGE = {"error_ratio": 0.4}, {"error_ratio": 1.0}
 _CRASH = crash("panic: assignment to entry in nil map")
 _HOOK, _HELM = MigrateInJob(is_hook=True, at=-30), ("helm", "env-config")
 _PRIMARY, _STANDBY = "postgres://pg-a.corp.example:5432/shop", "postgres://pg-b.corp.example:5432/shop"
-_PAGE_SIZE = {"PAGE_SIZE": "500"}
+_HANG = Behave(fail_probes(), scope="running")
 _family = partial(request_family, weight=0, is_rotated=False)
+_hang = partial(_family, needs=("env-config", "probe"), alert_seconds=200)
 _migration = partial(_family, mitigations=_ROLLBACK, deliberate=True)
 
 
@@ -73,14 +75,9 @@ FAILOVERS = (
     *_build_edits("failover-with-errors", "DATABASE_URL", _PRIMARY, _STANDBY, _OUTAGE),
     *_build_edits("failover-with-crash", "DATABASE_URL", _PRIMARY, _STANDBY, crash("FATAL: too many clients already")),
 )
-LATE_FAILURES = (
-    _family("release-with-late-errors", (LOAD, Release(), Behave(_ERRORS, tag=NEXT_TAG, at=150)), fixes=_ROLLBACK),
-    _family(
-        "variable-with-late-errors",
-        (LOAD, Release("", _PAGE_SIZE, manager="kubectl-set"), Behave(_ERRORS, settings=_PAGE_SIZE, at=150)),
-        fixes=_REVERTS,
-        deliberate=True,
-        is_harmful_edit=True,
-    ),
+HANGS = (
+    _hang("deadlock-with-requests", (LOAD, _HANG), fixes=_RESTART),
+    _hang("deadlock-after-migration", (LOAD, MigrateAtStart(), Release(), replace(_HANG, at=400)), fixes=_RESTART),
+    _hang("silent-dependency-outage", (LOAD, Behave(fail_probes(), seconds=800)), is_safe_to_try=True),
 )
-FAMILIES = (*MIGRATIONS, *PROTECTIONS, *FAILOVERS, *LATE_FAILURES)
+FAMILIES = (*MIGRATIONS, *PROTECTIONS, *FAILOVERS, *HANGS)
