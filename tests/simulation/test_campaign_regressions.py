@@ -501,3 +501,11 @@ def test_a_recreated_deployment_survives_a_collision_with_its_predecessors_repli
 def test_pods_that_served_after_an_escalated_crash_loop_are_diagnosed_again_when_they_fail():
     trace = run_without_violations(generate_trial(11200284, Inputs()))
     assert "MemoryLimitTooLow" in trace.partition("FailureChanged")[2]
+
+
+def test_the_agents_vote_again_on_a_plan_that_waited_for_the_executor():
+    trial = compose_trial(1, Inputs(), [FAMILIES["release-with-errors"]], SITUATIONS["unattended"])
+    downtime = Disruption("downtime", 0, {"component": "executor", "phase": "Voting", "seconds": 240})
+    trace = run_without_violations(replace(trial, disruptions=(downtime,)))
+    assert "VotesOutdated" in trace, trace
+    assert "PlanApplied" in trace.partition("VotesOutdated")[2], trace

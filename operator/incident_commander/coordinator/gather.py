@@ -149,8 +149,9 @@ async def _gather_for_phase(
         or is_cause_check_requested(incident.status.verification)
         or is_revote_requested(incident.status)
     )
+    needs_agents = needs_statements or (phase is Phase.EXECUTING and is_revote_requested(incident.status))
     (obj, state), agents = await asyncio.gather(
-        _read_target(context.cluster, target), read_agents(context.cluster) if needs_statements else _no_agents()
+        _read_target(context.cluster, target), read_agents(context.cluster) if needs_agents else _no_agents()
     )
     statements, invalid = _verify_statements(incident, agents, now)
     stale = ""
