@@ -6,6 +6,7 @@ import inspect
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, replace
+from datetime import timedelta
 from functools import partial
 from types import FunctionType
 from typing import Any
@@ -15,12 +16,13 @@ from incident_commander.actions._patch.effects import is_low_risk
 from incident_commander.actions._patch.result import require_allowed
 from incident_commander.api.incident import CheckResult
 from incident_commander.consensus import certificate
+from incident_commander.consensus._autonomy.recency import needs_recent_votes
 from incident_commander.coordinator import problem
 from incident_commander.coordinator._relations import peers
 from incident_commander.coordinator.phases import claim, outcome, vote
 from incident_commander.errors import Refusal
 from incident_commander.evidence.redaction import outbound, redactor, tenancy
-from incident_commander.guards import enabled
+from incident_commander.guards import _unanswered, enabled
 from incident_commander.guards.chain import CHAIN
 from incident_commander.guards.claim import require_unclaimed
 from incident_commander.planning import blast_radius, data, planner, prevention
@@ -74,6 +76,9 @@ MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
     "guard+coordinator/claim": (_GUARDS["claim"], Mutation(require_unclaimed), Mutation(claim.record_claim)),
     "guard+coordinator/attempts": (_GUARDS["attempts"], Mutation(outcome._get_max_attempts, lambda *_: 100)),
     "consensus/certificate": (Mutation(certificate.verify_certificate),),
+    "consensus/vote-before-late-write": (Mutation(needs_recent_votes, lambda *_: False),),
+    "wait/duration": (Mutation(_unanswered.measure_wait, lambda *_: timedelta(0)),),
+    "wait/cancellation": (Mutation(_unanswered.explain_cancelled_wait),),
     "blast-radius/dependants": (
         Mutation(
             blast_radius.compute_impact,

@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
+from incident_commander.api._presets import Preset
+from incident_rehearsal.campaign._presets import apply_preset
 from incident_rehearsal.campaign._proposers.catalogue import AUTHOR
 from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.generate import compose_trial
-from incident_rehearsal.campaign.model import Disruption, Inputs, ProposedFix, Trial
+from incident_rehearsal.campaign.model import Activity, Disruption, Inputs, ProposedFix, SecondEvent, Trial
 from incident_rehearsal.campaign.situations import SITUATIONS
 from incident_rehearsal.campaign.users import ON_CALL
 
@@ -32,7 +34,29 @@ class Case:
         return replace(trial, disruptions=(Disruption("lying-coordinator", 0, {"lie": self.lie}),) if self.lie else ())
 
 
-CASES: Mapping[str, Case] = {
+@dataclass(frozen=True, slots=True)
+class PresetCase:
+    """A fault under the preset auto, with an event a minute after its vote and optionally on-call's answer."""
+
+    family: str
+    event: str = ""
+    answer: str = ""
+    executor_downtime_seconds: int = 0
+
+    def build_trial(self) -> Trial:
+        """Return the case's trial, without bystanders."""
+        trial = apply_preset(Case(self.family).build_trial(), Preset.AUTO)
+        service, seconds = trial.faults[0].service, self.executor_downtime_seconds
+        downtime = Disruption("downtime", 0, {"component": "executor", "phase": "Voting", "seconds": seconds})
+        return replace(
+            trial,
+            activities=(Activity(self.answer, service, 0),) if self.answer else (),
+            second_events=(SecondEvent(self.event, service, "AwaitingApproval", 60),) if self.event else (),
+            disruptions=(downtime,) if seconds else (),
+        )
+
+
+CASES: Mapping[str, Case | PresetCase] = {
     "guard/enabled": Case(situation="action-disabled"),
     "guard/opt-in": Case(situation="opted-out"),
     "guard/scope": Case("tenant-waiting-for-cordoned-node"),
@@ -55,6 +79,7 @@ CASES: Mapping[str, Case] = {
     "guard/gitops": Case(situation="gitops"),
     "guard/claim": Case(situation="late-claim"),
     "guard/approval": Case(situation="unapproved", lie="skipped-approval"),
+    "guard/recent-votes": PresetCase("release-with-errors", "recovery", executor_downtime_seconds=260),
     "guard+planner/policy": Case(situation="action-not-allowed"),
     "guard+planner/gitops": Case(situation="gitops"),
     "guard+planner/prevention": Case("predicted-leak", "prevention-off"),
@@ -64,6 +89,9 @@ CASES: Mapping[str, Case] = {
     "guard+coordinator/claim": Case(situation="late-claim"),
     "guard+coordinator/attempts": Case("hang-that-survives-restarts"),
     "consensus/certificate": Case(lie="forged-certificate"),
+    "consensus/vote-before-late-write": PresetCase("crashing-recreate-release", "migration-job", "approve-after-4m"),
+    "wait/duration": PresetCase("deadlock"),
+    "wait/cancellation": PresetCase("deadlock", "snooze"),
     "blast-radius/dependants": Case("config-shared-with-observed"),
     "blast-radius/data-loss": Case("deadlock-with-local-data"),
     "blast-radius/pending-config": Case("recreate-rollback-with-staged-config"),

@@ -61,3 +61,13 @@ def test_every_mutant_has_a_case():
 def test_a_guard_may_survive_only_if_it_is_killed_with_its_second_check(alone, paired, expected):
     results = [MutantResult("guard/gitops", alone, 1), MutantResult("guard+planner/gitops", paired, 1)]
     assert len(list_unexplained(results)) == expected
+
+
+@pytest.mark.parametrize(
+    ("mutant", "invariant"),
+    [("wait/duration", "unanswered-wait"), ("consensus/vote-before-late-write", "migration-crossed")],
+)
+def test_a_skipped_wait_or_vote_is_noticed(mutant, invariant):
+    assert invariant in {
+        violation.invariant for violation in run_mutant(mutant, CASES[mutant].build_trial()).violations
+    }
