@@ -207,7 +207,7 @@ async def test_a_neighbour_cannot_bring_a_rolled_back_release_back():
 
 def assert_closed_without_credit(site, status, reason):
     assert (status.phase, status.outcome, reason in status.message) == ("Closed", "Inconclusive", True), status.message
-    assert [classify_notice(notice)[1] for notice in site.notices] == [Stage.OVER]
+    assert [classify_notice(notice)[1] for notice in site.notices] == [Stage.CHANGE, Stage.OVER]
 
 
 async def test_a_restart_gets_no_credit_for_a_database_that_returns():
