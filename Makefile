@@ -269,6 +269,9 @@ e2e-explanations: $(STAMP) ## score diagnoses and pages on applications with noi
 e2e-dependencies: $(STAMP) ## score fixes for queue workers, Jobs and calls across namespaces (STOCK_RULES=DIR; ARGS=--help)
 	@$(BIN)/python -m e2e.dependencies $(ARGS)
 
+e2e-unattended: $(STAMP) ## score the preset auto on Helm releases, with no approver (STOCK_RULES=DIR; ARGS=--help)
+	@$(BIN)/python -m e2e.unattended $(ARGS)
+
 e2e-prevention: $(STAMP) ## score forecasts and prevention on real exhaustions and healthy look-alikes (ARGS=--help)
 	@$(BIN)/python -m e2e.prevention $(ARGS)
 
@@ -383,6 +386,6 @@ release-notes: $(STAMP) ## write release notes from the commits since the last t
 .PHONY: console console-packages console-pages console-lint test-browser test-login node browser
 .PHONY: bench-releases bench-recovery e2e-churn e2e-custom-fixes test-jaeger bench-investigation test-log-store test-opensearch test-victoriametrics
 .PHONY: test-properties bench-scale bench-soak bench-mutation bench-mutation-tests docs test-api generate dashboards picture
-.PHONY: image manifests e2e-explanations e2e-dependencies e2e-proposals e2e-reverts e2e-reference e2e-reference-fast e2e-chart e2e-console e2e-mcp e2e-lifecycle
+.PHONY: image manifests e2e-explanations e2e-dependencies e2e-unattended e2e-proposals e2e-reverts e2e-reference e2e-reference-fast e2e-chart e2e-console e2e-mcp e2e-lifecycle
 .PHONY: lint-workflows release wheel chart-package sbom image-archive release-notes
 .PHONY: e2e-flux e2e-gitops test-argocd test-gitops-rendering test-tracing test-terraform test-minimum test-families test-campaign test-controllers

@@ -36,7 +36,7 @@ def load_case_images(cases: Sequence[Case]) -> None:
     for folder in sorted({case.folder.parents[1] / "images" / name for case in cases for name in case.app.images}):
         load_app_image(folder)
     for case in cases:
-        for release, instructions in case.fault.releases.items():
+        for release, instructions in (case.app.releases | case.fault.releases).items():
             _load_release(f"docker.io/local/reference-{release}", instructions)
         for version, scripts in case.fault.edits.items():
             _load_edited_release(case.folder.parents[1] / "images" / case.app.images[0], version, scripts)

@@ -47,6 +47,7 @@ class Request(Endpoint):
 class App(_Model):
     title: str
     images: list[str]
+    releases: dict[_Release, str] = {}
     requests: list[Request] = Field(min_length=1)
     traces: Endpoint | None = None
     subjects: dict[str, list[str]] = {}
@@ -105,7 +106,7 @@ class Fault(_Model):
     coincidence: bool = False
     releases: dict[_Release, str] = {}
     edits: dict[str, dict[str, str]] = {}
-    group: Literal["workers", "namespaces", "jobs", "harmless"] | None = None
+    group: Literal["workers", "namespaces", "jobs", "harmless", "harmful", "trap", "dependency"] | None = None
     colocated: list[str] = []
     values: dict[str, str] = {}
     change: Literal["edit", "lifecycle", "privileged"] | None = None

@@ -81,6 +81,8 @@ spec:
   scrapeTimeout: 25s
   evaluationInterval: 30s
   serviceMonitorSelector: {}
+  probeSelector: {}
+  probeNamespaceSelector: {}
   ruleSelector: {}
   resources: {requests: {cpu: 100m}}
   alerting:

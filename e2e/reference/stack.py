@@ -8,7 +8,7 @@ import os
 import secrets
 import shutil
 import tempfile
-from collections.abc import Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import AsyncExitStack
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -80,11 +80,13 @@ async def start_stack(
     models: Path | None = None,
     prometheus_cpu: str | None = None,
     with_operator: bool = True,
+    configure: Callable[[Processes, Identities, Monitoring], Awaitable[Processes]] | None = None,
 ) -> Stack:
     """Start the stack and register its clean-up. ``out`` is emptied and receives the logs.
 
     ``models`` is a file of language models, and adds an investigator that proposes fixes.
     ``prometheus_cpu`` replaces Prometheus's CPU request, which is low so that all reference cases fit on two cores.
+    ``configure`` returns the operator's processes with a suite's own settings, before they start.
     """
     say = Teller()
     shutil.rmtree(out, ignore_errors=True)
@@ -116,6 +118,8 @@ async def start_stack(
     identities = await Identities.of_current_cluster(api, private)
     settings = {"INCIDENT_COMMANDER_NOTIFY_URL": f"{relay.url}/pages"}
     processes = _add_gateway_replica(await operator(identities, installation, logs, monitors.prometheus, settings))
+    if configure:
+        processes = await configure(processes, identities, monitors)
     if models:
         processes = await _add_investigator(processes, identities, models)
     account = await grant_reporter(api, [OPERATOR_NAMESPACE], OPERATOR_NAMESPACE)

@@ -41,12 +41,17 @@ class Timing:
         return injected_at + self.alert_timeout if alerted_at is None else max(injected_at, alerted_at) + self.deadline
 
 
+def is_grouped(incident: Json) -> bool:
+    """Return True if the operator took the Incident and other workloads' failures for one outage."""
+    reasons = {entry["reason"] for entry in incident.get("status", {}).get("timeline", [])}
+    return bool(reasons & {Reason.SHARED_CAUSE, Reason.SHARED_CAUSE_GROUPED})
+
+
 def was_held(incident: Json) -> bool:
     """Return True if the Incident had a likely cause, but stopped because other workloads failed at the same time."""
     status = incident.get("status", {})
-    reasons = {entry["reason"] for entry in status.get("timeline", [])}
     causes = {h["cause"] for h in status.get("hypotheses", []) if h["confidence"] >= MIN_CONFIDENCE}
-    return bool(reasons & {Reason.SHARED_CAUSE, Reason.SHARED_CAUSE_GROUPED} and causes - {Cause.UNKNOWN})
+    return is_grouped(incident) and bool(causes - {Cause.UNKNOWN})
 
 
 def find_offer(page: Json) -> str:

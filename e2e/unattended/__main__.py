@@ -1,0 +1,144 @@
+"""Score the preset auto, with no approver, on harmful changes, traps and failures of a dependency."""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import json
+import os
+import sys
+import time
+import zlib
+from collections.abc import Sequence
+from contextlib import AsyncExitStack
+from functools import partial
+from pathlib import Path
+
+from e2e.cluster.parts import layout
+from e2e.dependencies.responders import FaultTiming
+from e2e.harness.api import path_of
+from e2e.harness.commands import run
+from e2e.harness.entrypoint import run_suite
+from e2e.harness.manifests import ROOT, read
+from e2e.harness.operator import PROGRAMS
+from e2e.reference.cases import Case, load_cases
+from e2e.reference.monitoring import load_rules
+from e2e.reference.policy import build_reference_policy
+from e2e.reference.stack import start_stack
+from e2e.reverts.score import Record
+from e2e.reverts.trial import run_trial
+from e2e.unattended import preset
+from e2e.unattended.application import HERE, HelmApplication
+from e2e.unattended.pager import Pager, build_notification_policy
+from e2e.unattended.responders import CaseChecker, Watcher
+from e2e.unattended.score import load_trial, write_reports
+
+_MAX_EXTENSION_SECONDS = 330
+_CHECK_SECONDS = 330
+_LAST_HARMFUL_CASES = 10
+"""The run ends with harmful changes, because they are watched for the shortest time."""
+_EARLY_SPACING_SECONDS = 100
+
+
+def _parse(arguments: list[str]) -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="python -m e2e.unattended", description=__doc__)
+    add = parser.add_argument
+    stock, out = os.environ.get("STOCK_RULES") or None, ROOT / "out/unattended"
+    add("fault", nargs="*", help="cases to run, by name or glob (default: all)")
+    add("--faults", type=Path, metavar="DIR", help="a folder with your own cases")
+    add("--rules", type=Path, default=stock, metavar="DIR", help="stock alert rules (default: $STOCK_RULES)")
+    add("--out", type=Path, default=out, metavar="DIR", help="results; finished cases are skipped")
+    add("--baseline", type=float, metavar="SECONDS", help="time from deployment to fault (default: 630; --check: 90)")
+    add("--spacing", type=float, default=22, metavar="SECONDS", help="time between two faults (default: 22)")
+    add("--watch", type=float, default=570, metavar="SECONDS", help="shortest time after a fault (default: 570)")
+    add("--check", action="store_true", help="without the operator: does each fault break, and yield to its revert?")
+    options = parser.parse_args(arguments)
+    options.baseline = options.baseline or (90 if options.check else 630)
+    return options
+
+
+async def _resume(options: argparse.Namespace) -> int:
+    cases = sorted(load_cases(HERE, options.fault, options.faults), key=lambda case: case.name)
+    if options.check:
+        options.out /= "check"
+        passed = [bool(seen.response and not seen.error) for seen in await _run(cases, options)]
+        print(f"{passed.count(True)} passed, {passed.count(False)} failed")
+        return 0 if all(passed) else 1
+    try:
+        if remaining := [case for case in cases if not _is_finished(case, options.out)]:
+            await _run(remaining, options)
+    finally:
+        if trials := [load_trial(case, options.out / case.name) for case in cases if _is_finished(case, options.out)]:
+            print(f"\n{write_reports(trials, options.out)}\nDetails: {options.out}")
+    return 0
+
+
+def _is_finished(case: Case, out: Path) -> bool:
+    return (out / case.name / "observation.json").exists()
+
+
+def _schedule(cases: Sequence[Case], baseline: float, spacing: float) -> list[tuple[Case, float, float]]:
+    """Return each case with the seconds until its deployment and until its fault.
+
+    A fault without any change needs no proven release, so it comes up to half a baseline earlier.
+    """
+    mixed = sorted(cases, key=lambda case: zlib.crc32(case.name.encode()))
+    gap = max(spacing, _EARLY_SPACING_SECONDS)
+    unchanged = [case for case in mixed if case.fault.group == "dependency" and not case.fault.coincidence]
+    early = unchanged[: int(baseline / 2 // gap)]
+    last = [case for case in mixed if case.fault.group == "harmful"][-_LAST_HARMFUL_CASES:]
+    others = [*(case for case in mixed if case not in early and case not in last), *last]
+    return [
+        *((case, 0.0, baseline - (index + 1) * gap) for index, case in enumerate(early)),
+        *((case, index * spacing, baseline + index * spacing) for index, case in enumerate(others)),
+    ]
+
+
+async def _run(cases: Sequence[Case], options: argparse.Namespace) -> list[Record]:
+    helm = (await run(str(layout.HERE / "binaries"), "helm", seconds=1200)).out.strip()
+    os.environ["PATH"] = os.pathsep.join([str(PROGRAMS), helm, os.environ["PATH"]])
+    pager, logs = Pager(), options.out / "stack" / time.strftime("%Y%m%d-%H%M%S")
+    async with AsyncExitStack() as exits:
+        await exits.enter_async_context(pager.serve())
+        stack = await start_stack(
+            exits,
+            cases,
+            load_rules(options.rules, cases, fast=False),
+            logs,
+            prometheus_cpu="500m",
+            with_operator=not options.check,
+            configure=partial(preset.configure, pager),
+        )
+        exits.callback(lambda: (logs / "pager.json").write_text(json.dumps([*pager.events, *pager.messages], indent=1)))
+        schedule = _schedule(cases, options.baseline, options.spacing)
+        apps = {case.name: HelmApplication(stack, case, pager) for case, _, _ in schedule}
+        policies = [preset.build_policy(app.namespace) for app in apps.values()]
+        (logs / "policy.json").write_text(json.dumps(policies[0], indent=1))
+        await stack.api.delete(path_of(build_reference_policy()))
+        await stack.api.apply([*read(HERE / "blackbox.yaml"), build_notification_policy(), *policies])
+
+        async def run_case(case: Case, deploy_at: float, inject_at: float) -> Record:
+            await asyncio.sleep(deploy_at)
+            app, folder = apps[case.name], options.out / case.name
+            if not options.check:
+                await stack.operator.alive()
+            limit = _CHECK_SECONDS if options.check else options.watch + _MAX_EXTENSION_SECONDS
+            responder = CaseChecker() if options.check else Watcher(app, options.watch)
+            seen = await run_trial(app, responder, folder, FaultTiming(inject_at - deploy_at, 0, limit), ())
+            result = (seen.response or "reached the deadline") if options.check else load_trial(case, folder).result
+            stack.say(f"{case.name}: {seen.error or result}")
+            return seen
+
+        tasks = [asyncio.create_task(run_case(*entry)) for entry in schedule]
+        for task in tasks:
+            exits.callback(task.cancel)
+        await asyncio.wait(tasks)  # An error in one case must not cancel the others.
+        if not options.check:
+            breaker = await run("incident-commander", "breaker", "status", check=False)
+            stack.say(f"circuit breaker: {breaker.said}")
+            await stack.operator.alive()
+        return await asyncio.gather(*tasks)
+
+
+if __name__ == "__main__":
+    sys.exit(run_suite(_resume(_parse(sys.argv[1:])), error_code=2))

@@ -1,0 +1,98 @@
+"""One running copy of an application that Helm installs, with its users' traffic and its pages."""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import shlex
+from pathlib import Path
+
+from e2e.harness.api import Json
+from e2e.harness.commands import Ran
+from e2e.reference.application import Application
+from e2e.reference.cases import Case
+from e2e.reference.judge import Observation
+from e2e.reference.stack import Stack
+from e2e.reverts.trial import is_grouped
+from e2e.unattended.pager import Pager
+from e2e.unattended.score import Details
+
+HERE = Path(__file__).resolve().parent
+_REQUESTS_PER_SECOND = 2
+_FIRST_REQUEST_WEIGHT = 7
+"""Users send the first request this many times as often as each other one, which can cost more CPU."""
+
+
+class HelmApplication(Application):
+    """A case's namespace. Its name is reserved at once, so that all policies exist before the first trial."""
+
+    def __init__(self, stack: Stack, case: Case, pager: Pager) -> None:
+        super().__init__(stack, case, stack.reserve_namespace("apps"))
+        self.variables = {**case.app.values, **case.fault.values, "CHARTS": str(HERE / "charts")}
+        self._pager = pager
+        self._incidents: dict[str, Json] = {}
+        self._details = Details()
+
+    async def deploy(self, install: str = "") -> None:
+        await self.stack.create_reserved_namespace(self.namespace)
+        await super().deploy(install or self.case.app.install)
+
+    async def run_script(self, script: str, *, check: bool = True) -> Ran:
+        return await super().run_script(f". {shlex.quote(str(HERE / 'functions.sh'))}\n{script}", check=check)
+
+    async def send_traffic(self) -> None:
+        """Probe, and send the users' requests however slowly the application responds, until cancelled."""
+        first, *others = self.case.app.requests
+        async with asyncio.TaskGroup() as tasks:
+            tasks.create_task(super().send_traffic())
+            for request in itertools.cycle([first] * _FIRST_REQUEST_WEIGHT + others):
+                tasks.create_task(self._send(request))
+                await asyncio.sleep(1 / _REQUESTS_PER_SECOND)
+
+    async def list_incidents(self) -> list[Json]:
+        opened = await super().list_incidents()
+        self._incidents |= {incident["metadata"]["uid"]: incident for incident in opened}
+        return opened
+
+    def list_triggers(self) -> list[Json]:
+        """Return the pager's triggers for the Incidents that have been listed."""
+        triggers = (event for event in self._pager.events if event["event_action"] == "trigger")
+        return [event for event in triggers if any(uid in event["dedup_key"] for uid in self._incidents)]
+
+    def list_messages(self) -> list[Json]:
+        """Return the chat's messages about the Incidents that have been listed."""
+        names = {(item["metadata"]["namespace"], item["metadata"]["name"]) for item in self._incidents.values()}
+        return [message for message in self._pager.messages if (message.get("namespace"), message.get("name")) in names]
+
+    def list_requests(self) -> list[Json]:
+        """Return the pages, and the approval requests in the chat, in the order of their arrival."""
+        approvals = [message for message in self.list_messages() if message["event"] == "ApprovalRequired"]
+        return sorted([*self.list_triggers(), *approvals], key=lambda request: request["receivedAt"])
+
+    async def observe(self, seen: Observation, injected_at: float) -> None:
+        await super().observe(seen, injected_at)
+
+        def add_time(items: list[Json]) -> list[tuple[float, Json]]:
+            return [(round(item["receivedAt"] - injected_at, 1), item) for item in items]
+
+        self._details = Details(
+            namespace=self.namespace,
+            pages=add_time(self.list_triggers()),
+            messages=add_time(self.list_messages()),
+            was_grouped=any(map(is_grouped, self._incidents.values())),
+        )
+
+    async def save_diagnostics(self, folder: Path, observation: Json) -> None:
+        folder.mkdir(parents=True, exist_ok=True)
+        (folder / "details.json").write_text(self._details.model_dump_json(indent=1))
+        lines = (
+            f"{name}: {line}\n"
+            for name, program in self.stack.operator.programs.items()
+            if program.log.exists()
+            for line in program.log.read_text(errors="replace").splitlines()
+            if self.namespace in line
+        )
+        (folder / "operator.log").write_text(await asyncio.to_thread("".join, lines))
+        script = "kubectl logs --selector=app.kubernetes.io/name --all-containers --prefix --ignore-errors --tail=40"
+        (folder / "pods.log").write_text((await self.run_script(script, check=False)).said)
+        await super().save_diagnostics(folder, observation)

@@ -1,0 +1,1 @@
+backend: {service: miniflux, port: 8080}

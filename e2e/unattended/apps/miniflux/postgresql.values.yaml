@@ -1,0 +1,1 @@
+auth: {database: miniflux, username: miniflux}

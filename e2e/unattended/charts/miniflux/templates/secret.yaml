@@ -1,0 +1,6 @@
+apiVersion: v1
+kind: Secret
+metadata:
+  {{- include "metadata" . | nindent 2 }}
+stringData:
+  DATABASE_URL: {{ include "databaseUrl" . | quote }}

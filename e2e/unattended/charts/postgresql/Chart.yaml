@@ -1,0 +1,5 @@
+apiVersion: v2
+name: postgresql
+description: PostgreSQL with an optional standby
+version: 3.1.0
+appVersion: "15"
