@@ -144,10 +144,7 @@ async def _gather_for_phase(
         return replace(view, target=(await _read_target(context.cluster, target))[1])
     # Executing and Verifying reconcile often and ignore statements, so skip reading the Agents.
     needs_statements = (
-        is_checking
-        or phase not in _ACTING_PHASES
-        or is_cause_check_requested(incident.status.verification)
-        or is_revote_requested(incident.status)
+        is_checking or phase not in _ACTING_PHASES or is_cause_check_requested(incident.status.verification)
     )
     needs_agents = needs_statements or (phase is Phase.EXECUTING and is_revote_requested(incident.status))
     (obj, state), agents = await asyncio.gather(
