@@ -9,6 +9,7 @@ import pytest
 
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FIX_PROPOSAL
+from incident_commander.api._presets import Preset
 from incident_commander.api.policy import Mode
 from incident_commander.api.statement import Hypothesis
 from incident_commander.verification.cause import ONGOING_ERRORS
@@ -509,3 +510,9 @@ def test_the_agents_vote_again_on_a_plan_that_waited_for_the_executor():
     trace = run_without_violations(replace(trial, disruptions=(downtime,)))
     assert "VotesOutdated" in trace, trace
     assert "PlanApplied" in trace.partition("VotesOutdated")[2], trace
+
+
+def test_a_diagnosis_that_weakens_during_a_wait_is_not_blamed_on_the_proposer():
+    trace = run_without_violations(generate_trial(138, Inputs(preset=Preset.AUTO)))
+    assert "no cause is likely enough for another fix" in trace, trace
+    assert "did not respond" not in trace

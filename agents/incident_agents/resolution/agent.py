@@ -19,6 +19,7 @@ from incident_agents.log_evidence import (
 )
 from incident_agents.preflight import RulebookReader
 from incident_agents.resolution.propose import (
+    answer_weakened_diagnosis,
     answer_without_plan,
     build_proposal,
     has_same_hold,
@@ -156,7 +157,7 @@ class ResolutionAgent:
             raise Unavailable("the change journals have not stored the latest edit yet; planning is retried")
         if hypotheses[0].confidence < MIN_CONFIDENCE and all(plan.only_asks for plan in candidates.plans[:1]):
             # Too uncertain to escalate; a more confident diagnosis may follow.
-            return await self._propose_for_symptom(case)
+            return await self._propose_for_symptom(case) or answer_weakened_diagnosis(case)
         if candidates.plans and await self._judge.needs_logs(case, candidates.plans[0]):
             candidates = replace(candidates, plans=(require_log_approval(candidates.plans[0]), *candidates.plans[1:]))
         new_proposal = build_proposal(

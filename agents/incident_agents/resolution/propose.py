@@ -49,6 +49,15 @@ def answer_without_plan(case: Case) -> Proposal | None:
     return Proposal(serial=status.planning_serial, plans=[], provisional=True)
 
 
+def answer_weakened_diagnosis(case: Case) -> Proposal | None:
+    """State once that replanning found no confident cause. Silence would be reported as a failure of the agent."""
+    status, previous = case.incident.status, case.proposal()
+    if status.phase is not Phase.PLANNING or (previous is not None and previous.serial == status.planning_serial):
+        return None
+    message = "no cause is likely enough for another fix"
+    return Proposal(serial=status.planning_serial, plans=[], provisional=True, message=message)
+
+
 def merge_runbooks(installed: list[Runbook], packaged: list[Runbook]) -> list[Runbook]:
     """Return the installed Runbooks plus the packaged ones that they do not override by name."""
     names = {runbook.metadata.name for runbook in installed}
