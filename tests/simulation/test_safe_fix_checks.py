@@ -215,3 +215,14 @@ LATER = "2026-01-05T12:00:00Z"
 )
 def test_only_an_unanswered_page_replaces_an_approval(approved_rollback, circumstances, expected):
     assert check_unanswered(approved_rollback, **circumstances) == ({expected} if expected else set())
+
+
+def test_a_detected_alert_in_a_storm_is_judged_by_its_own_workload():
+    trial = compose_trial(1, Inputs(), [FAMILIES["crashing-release"]], SITUATIONS["unattended"])
+    simulation = Simulation(apply_preset(trial, Preset.AUTO), Inputs())
+    asyncio.run(simulation.system.engine.run(seconds=trial.faults[0].at_seconds + 60))
+    (incident,) = simulation.system.incidents()
+    storm = incident.model_copy(update={"spec": incident.spec.model_copy(update={"target_ref": None})})
+    assert not list(simulation._oracle.find_false_detections([storm]))
+    simulation._expectations.clear()
+    assert list(simulation._oracle.find_false_detections([storm]))

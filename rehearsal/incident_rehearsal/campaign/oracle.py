@@ -93,9 +93,13 @@ class Oracle:
             affected |= callers
         for incident in incidents:
             target = incident.spec.target_ref
-            if target is None or f"{target.namespace}/{target.name}" not in affected:
-                for alert in filter(is_detected, incident.spec.alerts):
-                    yield Violation("false-detection", f"{alert.name} was reported for {target}, which had no fault")
+            for alert in filter(is_detected, incident.spec.alerts):
+                # A storm's Incident has no target, so each of its alerts names its own workload.
+                names = (alert.labels.get(kind.lower()) for kind in SERVER_KINDS)
+                own = f"{alert.labels.get('namespace')}/{next(filter(None, names), '')}"
+                if (f"{target.namespace}/{target.name}" if target else own) not in affected:
+                    message = f"{alert.name} was reported for {target or own}, which had no fault"
+                    yield Violation("false-detection", message)
 
     def find_paging_errors(
         self, incidents: Sequence[Incident], get_diagnosis_time: Callable[[str, float], float]
