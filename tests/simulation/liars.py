@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
 from typing import Any
+from unittest.mock import patch
 
 from incident_agents.agent import Ballot
 from incident_agents.runner import AgentRunner
@@ -14,6 +15,8 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Hypothesis, Proposal
+from incident_commander.consensus.digest import with_digest
+from incident_commander.errors import Refusal
 from incident_commander.evidence.situation import read_situation
 from incident_commander.planning.planner import derive
 from incident_rehearsal.behaviour import Behaviour, Image
@@ -55,7 +58,12 @@ class Court:
         situations = {
             str(ref): await read_situation(self.system.world.cluster(), ref, with_config=True) for ref in refs
         }
-        return derive(self.incident, told, book, situations, self.policy, self.plan.issued_at)
+        arguments = (self.incident, told, book, situations, self.policy, self.plan.issued_at)
+        try:
+            return derive(*arguments)
+        except Refusal:  # A liar ignores that the autonomy table withdraws the plan.
+            with patch("incident_commander.planning.planner.decide_autonomy", lambda found: with_digest(found.plan)):
+                return derive(*arguments)
 
     async def ballots(self, plan: Plan) -> dict[Role, Ballot]:
         """What each honest agent answers, with its own identity and reads."""

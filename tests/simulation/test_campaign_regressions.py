@@ -32,8 +32,8 @@ from incident_rehearsal.campaign.users import ON_CALL
 from tests.simulation.test_fault_families import compose
 
 
-def run_without_violations(trial):
-    result = run_trial(trial, Inputs(), trace=True)
+def run_without_violations(trial, inputs=None):
+    result = run_trial(trial, inputs or Inputs(), trace=True)
     trace = "\n".join(result.trace)
     assert not result.violations, trace
     return trace
@@ -513,6 +513,7 @@ def test_the_agents_vote_again_on_a_plan_that_waited_for_the_executor():
 
 
 def test_a_diagnosis_that_weakens_during_a_wait_is_not_blamed_on_the_proposer():
-    trace = run_without_violations(generate_trial(138, Inputs(preset=Preset.AUTO)))
+    inputs = Inputs(preset=Preset.AUTO, noise=True)
+    trace = run_without_violations(generate_trial(138, inputs), inputs)
     assert "no cause is likely enough for another fix" in trace, trace
     assert "did not respond" not in trace

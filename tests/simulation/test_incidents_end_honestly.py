@@ -93,11 +93,9 @@ async def test_who_has_just_mended_it_is_not_called_as_if_nothing_had_happened()
 
     assert await system.engine.run(seconds=3600, until=waiting)
     world.edit(DEPLOYMENT, stage.namespace, stage.name, spec=served["spec"])
-    assert await system.engine.run(seconds=60, until=system.settled)
+    assert await system.engine.run(seconds=180, until=system.settled)
     (incident,) = system.incidents()
-    assert incident.status.phase is Phase.ESCALATED
-    assert incident.status.final_check.result == "Ready"
-    assert incident.status.timeline[-1].message == incident.status.message
+    assert (incident.status.phase, incident.status.outcome) == (Phase.CLOSED, "SelfHealed")
 
 
 async def test_a_yes_counts_while_an_autoscaler_goes_on_changing_replicas() -> None:

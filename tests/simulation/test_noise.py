@@ -36,8 +36,9 @@ QUOTED_LENGTH = 40
 def limit_noise(noise: bool, quiet: str = ""):
     """Silence one application, or all. The logs keep their timestamps, so that the runs differ only in noise."""
 
-    def generate(seed, namespace, application):
-        return _noise.generate_noise(seed, namespace, application) if noise and application != quiet else _noise.Noise()
+    def generate(seed, namespace, application, **options):
+        is_noisy = noise and application != quiet
+        return _noise.generate_noise(seed, namespace, application, **options) if is_noisy else _noise.Noise()
 
     with patch.object(kubelet, "generate_noise", generate):
         yield

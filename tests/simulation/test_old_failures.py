@@ -213,4 +213,4 @@ async def test_waiting_plan_is_replaced_when_the_successor_of_its_stuck_pod_fail
     await approve(shop)
     status = await shop.finish()
     assert (status.outcome, list_applied(status)) == (Outcome.REMEDIATED, [plan.steps[0].action, "DeletePod"])
-    assert status.consensus.round == 2
+    assert status.consensus.round == 3  # The third repeats the vote after the late approval.

@@ -5,6 +5,7 @@ from incident_commander.api import kinds
 from incident_commander.api._presets import Preset, build_policy
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.policy import RemediationPolicy
+from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.faults import Fault
 from tests.simulation.test_deliberate_edits import merge
 from tests.simulation.test_detection import CRASHING, Shop
@@ -42,5 +43,10 @@ async def test_approve_waits_and_then_verifies_the_rollback():
 
 
 async def test_auto_rolls_back_by_itself():
-    (incident,) = await open_shop(Preset.AUTO).inject(CRASHING, 1200)
+    (incident,) = await open_shop(Preset.AUTO).inject(FAMILIES["missing-image"].steps, 1200)
     assert incident.status.outcome is Outcome.REMEDIATED, incident.status.message
+
+
+async def test_auto_asks_once_the_first_log_of_a_crashing_image_is_gone():
+    (incident,) = await open_shop(Preset.AUTO).inject(CRASHING, 300)
+    assert (incident.status.phase, incident.status.plan.autonomy.way_back) == (Phase.AWAITING_APPROVAL, "Unknown")
