@@ -517,3 +517,8 @@ def test_a_diagnosis_that_weakens_during_a_wait_is_not_blamed_on_the_proposer():
     trace = run_without_violations(generate_trial(138, inputs), inputs)
     assert "no cause is likely enough for another fix" in trace, trace
     assert "did not respond" not in trace
+
+
+def test_a_slow_release_does_not_excuse_a_rollback_that_fails_every_request():
+    inputs = Inputs(preset=Preset.AUTO, noise=True)
+    assert "Undone" in run_without_violations(generate_trial(11800088, inputs), inputs)

@@ -262,6 +262,8 @@ def _explain_doubt(history: ServiceHistory, change: Change, harm: Difference) ->
     if change.adds_capacity and new_rate > MIN_LOAD_GROWTH * old_rate:
         return "its load has grown too"
     drift = _follow(harm, history.measure(change.began_at - 2 * _MINUTE, change.began_at - _MINUTE), before)
+    if drift is not None and drift.aspect is not harm.aspect and _is_outage(history, harm):
+        return ""  # Rising latency does not predict that every request fails.
     growth = harm.cost - _measure_previous_cost(history, change, harm)
     if drift is not None and min(growth, 2 * drift.cost) > harm.cost * _STEP / (history.now - change.began_at):
         return "it was already getting worse at that pace"
