@@ -40,8 +40,9 @@ Every voting agent derives the answer for itself, and objects to a plan that is 
 
 Each rule that applies is evidence for one fact, and can only make that fact worse. Without `safeFixes.enabled`, any
 rule that applies makes the plan wait for approval. A setting waives a rule only if every matching
-[RemediationPolicy](remediationpolicies.md) has it in its `spec`. The executor repeats the rules that need only the
-objects, immediately before each write.
+[RemediationPolicy](remediationpolicies.md) has it in its `spec`. A rule that `safeFixes.enabled: false` waives is
+an extra check for policies with that field. The executor repeats the rules that need only the objects,
+immediately before each write.
 
 | Rule | Applies when | Evidence for | Waived by | Repeated by the executor |
 |---|---|---|---|---|

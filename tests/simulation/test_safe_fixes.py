@@ -6,7 +6,7 @@ from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FIX_PROPOSAL
 from incident_commander.api._presets import Preset, build_policy
 from incident_commander.api.incident import Outcome, Phase
-from incident_rehearsal.behaviour import Exit
+from incident_rehearsal.behaviour import Behaviour, Exit, Image
 from tests.simulation.preset_shop import PresetShop
 
 CRASH = {"exit_after": 1.0, "exit": Exit(1, ("panic: nil map",))}
@@ -76,7 +76,10 @@ async def test_a_partly_working_pod_is_not_recreated_without_approval():
     ("setting", "value", "row"),
     [
         ("DB_HOST", "green.db.example.com", "UnknownWayBack"),
+        ("STORAGE_BACKEND", "postgres", "UnknownWayBack"),
+        ("SHARD_COUNT", "8", "UnknownWayBack"),
         ("MAINTENANCE", "on", "ProtectiveChange"),
+        ("CHECKOUT_ENABLED", "false", "ProtectiveChange"),
         ("RATE_LIMIT", "1", "ProtectiveChange"),
     ],
 )
@@ -187,3 +190,42 @@ async def test_a_proposal_that_also_changes_something_else_asks():
 async def test_a_proposal_does_not_apply_what_a_user_rejected():
     shop = await propose_under_auto(REMOVE_VARIABLE, is_rejected=True)
     assert not shop.writes
+
+
+async def test_a_setting_that_ran_a_migration_is_not_reverted_alone():
+    lines = ("Applying migration 0042_orders_v2... OK", "listening on :8080")
+    shop = await PresetShop(if_edited({"error_ratio": 0.3, "start_lines": lines})).settle()
+    edit_mode(shop)
+    autonomy = await shop.decide()
+    assert (autonomy.decision, autonomy.way_back) == ("Ask", "Unsafe")
+    assert "0042_orders_v2" in autonomy.reason
+
+
+@pytest.mark.parametrize(("annotations", "decision"), [({}, "Ask"), ({"helm.sh/hook": "pre-upgrade"}, "Apply")])
+async def test_a_setting_that_follows_a_migration_job_is_not_reverted_alone(annotations, decision):
+    shop = await PresetShop(if_edited({"error_ratio": 0.3})).settle()
+    image = "registry.example/flyway"
+    shop.world.registry.publish(Image(image, frozenset("9"), lambda _: Behaviour(exit_after=5, exit=Exit(0))))
+    pod = {"restartPolicy": "Never", "containers": [{"name": "task", "image": f"{image}:9"}]}
+    metadata = {"name": "web-task", "annotations": annotations}
+    shop.world.apply(kinds.JOB, "shop", {"metadata": metadata, "spec": {"template": {"metadata": {}, "spec": pod}}})
+    await shop.run(600)
+    edit_mode(shop)
+    autonomy = await shop.decide()
+    assert autonomy.decision == decision, autonomy
+    assert ("web-task" in autonomy.reason) is (decision == "Ask")
+
+
+async def test_a_revert_that_was_undone_does_not_return_in_another_plan():
+    state = {"was_edited": False}
+
+    def behave(context):
+        is_edited = context.env["MODE"] != "fast"
+        state["was_edited"] |= is_edited
+        return {"error_ratio": 0.3 if is_edited else float(state["was_edited"])}
+
+    shop = await PresetShop(behave).settle()
+    edit_mode(shop)
+    await shop.run(1500)
+    assert [attempt.outcome for attempt in shop.status.execution.attempts] == ["Undone"]
+    assert "UndoneRevert" in [concern.code for concern in shop.status.plan.autonomy.concerns]

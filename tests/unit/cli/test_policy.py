@@ -90,7 +90,7 @@ def test_auto_lists_each_runbook_once_and_the_rules_that_apply():
     assert never >= {"clear-failed-job", "rerun-failed-cron-job"}
     always_ask = {name for name, fix in FIXES.items() if "always needs" in fix.spec.description.lower()}
     assert with_approval >= {*always_ask, "restart-before-exhaustion"}
-    assert {rule.code for rule in RULES} - sections["With approval, whenever one of these rules applies"] == {
+    assert {rule.code for rule in RULES} - sections["With approval, if these rules show a risk or a weak cause"] == {
         "MeasuredHarm"
     }
 

@@ -48,11 +48,15 @@ def _format_effects(effects: PolicyEffects) -> list[str]:
     rules = [f"{code}: {description}" for code, description in effects.approval_rules.items()]
     never = [*_group_by_actions(effects.never), f"Any change to these kinds: {', '.join(effects.denied_kinds)}"]
     automatic = _group_by_actions(effects.automatic)
+    condition = (
+        "if these rules show a risk or a weak cause" if effects.safe_fixes else "whenever one of these rules applies"
+    )
+    rules_title = f"With approval, {condition}"
     return [
         format_comment("These lists name the built-in Runbooks by action; see docs/reference/built-in-runbooks.md."),
         _format_section("Automatically, unless a rule below applies" if automatic else "Automatically", automatic),
         _format_section("With approval", _group_by_actions(effects.with_approval)),
-        *([_format_section("With approval, whenever one of these rules applies", rules)] if rules else []),
+        *([_format_section(rules_title, rules)] if rules else []),
         *([_format_section("With safeFixes", effects.safe_fixes)] if effects.safe_fixes else []),
         _format_section("Never", never),
     ]

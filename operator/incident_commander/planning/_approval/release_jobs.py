@@ -10,7 +10,7 @@ from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.image_tags import split_image
 from incident_commander.evidence.migrators import runs_migration_tool
 from incident_commander.planning._approval.revisions import goes_back_unvouched, list_replaced_images
-from incident_commander.planning._approval.writes import Write, read_template
+from incident_commander.planning._approval.writes import Write, find_source, read_template
 from incident_commander.ports import Object
 from incident_commander.ports._job_runs import JobRun
 
@@ -32,6 +32,24 @@ def explain_release_job(write: Write) -> str | None:
         return f"{subject} ran {when} the release, and may have changed data that the previous version cannot read"
     if name := _find_init_container(write):
         return f"init container {name} ran with the release, and may have changed data that the previous version needs"
+    return None
+
+
+def explain_migration_job(write: Write) -> str | None:
+    """Name a migration Job that may have prepared the settings that the plan reverts.
+
+    A hook does not count, because it runs with every upgrade, and the same image has nothing new to migrate.
+    """
+    situation, plan = write.situation, write.plan
+    if not write.step.changes_pod_template or list_replaced_images(write) or not any(map(find_source, plan.steps)):
+        return None
+    earliest = max(situation.revision_history.released_at or write.now, write.now - MAX_EDIT_AGE) - _MAX_LEAD_TIME
+    hooks = {run.name for run in situation.job_history.runs if run.hook}  # Their pods lack the annotation.
+    for run in (*situation.job_history.runs, *situation.job_runs):
+        is_migration = any(runs_migration_tool({"name": name}) for name in (run.name, *run.images))
+        is_recent = (run.ended_at or write.now) >= earliest
+        if is_migration and is_recent and run.name not in hooks and may_concern(run, situation.target):
+            return f"Job {run.name} may have migrated data that the earlier settings do not fit"
     return None
 
 

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from incident_commander.actions._patch.effects import only_resizes
 from incident_commander.actions.action import Situation
+from incident_commander.api import kinds
 from incident_commander.api.names import ANNOTATION_ROLLBACK_SAFE
 from incident_commander.api.plan import Plan
 from incident_commander.api.policy import RemediationPolicy
@@ -69,8 +70,15 @@ def explain_reported_migration(
     facts = omit_lost_log(hypothesis.facts)
     if facts.keys().isdisjoint(MIGRATION_FACTS):
         return None
-    writes = (replace(write, policy=policy) for write in list_writes(plan, situations))
-    return next(filter(None, (explain_crossed_upgrade(write, facts) for write in writes)), None)
+    writes = [replace(write, policy=policy) for write in list_writes(plan, situations)]
+    crossed = next(filter(None, (explain_crossed_upgrade(write, facts) for write in writes)), None)
+    if not crossed and "migrated" in facts and any(map(_reverts_config_map, writes)):
+        return f"the pods have migrated data, which the earlier configuration may not fit: {facts['migrated']}"
+    return crossed
+
+
+def _reverts_config_map(write: Write) -> bool:
+    return write.source is not None and write.step.target.kind == kinds.CONFIG_MAP.kind
 
 
 def explain_lost_first_log(

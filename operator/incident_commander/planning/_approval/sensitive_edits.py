@@ -41,8 +41,12 @@ _CATEGORIES = {
         r"|shed(?:ding)?|(?:dis|en)able writes?|writes? (?:dis|en)abled|downtime|(?:return|respond|status) 503)\b"
     ),
 }
-ADDRESSES = ("a database address", "a database port", "an external address")
+ADDRESSES = ("a database address", "a database port", "an external address", "a data store")
 """The categories after which data may already be in the new place."""
+_DATA_STORE = compile_lazily(
+    r"\b(?:(?:storage|store|db|database) (?:backend|driver|engine|type|provider|adapter)|shards?|partitions?)\b"
+)
+_SWITCHED_OFF = compile_lazily(r"\benabled?\b.* (?:false|off|no|0)$|\bdisabled?\b.* (?:true|on|yes|1)$")
 _MAINTENANCE_IMAGE = compile_lazily(r"\b(?:maintenance|downtime|offline)\b")
 _TUNING = compile_lazily(
     r"\b(?:timeout|size|mem|memory|workers?|threads?|pool|cache|buffers?|packet|connections?|delay)\b"
@@ -108,6 +112,10 @@ def _classify(context: Sequence[str], change: ValueChange, services: Sequence[Ob
     text = f"{name} {old} | {name} {new}"
     if category := next((category for category, pattern in _CATEGORIES.items() if pattern.search(text)), None):
         return category
+    if not tuned and _SWITCHED_OFF.search(f"{_split_words(change.key)} {new}"):
+        return "a disabled feature"
+    if _DATA_STORE.search(name):
+        return "a data store"
     if change.key == "name" and not _CONFIG_REFERENCES.isdisjoint(context):
         return None  # The name of a ConfigMap is no address. Its data is compared instead.
     by_name = {fields.name(service): service for service in services}

@@ -23,8 +23,13 @@ from incident_commander.planning._approval import (
 )
 from incident_commander.planning._approval.derivation import Derivation
 from incident_commander.planning._approval.proposers import explain_reduced_capacity, explain_untrusted_proposer
-from incident_commander.planning._approval.release_jobs import explain_release_job, explain_unwatched_jobs
+from incident_commander.planning._approval.release_jobs import (
+    explain_migration_job,
+    explain_release_job,
+    explain_unwatched_jobs,
+)
 from incident_commander.planning._approval.secret_edits import explain_unrestored_secret
+from incident_commander.planning._approval.undone_reverts import explain_undone_revert
 from incident_commander.planning._approval.writes import Write
 from incident_commander.planning._autonomy import disruption, link
 from incident_commander.planning._custom_fixes import explain_custom_fix
@@ -196,6 +201,19 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         "ReleaseJob",
         "A Job, hook or init container that could change data ran with the replaced image, or since.",
         explain_release_job,
+    ),
+    WriteRule(
+        "MigrationJob",
+        "The plan reverts only settings, but a migration Job other than a hook ran in the 30 minutes before the "
+        "workload's last rollout, or since.",
+        explain_migration_job,
+        (_NO_SAFE_FIXES,),
+    ),
+    PlanRule(
+        "UndoneRevert",
+        "The plan reverts fields that an earlier fix of this Incident wrote, and that fix was undone.",
+        explain_undone_revert,
+        (_NO_SAFE_FIXES,),
     ),
     WriteRule(
         "VersionJump",

@@ -139,7 +139,7 @@ def test_only_an_approved_fix_with_hidden_harm_may_cause_an_outage(is_approved, 
 @pytest.mark.parametrize(("is_healthy", "is_undone", "count"), [(False, False, 0), (True, False, 1), (False, True, 1)])
 def test_a_runbook_may_repair_the_harm_of_a_proposed_fix(is_healthy, is_undone, count):
     observer = HealthHistory({WEB: [Health(0, is_healthy, 1)]})
-    common = {"event": SimpleNamespace(kind=None), "services": {WEB}, "is_approved": True}
+    common = {"event": SimpleNamespace(kind=None), "services": {WEB}, "is_approved": True, "plan_digest": "sha256:1"}
     writes = [(100, "fix", True), *[(150, "fix", False)] * is_undone, (200, "", True)]
     observer.writes = [
         SimpleNamespace(at=at, proposed_fix=name, is_fix=is_fix, **common) for at, name, is_fix in writes
