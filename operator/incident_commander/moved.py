@@ -1,6 +1,7 @@
 """Import aliases that keep the module paths and names of earlier releases working.
 
-An old path resolves to the same module object as the new one, so every class exists only once.
+An old path resolves to the same module object as the new one, so every class exists only once. The exception is an old
+package whose modules moved separately, which forwards to them.
 """
 
 from __future__ import annotations
@@ -43,6 +44,27 @@ def _group_names() -> dict[str, dict[str, str]]:
 
 
 _NAMES_BY_MODULE = _group_names()
+_SPLIT_PACKAGES = frozenset(parent for old in MOVED if present(parent := old.rpartition(".")[0]))
+
+
+class _SplitPackage(ModuleType):
+    """A moved package with modules that moved elsewhere. ``from package import module`` needs it to keep its name."""
+
+    def __init__(self, name: str, successor: ModuleType) -> None:
+        super().__init__(name, successor.__doc__)
+        vars(self).update(__path__=[], _successor=successor)
+
+    def __getattr__(self, name: str) -> object:
+        path, successor = f"{self.__name__}.{name}", vars(self)["_successor"]
+        if path in MOVED and isinstance(getattr(successor, name, successor), ModuleType):
+            return importlib.import_module(path)
+        return getattr(successor, name)
+
+    def __setattr__(self, name: str, value: object) -> None:
+        if name.startswith("__"):
+            super().__setattr__(name, value)
+        elif not isinstance(value, ModuleType):  # An imported submodule must not hide a function of its name.
+            setattr(vars(self)["_successor"], name, value)
 
 
 class _Package(ModuleType):
@@ -100,13 +122,15 @@ class _Moved:
         new = present(spec.name) or spec.name
         warnings.warn(f"{spec.name} is {new} now", DeprecationWarning, stacklevel=2)
         module = importlib.import_module(new)
+        if spec.name in _SPLIT_PACKAGES:
+            return _SplitPackage(spec.name, module)
         spec.loader_state = module.__spec__
         return module
 
     def exec_module(self, module: ModuleType) -> None:
         # The import system has just written the old name into the module.
         spec = module.__spec__
-        if spec is not None and spec.loader is self:  # type: ignore[comparison-overlap]
+        if spec is not None and spec.loader is self and spec.loader_state:  # type: ignore[comparison-overlap]
             module.__spec__ = spec.loader_state
 
 

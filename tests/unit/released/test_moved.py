@@ -65,3 +65,9 @@ def test_an_old_path_may_be_the_first_that_a_program_imports() -> None:
         "from incident_agents.roster import Roster as A; from incident_agents.signers import Roster as B; assert A is B"
     )
     subprocess.run([sys.executable, "-W", "error::ImportWarning", "-c", program], check=True)
+
+
+def test_every_module_of_a_release_can_be_imported_from_its_package() -> None:
+    """A new process is needed, because a dotted import would hide a failure of this form."""
+    statements = ("from {} import {}".format(*module.rsplit(".", 1)) for module in RELEASED if "." in module)
+    subprocess.run([sys.executable, "-W", "ignore", "-"], input="\n".join(statements), text=True, check=True)
