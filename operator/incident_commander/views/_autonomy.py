@@ -2,19 +2,11 @@
 
 from __future__ import annotations
 
-from incident_commander.api._autonomy import Autonomy, AutonomyDecision, Concern
+from incident_commander.api._autonomy import AutonomyDecision, Concern
 from incident_commander.api.incident import Incident
-from incident_commander.api.policy import Mode
 from incident_commander.planning._approval.table import RULES
+from incident_commander.views._under_auto import describe_under_auto
 from incident_commander.views.base import View
-
-_UNDER_AUTO = {
-    AutonomyDecision.APPLY: "would apply this fix without a page",
-    AutonomyDecision.ASK_THEN_APPLY: "would page, and apply this fix if the page got no response",
-    AutonomyDecision.ASK: "would page and wait for an approval",
-    AutonomyDecision.REPORT: "would offer this fix in a notification, without a page",
-    AutonomyDecision.WITHDRAW: "would not offer this fix",
-}
 
 
 class AutonomyView(View):
@@ -39,12 +31,11 @@ def build_autonomy_view(incident: Incident) -> AutonomyView | None:
     plan = incident.status.plan
     if plan is None or plan.only_asks or (autonomy := plan.autonomy) is None:
         return None
-    is_same = incident.status.mode == Mode.AUTO and autonomy.decision is autonomy.with_safe_fixes
     return AutonomyView(
         decision=autonomy.decision,
         rule=autonomy.rule,
         reason=autonomy.reason,
-        under_auto="" if is_same else _describe_auto(autonomy),
+        under_auto=describe_under_auto(incident),
         facts={
             "Harm": autonomy.harm,
             "Link": autonomy.link,
@@ -56,13 +47,6 @@ def build_autonomy_view(incident: Incident) -> AutonomyView | None:
         },
         concerns=list(map(_describe_concern, autonomy.concerns)),
     )
-
-
-def _describe_auto(autonomy: Autonomy) -> str:
-    """Say what the preset auto would do. The stored reason explains that only if the answers are the same."""
-    outcome = _UNDER_AUTO[autonomy.with_safe_fixes]
-    is_explained = autonomy.decision is autonomy.with_safe_fixes is AutonomyDecision.APPLY
-    return f"{outcome}: {autonomy.reason}" if is_explained else outcome
 
 
 def _describe_concern(concern: Concern) -> str:

@@ -54,9 +54,9 @@ from incident_commander.history.words.text import shorten_clauses
 from incident_commander.ports import Similar
 from incident_commander.ports.destination import Summary
 from incident_commander.verification.observation import ALERT_RESOLVED, CHANGE_IN_PLACE
-from incident_commander.views._autonomy import build_autonomy_view
 from incident_commander.views._change_advice import advise_on_change
 from incident_commander.views._summary import MAX_PART_LENGTH, summarise
+from incident_commander.views._under_auto import describe_under_auto
 from incident_commander.views.blockers import list_rejected_plans
 from incident_commander.views.insights import iter_knowledge
 from incident_commander.views.votes import build_votes_view
@@ -249,8 +249,8 @@ def _build_handling_rows(incident: Incident, now: datetime) -> Iterator[Row]:
     if status.mode:
         default_reason = ", no policy matches" if spec.target_ref else ", because there is no target"
         yield "Mode", f"{status.mode}" + (f" by policy {status.policy}" if status.policy else default_reason)
-    if (autonomy := build_autonomy_view(incident)) is not None and autonomy.under_auto:
-        yield "Preset auto", autonomy.under_auto
+    if under_auto := describe_under_auto(incident):
+        yield "Preset auto", under_auto
     if when := _format_opened(incident, now):
         yield "Opened", when
     if status.gaps:
@@ -285,6 +285,8 @@ def _build_history_rows(incident: Incident, past: Sequence[Similar], program: st
 
 def _build_detail_rows(incident: Incident) -> Iterator[Row]:
     """Yield the rows that appear only with ``-o wide``."""
+    from incident_commander.views._autonomy import build_autonomy_view  # Slow to import.
+
     status, reported = incident.status, incident.spec.description
     if status.message:
         yield "Status", status.message
