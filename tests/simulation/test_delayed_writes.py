@@ -217,3 +217,21 @@ async def test_an_undo_that_has_waited_follows_a_new_verdict(recovers):
     await shop.run(300)
     assert Reason.VERDICT_OUTDATED in list_reasons(shop)
     assert shop.status.execution.attempts[0].outcome == ("Applied" if recovers else "Undone"), shop.status.message
+
+
+def start_job(shop):
+    shop.world.registry.publish(Image("registry.example/psql", frozenset("1"), lambda _: Behaviour()))
+    pod = {"restartPolicy": "Never", "containers": [{"name": "task", "image": "registry.example/psql:1"}]}
+    shop.world.apply(
+        kinds.JOB, "shop", {"metadata": {"name": "rewrite"}, "spec": {"template": {"metadata": {}, "spec": pod}}}
+    )
+
+
+async def test_a_hang_during_a_maintenance_job_is_never_restarted_alone():
+    shop = await hang()
+    start_job(shop)
+    autonomy = await shop.decide()
+    assert (autonomy.decision, autonomy.link) == ("Ask", "Shared")
+    assert "Job rewrite is running" in autonomy.reason
+    await shop.run(600)
+    assert not shop.writes

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime, timedelta
 
+from incident_commander.actions.action import Situation
 from incident_commander.actions.edits import MAX_EDIT_AGE
 from incident_commander.evidence._job_runs import list_images, may_concern
 from incident_commander.evidence.kube import fields
@@ -44,13 +45,29 @@ def explain_migration_job(write: Write) -> str | None:
     if not write.step.changes_pod_template or list_replaced_images(write) or not any(map(find_source, plan.steps)):
         return None
     earliest = max(situation.revision_history.released_at or write.now, write.now - MAX_EDIT_AGE) - _MAX_LEAD_TIME
-    hooks = {run.name for run in situation.job_history.runs if run.hook}  # Their pods lack the annotation.
-    for run in (*situation.job_history.runs, *situation.job_runs):
+    for run in _list_plain_jobs(situation):
         is_migration = any(runs_migration_tool({"name": name}) for name in (run.name, *run.images))
         is_recent = (run.ended_at or write.now) >= earliest
-        if is_migration and is_recent and run.name not in hooks and may_concern(run, situation.target):
+        if is_migration and is_recent:
             return f"Job {run.name} may have migrated data that the earlier settings do not fit"
     return None
+
+
+def explain_running_job(write: Write) -> str | None:
+    """Name a running Job that may cause the failure, unless the workload's new pods have never started."""
+    situation = write.situation
+    if not write.step.changes_pod_template or situation.revision_history.has_started() is False:
+        return None
+    running = {r.name for r in situation.job_runs if r.ended_at is None and write.now - r.started_at <= _MAX_LEAD_TIME}
+    run = next((run for run in _list_plain_jobs(situation) if run.name in running), None)
+    return f"Job {run.name} is running, and may be loading or locking what {write.step.target} uses" if run else None
+
+
+def _list_plain_jobs(situation: Situation) -> list[JobRun]:
+    """Return the Jobs that may concern the workload, except hooks."""
+    hooks = {run.name for run in situation.job_history.runs if run.hook}  # Their pods lack the annotation.
+    runs = (*situation.job_history.runs, *situation.job_runs)
+    return [run for run in runs if run.name not in hooks and may_concern(run, situation.target)]
 
 
 def explain_unwatched_jobs(write: Write) -> str | None:

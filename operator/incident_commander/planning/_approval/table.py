@@ -22,14 +22,15 @@ from incident_commander.planning._approval import (
     revisions,
 )
 from incident_commander.planning._approval.derivation import Derivation
+from incident_commander.planning._approval.earlier_plans import explain_undone_revert, explain_withdrawn_request
 from incident_commander.planning._approval.proposers import explain_reduced_capacity, explain_untrusted_proposer
 from incident_commander.planning._approval.release_jobs import (
     explain_migration_job,
     explain_release_job,
+    explain_running_job,
     explain_unwatched_jobs,
 )
 from incident_commander.planning._approval.secret_edits import explain_unrestored_secret
-from incident_commander.planning._approval.undone_reverts import explain_undone_revert
 from incident_commander.planning._approval.writes import Write
 from incident_commander.planning._autonomy import disruption, link
 from incident_commander.planning._custom_fixes import explain_custom_fix
@@ -214,6 +215,21 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         "The plan reverts fields that an earlier fix of this Incident wrote, and that fix was undone.",
         explain_undone_revert,
         (_NO_SAFE_FIXES,),
+    ),
+    PlanRule(
+        "WithdrawnRequest",
+        "An earlier request of this Incident was replaced because its evidence changed.",
+        explain_withdrawn_request,
+        (_NO_SAFE_FIXES,),
+        value=Consent.REQUIRED,
+    ),
+    WriteRule(
+        "RunningJob",
+        "A Job that is neither a hook nor scheduled began in the last 30 minutes, is still running, and may share data "
+        "with the workload.",
+        explain_running_job,
+        (_NO_SAFE_FIXES,),
+        value=Link.SHARED,
     ),
     WriteRule(
         "VersionJump",

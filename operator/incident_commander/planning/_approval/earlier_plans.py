@@ -1,8 +1,9 @@
-"""Keep a revert that was undone from returning unasked as part of another plan. Pure."""
+"""Keep a fix that was undone or withdrawn from returning unasked as another plan. Pure."""
 
 from __future__ import annotations
 
 from incident_commander.api.incident import StepOutcome
+from incident_commander.api.reasons import Reason
 from incident_commander.planning._approval.derivation import Derivation
 from incident_commander.planning._approval.writes import find_source
 
@@ -19,4 +20,13 @@ def explain_undone_revert(derivation: Derivation) -> str | None:
     for step in filter(find_source, derivation.plan.steps):
         if any((str(step.target), operation.path) in undone for operation in step.operations):
             return f"an earlier fix changed the same fields of {step.target}, and was undone"
+    return None
+
+
+def explain_withdrawn_request(derivation: Derivation) -> str | None:
+    """Return a reason if a request of this Incident went stale. Its page has woken a user, who should decide."""
+    status = derivation.incident.status
+    reasons = [entry.reason for entry in status.timeline if entry.at >= (status.started_at or entry.at)]
+    if Reason.APPROVAL_REQUIRED in reasons and Reason.PLAN_STALE in reasons[reasons.index(Reason.APPROVAL_REQUIRED) :]:
+        return "this plan replaces one that needed approval, and the evidence has changed since"
     return None
