@@ -8,6 +8,7 @@ from dataclasses import replace
 from incident_commander.actions._patch.effects import only_resizes
 from incident_commander.actions.action import Situation
 from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
 from incident_commander.api.names import ANNOTATION_ROLLBACK_SAFE
 from incident_commander.api.plan import Plan
 from incident_commander.api.policy import RemediationPolicy
@@ -105,6 +106,20 @@ def explain_version_jump(write: Write) -> str | None:
         ):
             versions = f"from {restored[name]} to {current[name]}"
             return f"container {name} went {versions}, and so large an upgrade may migrate data without logging it"
+    return None
+
+
+def explain_untested_rollout(write: Write) -> str | None:
+    """Return a reason if deleting a pod resumes the rollout of a revision that has no ready pod."""
+    if write.plan.cause is not Cause.ROLLOUT_STUCK or any(step.changes_pod_template for step in write.plan.steps):
+        return None
+    related = write.situation.related
+    for workload in related.get(kinds.STATEFUL_SET.resource, ()) if write.step.target.kind == kinds.POD.kind else ():
+        revision = fields.text(workload, "status", "updateRevision")
+        members = related.get(kinds.POD.resource, ())
+        updated = (pod for pod in members if pods.get_revision_hash(pod) == revision)
+        if not any(map(pods.is_ready, updated)):
+            return f"the deletion resumes the rollout of revision {revision}, which has no ready pod and may fail too"
     return None
 
 

@@ -232,6 +232,12 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         value=Link.SHARED,
     ),
     WriteRule(
+        "UntestedRollout",
+        "Deleting a StatefulSet's blocking pod resumes the rollout of a revision that has no ready pod.",
+        revisions.explain_untested_rollout,
+        (_NO_SAFE_FIXES,),
+    ),
+    WriteRule(
         "VersionJump",
         "The replaced image has run, and its tag is a new major version or skips a minor one.",
         revisions.explain_version_jump,
