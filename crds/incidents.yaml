@@ -6272,6 +6272,11 @@ spec:
                       description: Since when every firing alert has been silenced in Alertmanager.
                       type: string
                       format: date-time
+                    waitSilencedAt:
+                      description: >-
+                        When any alert was first seen silenced while a request could go ahead without a response.
+                      type: string
+                      format: date-time
                     healthySince:
                       description: Since when the alerts have been inactive and the target healthy or deleted.
                       type: string

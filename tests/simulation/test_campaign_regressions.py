@@ -522,3 +522,11 @@ def test_a_diagnosis_that_weakens_during_a_wait_is_not_blamed_on_the_proposer():
 def test_a_slow_release_does_not_excuse_a_rollback_that_fails_every_request():
     inputs = Inputs(preset=Preset.AUTO, noise=True)
     assert "Undone" in run_without_violations(generate_trial(11800088, inputs), inputs)
+
+
+@pytest.mark.parametrize(
+    ("seed", "expected"), [(11800701, "restore StatefulSet"), (11800714, "one of its alerts was silenced")]
+)
+def test_the_preset_asks_before_an_untested_rollout_and_after_a_partial_silence(seed, expected):
+    inputs = Inputs(preset=Preset.AUTO, noise=True)
+    assert expected in run_without_violations(generate_trial(seed, inputs), inputs)

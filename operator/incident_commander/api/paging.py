@@ -38,6 +38,8 @@ class Problem(Model):
     """Severity at which notifications were first routed. A higher spec.severity routes them again."""
     silenced_since: Timestamp | None = None
     """Since when every firing alert has been silenced in Alertmanager."""
+    wait_silenced_at: Timestamp | None = None
+    """When any alert was first seen silenced while a request could go ahead without a response."""
     healthy_since: Timestamp | None = None
     """Since when the alerts have been inactive and the target healthy or deleted."""
     recovered_at: Timestamp | None = None

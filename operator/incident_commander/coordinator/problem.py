@@ -72,6 +72,9 @@ def apply_silences(problem: Problem, incident: Incident, states: Mapping[str, bo
     """
     firing = [alert.fingerprint for alert in incident.spec.alerts if alert.status is AlertStatus.FIRING]
     silenced = [states[key] for key in firing if key in states] if states is not None else [False]
+    plan = incident.status.plan
+    if any(silenced) and plan is not None and plan.unanswered_seconds is not None:
+        problem = problem.model_copy(update={"wait_silenced_at": problem.wait_silenced_at or now})
     if not silenced or all(silenced) == (problem.silenced_since is not None):
         return problem
     update = {"silenced_since": now} if all(silenced) else {"silenced_since": None, "resumed_at": now}

@@ -140,10 +140,14 @@ class ProblemMonitor:
             silences = await self._silences()
         except Unavailable:
             return None
-        # A rule's alert that started later reports the same failure, and decides for both.
+        # A rule's alert that started later reports the same failure, and decides whether paging pauses for both.
         ruled_at = max((alert.starts_at for alert in firing if alert.fingerprint in states), default=None)
-        detected = (a for a in firing if is_detected(a) and (ruled_at is None or a.starts_at > ruled_at))
-        return {**states, **{alert.fingerprint: is_silenced(alert, silences, strict=True) for alert in detected}}
+        matched = dict(states)
+        for alert in filter(is_detected, firing):
+            is_muted = is_silenced(alert, silences, strict=True)
+            if is_muted or ruled_at is None or alert.starts_at > ruled_at:
+                matched[alert.fingerprint] = is_muted
+        return matched
 
     async def _find_recovery(
         self, incident: Incident, problem: Problem, states: Mapping[str, bool] | None

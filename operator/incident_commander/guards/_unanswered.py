@@ -37,8 +37,8 @@ def explain_cancelled_wait(
         return "the policy does not apply a fix without a response"
     if snooze := incident.current_snooze:
         return f"{snooze.by} snoozed the Incident"
-    if problem is not None and problem.silenced_since is not None:
-        return "its alerts were silenced"
+    if problem is not None and (problem.silenced_since or problem.wait_silenced_at):
+        return "one of its alerts was silenced"
     for obj in objects:
         for edit in index_managed_edits(obj).values():
             if edit.at > plan.issued_at and edit.author not in _CONTROLLERS:
