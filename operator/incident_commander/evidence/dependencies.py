@@ -80,8 +80,10 @@ def _link_autoscalers(objects: Objects, topology: Topology) -> Iterator[Link]:
 
 def _link_ingress_controllers(objects: Objects, topology: Topology) -> Iterator[Link]:
     """Link each controller to the backends of its own namespace's Ingresses."""
-    for pod in filter(is_controller, objects.get(kinds.POD.resource, ())):
-        namespace, controller = fields.namespace(pod), reference(topology.top(pod))
+    pods_of_controllers = filter(is_controller, objects.get(kinds.POD.resource, ()))
+    for namespace, controller in sorted(
+        {(fields.namespace(p), reference(topology.top(p))) for p in pods_of_controllers}
+    ):
         for ingress in (i for i in objects.get(kinds.INGRESS.resource, ()) if fields.namespace(i) == namespace):
             services = (topology.find(kinds.SERVICE, namespace, name) for name in sorted(list_backend_names(ingress)))
             backends = (reference(b) for service in filter(None, services) for b in topology.list_backends(service))

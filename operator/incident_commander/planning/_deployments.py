@@ -95,6 +95,12 @@ def list_needed(hypothesis: Hypothesis) -> list[Reversal]:
     return [r for action, fact in NEEDED_BY_ACTION.items() for r in decode_reversals(hypothesis, action, fact)]
 
 
+def list_unwritten(plan: Plan, hypothesis: Hypothesis) -> list[Reversal]:
+    """Return the needed writes whose objects the plan leaves alone."""
+    written = {str(step.target) for step in plan.steps}
+    return [write for write in list_needed(hypothesis) if str(write.target) not in written]
+
+
 def list_rollout_edits(hypothesis: Hypothesis) -> list[Reversal]:
     """Return each workload whose release also changed rollout settings, with the versions around that edit."""
     return list(decode_reversals(hypothesis, ActionName.REVERT_CHANGE, ROLLOUT_EDITS))

@@ -16,8 +16,8 @@ from incident_commander.planning._deployments import (
     Widening,
     get_action,
     is_workload,
-    list_needed,
     list_rollout_edits,
+    list_unwritten,
     reverts_deployment,
 )
 
@@ -33,9 +33,7 @@ def widen_plan(plan: Plan, hypothesis: Hypothesis, derive: Derive) -> tuple[Plan
     """
     if plan.is_proposed_fix or not reverts_deployment(plan, hypothesis):
         return plan, NO_WIDENING
-    written = {str(step.target) for step in plan.steps}
-    needed = [write for write in list_needed(hypothesis) if str(write.target) not in written]
-    needed = needed[: MAX_STEPS - len(plan.steps)]
+    needed = list_unwritten(plan, hypothesis)[: MAX_STEPS - len(plan.steps)]
     is_own_edit = all(write.target.kind == CONFIG_MAP.kind for write in needed)
     plan, widening = _choose(plan, NO_WIDENING, _iter_subsets(needed, derive), derive, may_delay=not is_own_edit)
     rolled_back = {step.target.short_ref for step in plan.steps if get_action(step) == ActionName.ROLLBACK_ROLLOUT}

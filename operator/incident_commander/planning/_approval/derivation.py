@@ -6,11 +6,13 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from incident_commander.actions.action import Situation
+from incident_commander.api._effect import WorkloadState
 from incident_commander.api.incident import Incident
 from incident_commander.api.plan import Plan
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Hypothesis
+from incident_commander.evidence._service.pods import MEASURED_KINDS, measure_state
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,3 +31,10 @@ class Derivation:
         """The state of the object that the diagnosis is about, if it was read and exists."""
         situation = self.situations.get(str(self.plan.object))
         return situation if situation is not None and not situation.is_deleted else None
+
+    def measure_pods(self) -> WorkloadState | None:
+        """Count the workload's serving pods as of the plan, if it is of a kind that keeps pods running."""
+        workload = self.workload
+        if workload is None or workload.target.get("kind") not in MEASURED_KINDS:
+            return None
+        return measure_state(workload.target, workload.related, self.plan.issued_at)

@@ -103,13 +103,12 @@ def explain_idle_migration_tool(plan: Plan, hypothesis: Hypothesis, situations: 
 
 def explain_version_jump(write: Write) -> str | None:
     """Name an upgrade that is large enough to have migrated data, since some servers do that without logging it."""
-    history = write.situation.revision_history
     restored, current = (
         {fields.text(c, "name"): split_image(fields.text(c, "image"))[1] for c in pods.all_containers(pod_spec(t))}
         for t in map(read_template, (write.after, write.before))
     )
-    for name in sorted(list_replaced_images(write) & restored.keys()) if goes_back_unvouched(write) else ():
-        if is_version_jump(restored[name], current[name]) and history.may_have_run(name):
+    for name in _list_unvouched_images(write):
+        if name in restored and is_version_jump(restored[name], current[name]):
             versions = f"from {restored[name]} to {current[name]}"
             return f"container {name} went {versions}, and so large an upgrade may migrate data without logging it"
     return None
@@ -117,11 +116,16 @@ def explain_version_jump(write: Write) -> str | None:
 
 def explain_quiet_log(write: Write) -> str | None:
     """Name a log level at which a new image that has run would not have reported a migration."""
-    level, history = write.situation.quiet_log_level, write.situation.revision_history
-    for name in sorted(list_replaced_images(write)) if level and goes_back_unvouched(write) else ():
-        if history.may_have_run(name):
-            return f"the new image of container {name} ran at log level {level}, which would hide a migration"
+    level = write.situation.quiet_log_level
+    if level and (names := _list_unvouched_images(write)):
+        return f"the new image of container {names[0]} ran at log level {level}, which would hide a migration"
     return None
+
+
+def _list_unvouched_images(write: Write) -> list[str]:
+    """Return the containers whose replaced image may have run, unless an owner declared the way back safe."""
+    names = sorted(list_replaced_images(write)) if goes_back_unvouched(write) else ()
+    return [name for name in names if write.situation.revision_history.may_have_run(name)]
 
 
 def explain_untested_rollout(write: Write) -> str | None:

@@ -3,22 +3,19 @@
 from __future__ import annotations
 
 from incident_commander.api import kinds
-from incident_commander.evidence._service.pods import MEASURED_KINDS, measure_state
 from incident_commander.planning._approval.derivation import Derivation
-from incident_commander.planning._deployments import list_needed, reverts_deployment
+from incident_commander.planning._deployments import list_unwritten, reverts_deployment
 
 
 def explain_unrestored_config(derivation: Derivation) -> str | None:
     """Name the ConfigMaps that stay as the deployment left them, unless the previous pods all still serve."""
-    plan, workload = derivation.plan, derivation.workload
-    written = {str(step.target) for step in plan.steps}
-    needed = (write.target for write in list_needed(derivation.hypothesis) if str(write.target) not in written)
-    left = [target.short_ref for target in needed if target.kind == kinds.CONFIG_MAP.kind]
+    plan = derivation.plan
+    unwritten = (write.target for write in list_unwritten(plan, derivation.hypothesis))
+    left = [target.short_ref for target in unwritten if target.kind == kinds.CONFIG_MAP.kind]
     replaces_pods = any(step.changes_pod_template for step in plan.steps)
     if not (left and replaces_pods and reverts_deployment(plan, derivation.hypothesis)):
         return None
-    if workload is not None and workload.target.get("kind") in MEASURED_KINDS:
-        state = measure_state(workload.target, workload.related, plan.issued_at)
-        if state.serving - state.updated_serving >= state.desired:
-            return None
+    state = derivation.measure_pods()
+    if state is not None and state.serving - state.updated_serving >= state.desired:
+        return None
     return f"the restored pods would load {', '.join(left)}, which changed too and is not reverted"

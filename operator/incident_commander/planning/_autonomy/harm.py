@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 from incident_commander.actions.action import Situation
-from incident_commander.api._effect import WorkloadState
 from incident_commander.api.detection import AlertDoubt, is_detected, is_regression, is_unconfirmed
 from incident_commander.api.incident import AlertStatus
 from incident_commander.consensus._autonomy.facts import Harm
 from incident_commander.consensus._autonomy.record import format_name
-from incident_commander.evidence._service.pods import MEASURED_KINDS, measure_state
 from incident_commander.evidence.kube import pods
 from incident_commander.planning._approval.derivation import Derivation
 from incident_commander.planning._change_steps import REQUEST_HARM
@@ -21,7 +19,7 @@ def measure_harm(derivation: Derivation) -> Harm:
     incident, workload = derivation.incident, derivation.workload
     if is_preventive(incident, derivation.plan):
         return Harm.FORECAST
-    requests, state = get_request_harm(derivation), _measure_pods(derivation)
+    requests, state = get_request_harm(derivation), derivation.measure_pods()
     if requests is Harm.DOWN or (workload and state and state.desired and not _has_ready_pod(workload)):
         return Harm.DOWN
     if requests is not Harm.ENDED and is_unconfirmed(incident.spec.alerts, AlertDoubt.INTENDED):
@@ -45,16 +43,9 @@ def get_request_harm(derivation: Derivation) -> Harm:
 
 def is_harm_measured(derivation: Derivation) -> bool:
     """Return True if requests or pods show the harm, and not only an alert."""
-    state = _measure_pods(derivation)
+    state = derivation.measure_pods()
     is_failing = state is not None and bool(state.failure or state.serving < state.desired)
     return is_failing or get_request_harm(derivation) in Harm.DOWN | Harm.SERIOUS
-
-
-def _measure_pods(derivation: Derivation) -> WorkloadState | None:
-    workload = derivation.workload
-    if workload is None or workload.target.get("kind") not in MEASURED_KINDS:
-        return None
-    return measure_state(workload.target, workload.related, derivation.plan.issued_at)
 
 
 def _has_ready_pod(workload: Situation) -> bool:
