@@ -31,7 +31,8 @@ async def roll_back_bad_release(stage: Stage) -> str:
     incident = await stage.ended(name, "Resolved", "Remediated")
     await stage.as_before("web", before, "the upgrade")
     message = incident["status"]["message"]
-    stage.check("Helm release shop still has" in message, "the outcome says that the release is still wrong", message)
+    is_warned = "Helm release shop" in message and "still has the wrong values" in message
+    stage.check(is_warned, "the outcome says that the release is still wrong", message)
     return name
 
 
