@@ -1,10 +1,14 @@
 """Under the preset auto, an outage waits for approval if its author meant it or data has followed it."""
 
+import copy
+
 import pytest
 
 from incident_commander.api import kinds
+from incident_commander.api._presets import Preset
 from incident_rehearsal.behaviour import Behaviour, Exit, Image
 from incident_rehearsal.dataplane.volumes import Volumes
+from tests.simulation.chart_shop import ChartShop, stamp
 from tests.simulation.preset_shop import SETTINGS, PresetShop
 
 SINGLE = {"strategy": "Recreate", "replicas": 1}
@@ -43,7 +47,32 @@ async def test_a_note_that_defends_the_change_asks(kind, note, concerns):
     assert await list_concerns(shop) == concerns
 
 
-@pytest.mark.parametrize(("comment", "concerns"), [("# off on purpose", ["AuthorsNote"]), ("# tuning", [])])
+EXPLANATION = "Closed to clients until the last copy has reached the new cluster"
+
+
+@pytest.mark.parametrize(("is_new", "concerns"), [(True, ["AuthorsNote"]), (False, [])])
+async def test_any_explanation_that_came_with_the_change_asks(is_new, concerns):
+    shop = PresetShop(lambda c: {"error_ratio": float("args" in c.pod["spec"]["containers"][0])}, **SINGLE)
+
+    def edit(note, **container):
+        def change(old):
+            new = copy.deepcopy(old)
+            new["spec"]["template"]["metadata"].setdefault("annotations", {})["example.com/note"] = note
+            new["spec"]["template"]["spec"]["containers"][0].update(container)
+            return new
+
+        shop.world.api.change(kinds.DEPLOYMENT, "shop", "web", change, manager="helm")
+
+    edit("none" if is_new else EXPLANATION)
+    await shop.settle()
+    edit(EXPLANATION, args=["--port=1"])
+    assert await list_concerns(shop) == concerns
+
+
+@pytest.mark.parametrize(
+    ("comment", "concerns"),
+    [("# off on purpose", ["AuthorsNote"]), (f"# {EXPLANATION}", ["AuthorsNote"]), ("# tuning", [])],
+)
 async def test_a_comment_that_came_with_the_edit_is_a_note(comment, concerns):
     shop = await PresetShop(fail_if_edited, **SINGLE).settle()
     shop.upgrade_settings(ROUTES=f"{comment}\nroutes 0\n")
@@ -71,6 +100,63 @@ async def test_a_folder_that_moved_on_a_volume_asks(folder, concerns):
     spec = {"storageClassName": "disk", "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
     shop.world.apply(kinds.PERSISTENT_VOLUME_CLAIM, "shop", {"metadata": {"name": "files"}, "spec": spec})
     (await shop.settle()).upgrade_settings(ROOT=folder)
+    assert await list_concerns(shop) == concerns
+
+
+@pytest.mark.parametrize(
+    ("command", "concerns"),
+    [(["sh", "-c", "sleep 86400"], ["OtherProgram"]), (["web", "repair"], ["OtherProgram"]), (["--port=1"], [])],
+)
+async def test_a_container_that_runs_another_program_asks(command, concerns):
+    shop = PresetShop(lambda c: {"error_ratio": float("args" in c.pod["spec"]["containers"][0])}, **SINGLE)
+    await shop.settle()
+
+    def replace_command(old):
+        new = copy.deepcopy(old)
+        new["spec"]["template"]["spec"]["containers"][0]["args"] = command
+        return new
+
+    shop.world.api.change(kinds.DEPLOYMENT, "shop", "web", replace_command, manager="kubectl-patch")
+    assert await list_concerns(shop) == concerns
+
+
+@pytest.mark.parametrize(("env", "concerns"), [([{"name": "DUMP", "value": "nightly"}], ["RemovedProgram"]), ([], [])])
+async def test_a_rollback_that_runs_a_removed_init_container_again_asks(env, concerns):
+    shop = PresetShop(lambda c: {"error_ratio": float("args" in c.pod["spec"]["containers"][0])}, **SINGLE)
+    image = "registry.example/tools"
+    shop.world.registry.publish(Image(image, frozenset("9"), lambda _: Behaviour(exit_after=1, exit=Exit(0))))
+
+    def edit(init_containers, **container):
+        def change(old):
+            new = copy.deepcopy(old)
+            new["spec"]["template"]["spec"]["initContainers"] = init_containers
+            new["spec"]["template"]["spec"]["containers"][0].update(container)
+            return new
+
+        shop.world.api.change(kinds.DEPLOYMENT, "shop", "web", change, manager="helm")
+
+    edit([{"name": "restore", "image": f"{image}:9", "env": env}])
+    await shop.settle()
+    edit([], args=["--port=1"])
+    assert await list_concerns(shop) == concerns
+
+
+@pytest.mark.parametrize(("image", "concerns"), [("blue", ["Cutover"]), ("green", [])])
+async def test_a_proxy_that_was_switched_to_another_instance_asks(image, concerns):
+    shop = ChartShop(preset=Preset.AUTO)
+
+    def set_image(template):
+        container = template["spec"]["containers"][0]
+        container["image"] = container["image"].replace("green", image)
+
+    shop.put_config(kinds.CONFIG_MAP, "proxy", {"BACKEND": "blue:80"})
+    shop.add("blue", lambda _: {})
+    shop.add("green", lambda _: {}, edit=set_image)
+    shop.add("proxy", lambda c: {"error_ratio": float(c.env["BACKEND"] != "blue:80")}, config="proxy")
+    shop.add_users("proxy")
+    await shop.settle()
+    shop.put_config(kinds.CONFIG_MAP, "proxy", {"BACKEND": "green:80"})
+    shop.upgrade("proxy", stamp("checksum/config", {"BACKEND": "green:80"}))
     assert await list_concerns(shop) == concerns
 
 

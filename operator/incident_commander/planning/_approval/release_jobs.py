@@ -124,13 +124,13 @@ def _find_init_container(write: Write) -> str:
     replaced = list_replaced_images(write)
     for container in fields.items(spec, "initContainers"):
         name, is_sidecar = fields.text(container, "name"), container.get("restartPolicy") == "Always"
-        is_suspect = runs_migration_tool(container) or (name in replaced and _can_reach_data(container, spec))
+        is_suspect = runs_migration_tool(container) or (name in replaced and can_reach_data(container, spec))
         if is_suspect and not is_sidecar and history.may_have_run(name):
             return name
     return ""
 
 
-def _can_reach_data(container: Object, spec: Object) -> bool:
+def can_reach_data(container: Object, spec: Object) -> bool:
     """Return True if the container has settings or a lasting volume, or is the application itself."""
     scratch = {volume.get("name") for volume in fields.items(spec, "volumes") if "emptyDir" in volume}
     applications = {split_image(fields.text(other, "image"))[0] for other in fields.items(spec, "containers")}

@@ -21,10 +21,12 @@ from incident_commander.planning._approval import (
     protective_edits,
     revisions,
 )
+from incident_commander.planning._approval.cutovers import explain_cutover
 from incident_commander.planning._approval.derivation import Derivation
 from incident_commander.planning._approval.earlier_plans import explain_undone_revert, explain_withdrawn_request
 from incident_commander.planning._approval.moved_data import explain_moved_data
 from incident_commander.planning._approval.notes import explain_authors_note
+from incident_commander.planning._approval.programs import explain_other_program, explain_removed_program
 from incident_commander.planning._approval.proposers import explain_reduced_capacity, explain_untrusted_proposer
 from incident_commander.planning._approval.release_jobs import (
     explain_early_start,
@@ -370,9 +372,29 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         (_NO_SAFE_FIXES,),
     ),
     WriteRule(
+        "Cutover",
+        "The reverted change moved traffic to another instance of the same application.",
+        explain_cutover,
+        (_NO_SAFE_FIXES,),
+    ),
+    WriteRule(
+        "OtherProgram",
+        "The reverted change gave a container another executable, subcommand or script, which is running or has run "
+        "as an init container.",
+        explain_other_program,
+        (_NO_SAFE_FIXES,),
+    ),
+    WriteRule(
+        "RemovedProgram",
+        "The revert brings back a container that the change removed, or an init container's earlier command, and that "
+        "container can reach data.",
+        explain_removed_program,
+        (_NO_SAFE_FIXES,),
+    ),
+    WriteRule(
         "AuthorsNote",
         "An annotation of a reverted object, or a comment that the edit added, forbids a revert or says that the "
-        "change is deliberate or for security.",
+        "change is deliberate or for security; or it came with the change and is a sentence of eight or more words.",
         explain_authors_note,
         (_NO_SAFE_FIXES,),
         value=Intent.PROTECTIVE,
