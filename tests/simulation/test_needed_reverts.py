@@ -75,9 +75,13 @@ async def release_with_cron_job(data):
     return await decide(shop)
 
 
-@pytest.mark.parametrize("data", [{"QUEUE_NAME": "orders"}, {"MODE": "thorough"}], ids=["new key", "new value"])
-async def test_a_setting_stays_for_a_cron_job_of_the_same_upgrade(data):
-    assert await release_with_cron_job(data) == (["Deployment/web"], None)
+async def test_a_new_key_stays_for_a_cron_job_of_the_same_upgrade():
+    assert await release_with_cron_job({"QUEUE_NAME": "orders"}) == (["Deployment/web"], None)
+
+
+async def test_a_new_value_that_the_restored_pods_and_a_cron_job_both_read_asks():
+    targets, reason = await release_with_cron_job({"MODE": "thorough"})
+    assert (targets, "CronJob/shop/billing may rely on" in reason) == (["ConfigMap/web", "Deployment/web"], True)
 
 
 async def test_a_new_key_stays_for_a_healthy_sibling():
