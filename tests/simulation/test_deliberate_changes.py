@@ -37,6 +37,7 @@ def annotate(shop, kind, note):
     [
         (kinds.DEPLOYMENT, "turn off the parser for CVE-2026-1234", ["AuthorsNote"]),
         (kinds.CONFIG_MAP, "INC-42: do not revert", ["AuthorsNote"]),
+        (kinds.DEPLOYMENT, "build for advisory-2291", ["AuthorsNote"]),
         (kinds.DEPLOYMENT, "try the careful mode", []),
     ],
 )

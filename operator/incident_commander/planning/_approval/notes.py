@@ -16,6 +16,7 @@ _INTENT = compile_lazily(
     r"(?i)\b(?:(?:do not|don't|never|must not) (?:be )?(?:revert|undo|restore|re-?enable|re-?open|unblock)\w*"
     r"|on purpose|deliberate(?:ly)?|intentional(?:ly)?|CVE-\d{4}-\d+|GHSA(?:-\w{4}){3}"
     r"|security (?:fix|hotfix|patch|incident|update|release)|vulnerab\w+|exploit\w*|compromised|breach|leaked"
+    r"|advisor(?:y|ies)|embargo\w*"
     r"|quarantined?|legal hold|takedown|decommission\w*|(?:planned|scheduled|under) maintenance)\b"
 )
 _COMMENT = compile_lazily(r"(?:^|\s)(?:#|;|//)(.*)")
