@@ -133,7 +133,7 @@ spec:
                         enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod, CordonNode,
                           UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod, SetEnv, ExpandVolume,
                           DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, SetField, PatchObject, GitOpsProposal,
-                          Escalate]
+                          Escalate, RevertAsApprover, RollbackHelmRelease]
                       parameters:
                         description: Parameters of the action. They are taken literally.
                         type: object

@@ -134,7 +134,8 @@ spec:
                     type: string
                     enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod, CordonNode,
                       UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod, SetEnv, ExpandVolume, DeleteJob,
-                      RunJob, LimitTraffic, RevertChange, AbortRollout, SetField, PatchObject, GitOpsProposal, Escalate]
+                      RunJob, LimitTraffic, RevertChange, AbortRollout, SetField, PatchObject, GitOpsProposal, Escalate, RevertAsApprover,
+                      RollbackHelmRelease]
                 autoProposers:
                   description: >-
                     Users whose low-risk FixProposals mode Auto runs without approval, such as system:serviceaccount:shop:ci.

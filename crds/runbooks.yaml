@@ -205,7 +205,7 @@ spec:
                         enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod, CordonNode,
                           UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod, SetEnv, ExpandVolume,
                           DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, SetField, PatchObject, GitOpsProposal,
-                          Escalate]
+                          Escalate, RevertAsApprover, RollbackHelmRelease]
                       parameters:
                         description: >-
                           Parameters of the action. Values may refer to ${facts.container}, ${target.name} or ${alert.labels.NAME}.

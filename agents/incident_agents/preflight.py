@@ -25,7 +25,7 @@ from incident_agents._proposed.warm_up import require_warmed_up
 from incident_agents._rulebook import Rulebook
 from incident_agents._symptom_matches import match_symptoms
 from incident_commander.actions._restore.rollout_settings import WITH_SETTINGS
-from incident_commander.actions._restore.span import VERSIONS
+from incident_commander.actions._restore.span import VERSIONS, reads_journal
 from incident_commander.actions.action import Situation
 from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api._fix_proposal import FixProposal
@@ -153,7 +153,7 @@ class RulebookReader:
         with_job_templates = with_job_templates or bool(plan and plan.job)
         versioned = {
             *map(str, restored),
-            *(str(s.target) for s in (plan.steps if plan else ()) if s.parameters.keys() & {VERSIONS, WITH_SETTINGS}),
+            *(str(s.target) for s in (plan.steps if plan else ()) if reads_journal(s) or WITH_SETTINGS in s.parameters),
         }
 
         def read_target(ref: TargetRef) -> Awaitable[Situation]:

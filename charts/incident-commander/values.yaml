@@ -483,7 +483,9 @@ actions:
   PatchObject: true
   RestartRollout: true
   # Lets every agent read ConfigMaps, because each agent checks a revert independently.
+  RevertAsApprover: true
   RevertChange: true
+  RollbackHelmRelease: true
   RollbackRollout: true
   RunJob: true
   ScaleWorkload: true

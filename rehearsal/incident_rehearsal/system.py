@@ -27,7 +27,7 @@ from incident_commander.api.kinds import AGENT, INCIDENT, REMEDIATION_POLICY
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.names import OPERATOR_NAMESPACE, ROLES
 from incident_commander.api.notification_policy import NotificationPolicy
-from incident_commander.api.plan import ActionName
+from incident_commander.api.plan import EXECUTOR_ACTIONS, ActionName
 from incident_commander.api.policy import Detection, Mode, ReleaseAnalysis, RemediationPolicy, RemediationPolicySpec
 from incident_commander.api.role import LOG_READERS, Role
 from incident_commander.consensus.keys import SigningKey
@@ -78,7 +78,7 @@ _LEDGER_KEY = ("", "ledger")
 
 def build_policy(mode: Mode, *, name: str = "rehearsal", **spec: Any) -> RemediationPolicy:
     """Build a policy that allows every action in every namespace. ``spec`` overrides its fields."""
-    fields = {"mode": mode, "actions": list(ActionName)} | spec
+    fields = {"mode": mode, "actions": list(EXECUTOR_ACTIONS)} | spec
     return RemediationPolicy(metadata=ObjectMeta(name=name), spec=RemediationPolicySpec(**fields))
 
 

@@ -1,17 +1,19 @@
 """A hollow node: binds Pods and writes the status that a kubelet would. No container ever runs. Simulation.
 
 What a Pod's container does is read from its image: a tag ``missing`` cannot be pulled, a tag ``crash`` keeps
-crashing, a tag ``oom`` is OOM-killed, anything else runs and is ready.
+crashing, a tag ``oom`` is OOM-killed, anything else runs and is ready. The key ``IMAGE_TAG`` of a Secret in
+``envFrom`` replaces the tag.
 Conditions, reasons and messages are those of a real kubelet.
 Where a real scheduler places the Pods (`binds=False`), it plays the kubelets of whatever nodes there are.
 """
 
 from __future__ import annotations
 
+import base64
 import http.client
 import threading
 import time
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from datetime import UTC, datetime
 from types import TracebackType
 from typing import Any, Self
@@ -113,8 +115,17 @@ class HollowKubelet:
                 return
             binding = {"metadata": {"name": meta["name"]}, "target": {"kind": "Node", "name": NODE}}
             self._api.request("POST", f"{path}/binding", binding)
-        self._api.request("PATCH", f"{path}/status", {"status": pod_status(pod)}, _MERGE)
+        self._api.request("PATCH", f"{path}/status", {"status": pod_status(pod, self._read_tag(pod))}, _MERGE)
         self._done.add(meta["uid"])
+
+    def _read_tag(self, pod: dict[str, Any]) -> str:
+        sources = (source for container in pod["spec"]["containers"] for source in container.get("envFrom", ()))
+        for name in (source["secretRef"]["name"] for source in sources if "secretRef" in source):
+            with suppress(ApiError):
+                secret = self._api.request("GET", f"/api/v1/namespaces/{pod['metadata']['namespace']}/secrets/{name}")
+                if tag := secret.get("data", {}).get("IMAGE_TAG"):
+                    return base64.b64decode(tag).decode()
+        return ""
 
 
 def pod_status(pod: dict[str, Any], tag: str = "") -> dict[str, Any]:

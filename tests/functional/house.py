@@ -25,7 +25,7 @@ import yaml
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import LABEL_MANAGED, OPERATOR_NAMESPACE, ROLES
-from incident_commander.api.plan import ActionName
+from incident_commander.api.plan import EXECUTOR_ACTIONS
 from incident_commander.consensus.keys import SigningKey
 from tests.controlplane import Assets
 from tests.controlplane.hollow_kubelet import HollowKubelet
@@ -90,7 +90,7 @@ class House:
 
     def policy(self, name: str, namespace: str, **spec: Any) -> None:
         """A policy for one namespace; Auto with every action unless said otherwise."""
-        fields = {"mode": "Auto", "actions": [a.value for a in ActionName], "match": {"namespaces": [namespace]}}
+        fields = {"mode": "Auto", "actions": [a.value for a in EXECUTOR_ACTIONS], "match": {"namespaces": [namespace]}}
         verification = {"windowSeconds": 12, "settleSeconds": 5, "pollSeconds": 2}
         body = {
             "metadata": {"name": name},

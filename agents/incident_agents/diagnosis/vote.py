@@ -9,7 +9,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import Decision, Diagnosis, Hypothesis
-from incident_commander.planning._change_steps import FACT_BY_ACTION, decode_reversals, find_offer
+from incident_commander.planning._change_steps import CHANGE_FACTS, decode_reversals, find_offer
 from incident_commander.planning._deployments import list_needed
 from incident_commander.planning.provenance import same_object
 
@@ -89,7 +89,7 @@ def _is_step_related(step: Step, hypothesis: Hypothesis) -> bool:
     target = step.target
     if is_about(hypothesis, target) or target.short_ref == hypothesis.facts.get("controller"):
         return True
-    reverted = (part for action in FACT_BY_ACTION for part in decode_reversals(hypothesis, action))
+    reverted = (part for action in CHANGE_FACTS for part in decode_reversals(hypothesis, action))
     if any(same_object(part.target, target) for part in (*reverted, *list_needed(hypothesis))):
         return True
     fact_by_kind = {"Pod": "pod", "Node": "node", "HorizontalPodAutoscaler": "hpa", "Job": "job", "CronJob": "cronJob"}

@@ -87,6 +87,8 @@ class VerificationAgent:
         """Run one step as a server-side dry run and classify the response. A resourceVersion conflict is retried."""
         if step.verb is Verb.NONE:
             return DryRun(step.name, DryRunOutcome.PASSED, "nothing is written")
+        if step.verb is Verb.DELEGATE:
+            return DryRun(step.name, DryRunOutcome.PASSED, "the approver's command checks it")
         problem = ""
         for attempt in range(_MAX_ATTEMPTS):
             try:

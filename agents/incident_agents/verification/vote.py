@@ -90,6 +90,7 @@ def vote(
     undo = "all steps can be undone" if all(s.undo.possible for s in plan.steps) else "not every step can be undone"
     is_denied = any(t.outcome is DryRunOutcome.CLIENT_DENIED for t in tries)
     result = "was denied only as a direct write, which a pull request does not need" if is_denied else "passed"
+    result = "is left to the approver" if plan.is_delegated else result
     message = f"the dry run {result}; {undo}; {measurability.message}"
     return Ballot(Decision.APPROVE, VoteReason.DRY_RUN_PASSED, message)
 

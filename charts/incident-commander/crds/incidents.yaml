@@ -817,7 +817,7 @@ spec:
                                 enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod,
                                   CordonNode, UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod, SetEnv,
                                   ExpandVolume, DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, SetField, PatchObject,
-                                  GitOpsProposal, Escalate]
+                                  GitOpsProposal, Escalate, RevertAsApprover, RollbackHelmRelease]
                               target:
                                 description: The one object that is written to.
                                 type: object
@@ -858,7 +858,7 @@ spec:
                               verb:
                                 description: Type of API request. None writes nothing and escalates instead.
                                 type: string
-                                enum: [Patch, Create, Delete, Evict, None]
+                                enum: [Patch, Create, Delete, Evict, None, Delegate]
                               subresource:
                                 description: Subresource to write, for example resize.
                                 type: string
@@ -1007,6 +1007,73 @@ spec:
                                       lines.
                                     type: string
                                     maxLength: 4096
+                              delegation:
+                                description: >-
+                                  What kubectl incident approve writes with the approver's credentials. Exactly one field
+                                  is set.
+                                type: object
+                                x-kubernetes-map-type: atomic
+                                properties:
+                                  revert:
+                                    description: >-
+                                      Entries of the change journal to revert. They identify the object's versions without
+                                      showing their content.
+                                    type: object
+                                    x-kubernetes-map-type: atomic
+                                    required: [changeType, changes, object, plural]
+                                    properties:
+                                      object:
+                                        description: The object that the approver writes.
+                                        type: object
+                                        x-kubernetes-map-type: atomic
+                                        required: [apiVersion, kind, name]
+                                        properties:
+                                          apiVersion:
+                                            description: API version of the object, for example apps/v1.
+                                            type: string
+                                            maxLength: 256
+                                          kind:
+                                            description: Kind of the object, for example Deployment.
+                                            type: string
+                                            maxLength: 256
+                                          namespace:
+                                            description: >-
+                                              Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
+                                            type: string
+                                            maxLength: 256
+                                          name:
+                                            description: Name of the object.
+                                            type: string
+                                            maxLength: 256
+                                          uid:
+                                            description: >-
+                                              UID of the object, which distinguishes it from a recreated object of the same
+                                              name.
+                                            type: string
+                                            maxLength: 256
+                                          generation:
+                                            description: metadata.generation at the time of writing.
+                                            type: integer
+                                            format: int64
+                                      plural:
+                                        description: The resource name of its kind.
+                                        type: string
+                                        maxLength: 256
+                                      changeType:
+                                        description: The net effect of the entries.
+                                        type: string
+                                        pattern: ^(Edited|Created|Deleted)$
+                                      changes:
+                                        description: The IDs of the entries, newest first.
+                                        type: array
+                                        minItems: 1
+                                        maxItems: 10
+                                        x-kubernetes-list-type: atomic
+                                        items: {type: string, maxLength: 256}
+                                  helmRelease:
+                                    description: The release in the target's namespace whose last upgrade is rolled back.
+                                    type: string
+                                    maxLength: 256
                         verification:
                           description: How the fix is verified.
                           type: object
@@ -2271,7 +2338,7 @@ spec:
                             enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod, CordonNode,
                               UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod, SetEnv, ExpandVolume,
                               DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, SetField, PatchObject, GitOpsProposal,
-                              Escalate]
+                              Escalate, RevertAsApprover, RollbackHelmRelease]
                           target:
                             description: The one object that is written to.
                             type: object
@@ -2311,7 +2378,7 @@ spec:
                           verb:
                             description: Type of API request. None writes nothing and escalates instead.
                             type: string
-                            enum: [Patch, Create, Delete, Evict, None]
+                            enum: [Patch, Create, Delete, Evict, None, Delegate]
                           subresource:
                             description: Subresource to write, for example resize.
                             type: string
@@ -2460,6 +2527,71 @@ spec:
                                   lines.
                                 type: string
                                 maxLength: 4096
+                          delegation:
+                            description: >-
+                              What kubectl incident approve writes with the approver's credentials. Exactly one field is set.
+                            type: object
+                            x-kubernetes-map-type: atomic
+                            properties:
+                              revert:
+                                description: >-
+                                  Entries of the change journal to revert. They identify the object's versions without showing
+                                  their content.
+                                type: object
+                                x-kubernetes-map-type: atomic
+                                required: [changeType, changes, object, plural]
+                                properties:
+                                  object:
+                                    description: The object that the approver writes.
+                                    type: object
+                                    x-kubernetes-map-type: atomic
+                                    required: [apiVersion, kind, name]
+                                    properties:
+                                      apiVersion:
+                                        description: API version of the object, for example apps/v1.
+                                        type: string
+                                        maxLength: 256
+                                      kind:
+                                        description: Kind of the object, for example Deployment.
+                                        type: string
+                                        maxLength: 256
+                                      namespace:
+                                        description: >-
+                                          Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
+                                        type: string
+                                        maxLength: 256
+                                      name:
+                                        description: Name of the object.
+                                        type: string
+                                        maxLength: 256
+                                      uid:
+                                        description: >-
+                                          UID of the object, which distinguishes it from a recreated object of the same name.
+                                        type: string
+                                        maxLength: 256
+                                      generation:
+                                        description: metadata.generation at the time of writing.
+                                        type: integer
+                                        format: int64
+                                  plural:
+                                    description: The resource name of its kind.
+                                    type: string
+                                    maxLength: 256
+                                  changeType:
+                                    description: The net effect of the entries.
+                                    type: string
+                                    pattern: ^(Edited|Created|Deleted)$
+                                  changes:
+                                    description: The IDs of the entries, newest first.
+                                    type: array
+                                    minItems: 1
+                                    maxItems: 10
+                                    x-kubernetes-list-type: atomic
+                                    items: {type: string, maxLength: 256}
+                              helmRelease:
+                                description: The release in the target's namespace whose last upgrade is rolled back.
+                                type: string
+                                maxLength: 256
                     verification:
                       description: How the fix is verified.
                       type: object
@@ -3209,7 +3341,7 @@ spec:
                                 enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod,
                                   CordonNode, UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod, SetEnv,
                                   ExpandVolume, DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, SetField, PatchObject,
-                                  GitOpsProposal, Escalate]
+                                  GitOpsProposal, Escalate, RevertAsApprover, RollbackHelmRelease]
                               target:
                                 description: The one object that is written to.
                                 type: object
@@ -3250,7 +3382,7 @@ spec:
                               verb:
                                 description: Type of API request. None writes nothing and escalates instead.
                                 type: string
-                                enum: [Patch, Create, Delete, Evict, None]
+                                enum: [Patch, Create, Delete, Evict, None, Delegate]
                               subresource:
                                 description: Subresource to write, for example resize.
                                 type: string
@@ -3399,6 +3531,73 @@ spec:
                                       lines.
                                     type: string
                                     maxLength: 4096
+                              delegation:
+                                description: >-
+                                  What kubectl incident approve writes with the approver's credentials. Exactly one field
+                                  is set.
+                                type: object
+                                x-kubernetes-map-type: atomic
+                                properties:
+                                  revert:
+                                    description: >-
+                                      Entries of the change journal to revert. They identify the object's versions without
+                                      showing their content.
+                                    type: object
+                                    x-kubernetes-map-type: atomic
+                                    required: [changeType, changes, object, plural]
+                                    properties:
+                                      object:
+                                        description: The object that the approver writes.
+                                        type: object
+                                        x-kubernetes-map-type: atomic
+                                        required: [apiVersion, kind, name]
+                                        properties:
+                                          apiVersion:
+                                            description: API version of the object, for example apps/v1.
+                                            type: string
+                                            maxLength: 256
+                                          kind:
+                                            description: Kind of the object, for example Deployment.
+                                            type: string
+                                            maxLength: 256
+                                          namespace:
+                                            description: >-
+                                              Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
+                                            type: string
+                                            maxLength: 256
+                                          name:
+                                            description: Name of the object.
+                                            type: string
+                                            maxLength: 256
+                                          uid:
+                                            description: >-
+                                              UID of the object, which distinguishes it from a recreated object of the same
+                                              name.
+                                            type: string
+                                            maxLength: 256
+                                          generation:
+                                            description: metadata.generation at the time of writing.
+                                            type: integer
+                                            format: int64
+                                      plural:
+                                        description: The resource name of its kind.
+                                        type: string
+                                        maxLength: 256
+                                      changeType:
+                                        description: The net effect of the entries.
+                                        type: string
+                                        pattern: ^(Edited|Created|Deleted)$
+                                      changes:
+                                        description: The IDs of the entries, newest first.
+                                        type: array
+                                        minItems: 1
+                                        maxItems: 10
+                                        x-kubernetes-list-type: atomic
+                                        items: {type: string, maxLength: 256}
+                                  helmRelease:
+                                    description: The release in the target's namespace whose last upgrade is rolled back.
+                                    type: string
+                                    maxLength: 256
                         verification:
                           description: How the fix is verified.
                           type: object
@@ -3961,7 +4160,7 @@ spec:
                                   enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod,
                                     CordonNode, UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod,
                                     SetEnv, ExpandVolume, DeleteJob, RunJob, LimitTraffic, RevertChange, AbortRollout, SetField,
-                                    PatchObject, GitOpsProposal, Escalate]
+                                    PatchObject, GitOpsProposal, Escalate, RevertAsApprover, RollbackHelmRelease]
                                 target:
                                   description: The object that is written to.
                                   type: object
@@ -3997,7 +4196,7 @@ spec:
                                 verb:
                                   description: Type of API request.
                                   type: string
-                                  enum: [Patch, Create, Delete, Evict, None]
+                                  enum: [Patch, Create, Delete, Evict, None, Delegate]
                                 subresource:
                                   description: Subresource to write, for example resize.
                                   type: string
@@ -4244,6 +4443,74 @@ spec:
                                         description: The redacted end of the container's log.
                                         type: string
                                         maxLength: 2048
+                                delegation:
+                                  description: >-
+                                    What kubectl incident approve writes with the approver's credentials. Exactly one field
+                                    is set.
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                  properties:
+                                    revert:
+                                      description: >-
+                                        Entries of the change journal to revert. They identify the object's versions without
+                                        showing their content.
+                                      type: object
+                                      x-kubernetes-map-type: atomic
+                                      required: [changeType, changes, object, plural]
+                                      properties:
+                                        object:
+                                          description: The object that the approver writes.
+                                          type: object
+                                          x-kubernetes-map-type: atomic
+                                          required: [apiVersion, kind, name]
+                                          properties:
+                                            apiVersion:
+                                              description: API version of the object, for example apps/v1.
+                                              type: string
+                                              maxLength: 256
+                                            kind:
+                                              description: Kind of the object, for example Deployment.
+                                              type: string
+                                              maxLength: 256
+                                            namespace:
+                                              description: >-
+                                                Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
+                                              type: string
+                                              maxLength: 256
+                                            name:
+                                              description: Name of the object.
+                                              type: string
+                                              maxLength: 256
+                                            uid:
+                                              description: >-
+                                                UID of the object, which distinguishes it from a recreated object of the same
+                                                name.
+                                              type: string
+                                              maxLength: 256
+                                            generation:
+                                              description: metadata.generation at the time of writing.
+                                              type: integer
+                                              format: int64
+                                        plural:
+                                          description: The resource name of its kind.
+                                          type: string
+                                          maxLength: 256
+                                        changeType:
+                                          description: The net effect of the entries.
+                                          type: string
+                                          pattern: ^(Edited|Created|Deleted)$
+                                        changes:
+                                          description: The IDs of the entries, newest first.
+                                          type: array
+                                          minItems: 1
+                                          maxItems: 10
+                                          x-kubernetes-list-type: atomic
+                                          items: {type: string, maxLength: 256}
+                                    helmRelease:
+                                      description: >-
+                                        The release in the target's namespace whose last upgrade is rolled back.
+                                      type: string
+                                      maxLength: 256
                           fingerprints:
                             description: >-
                               Alert fingerprints at the time of the attempt. Used with the Runbook name to detect remediation

@@ -35,6 +35,7 @@ PatchObject:  # Granted only with fixProposals.enabled.
 RestartRollout:
   - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}
   - {apiGroups: [argoproj.io], resources: [rollouts], verbs: [patch]}
+RevertAsApprover: []
 RevertChange:  # See also templates/rbac/revert-objects.yaml.
   - {apiGroups: [""], resources: [configmaps], verbs: [patch]}
   - {apiGroups: [""], resources: [services], verbs: [patch]}
@@ -43,6 +44,7 @@ RevertChange:  # See also templates/rbac/revert-objects.yaml.
   - {apiGroups: [batch], resources: [cronjobs], verbs: [patch]}
   - {apiGroups: [gateway.networking.k8s.io], resources: [httproutes], verbs: [patch]}
   - {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [patch]}
+RollbackHelmRelease: []
 RollbackRollout:
   - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}
 RunJob:

@@ -71,6 +71,8 @@ class Action(ABC):
     """The supported target kinds."""
     on_any_kind: bool = False
     """Whether custom resources are also supported."""
+    accepts_deleted: bool = False
+    """Whether the target may be the last recorded manifest of a deleted object."""
     takes: Parameters = Parameters()
 
     def plan(
@@ -87,7 +89,7 @@ class Action(ABC):
         Raises ``Refusal`` if a parameter is invalid, a precondition fails, a limit would be exceeded, or there is
         nothing to change (reason ``NothingToChange``).
         """
-        if situation.is_deleted and VERSIONS not in parameters:
+        if situation.is_deleted and not (self.accepts_deleted or VERSIONS in parameters):
             raise Refusal("TargetNotFound", f"{reference(situation.target)} does not exist")
         return self.step(StepRequest(self, situation, parameters, bounds, issued_at, step_name))
 

@@ -6,6 +6,8 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Final
 
+from incident_commander.actions._delegated.helm import RollbackHelmRelease
+from incident_commander.actions._delegated.revert import RevertAsApprover
 from incident_commander.actions._patch.action import PatchObject
 from incident_commander.actions._set_field import SetField
 from incident_commander.actions.abort_rollout import AbortRollout
@@ -57,6 +59,8 @@ _ALL: tuple[Action, ...] = (
     SetField(),
     PatchObject(),
     Escalate(),
+    RevertAsApprover(),
+    RollbackHelmRelease(),
 )
 
 _BY_NAME: dict[ActionName, Action] = {action.name: action for action in _ALL}

@@ -9,7 +9,7 @@ from incident_commander.actions._restore.span import is_retry
 from incident_commander.api import kinds
 from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.names import ANNOTATION_PAUSED_BY
-from incident_commander.api.plan import ActionName, Step
+from incident_commander.api.plan import ActionName, Step, Verb
 from incident_commander.evidence._workloads.applications import (
     ARGO_LABEL,
     ARGO_MANAGERS,
@@ -93,7 +93,7 @@ def causes_drift(step: Step) -> bool:
 
     The tools compare only declared fields, which excludes a status, generated pods and the restart annotation.
     """
-    if is_retry(step):
+    if is_retry(step) or step.verb is Verb.DELEGATE:
         return False
     return step.subresource != "status" and step.parameters.get("action", step.action) not in _POD_REPLACEMENTS
 

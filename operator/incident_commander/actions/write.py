@@ -102,6 +102,8 @@ def build_apply_request(step: Step, current: Object) -> Write:
 
     Raises ``Refusal`` (``TargetReplaced``, ``PreImageChanged``), or ``ValueError`` if the step writes nothing.
     """
+    if step.verb is Verb.DELEGATE:
+        raise Refusal(Reason.OUTSIDE_CATALOGUE, f"only the approver writes step {step.name}")
     if step.verb is Verb.PATCH:
         request = _patch_request(step, current, json_patch(step, current), restores=is_configuration(step))
         return replace(request, proposed=(step, current)) if step.is_patch else request
@@ -178,7 +180,7 @@ def build_undo_request(record: StepRecord, live: Object | None) -> Write:
     Raises ``Refusal``: ``NotUndoable``, ``ChangedSince`` if the object was changed externally, or ``AuthorUnknown`` if
     the change may not be the executor's.
     """
-    if not record.undo_possible:
+    if not record.undo_possible or record.verb is Verb.DELEGATE:
         raise Refusal("NotUndoable", "this action has no undo")
     at = written_address(record)
     if record.reason == Reason.FOUND_DONE:

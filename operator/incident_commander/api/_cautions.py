@@ -45,7 +45,8 @@ def list_plan_warnings(plan: Plan) -> list[str]:
 def goes_back(step: Step) -> bool:
     """Return True if the step, or the change that it proposes in git, returns an object to an earlier state."""
     actions = {step.action, step.parameters.get("action")}
-    return step.restores_revision or not actions.isdisjoint({ActionName.ROLLBACK_ROLLOUT, ActionName.REVERT_CHANGE})
+    reverts = {ActionName.ROLLBACK_ROLLOUT, ActionName.REVERT_CHANGE, ActionName.REVERT_AS_APPROVER}
+    return step.restores_revision or not actions.isdisjoint(reverts)
 
 
 def _find_fact(hypotheses: Sequence[Hypothesis], name: str) -> str:

@@ -45,9 +45,11 @@ ACTIONS = (
     "PatchHPA",
     "SuspendJob",
     "PatchObject",
+    "RevertAsApprover",
+    "RollbackHelmRelease",
     *_SUPERVISED_ACTIONS,
 )
-"""The actions of the presets. None changes a node or a volume, blocks traffic or stops a schedule."""
+"""The actions of the presets. The executor changes no node or volume, blocks no traffic and stops no schedule."""
 _ACTIONS_WITHOUT_PERMISSIONS = ("Escalate", "GitOpsProposal")
 _PROMETHEUS, _ALERTMANAGER = "prometheus.url", "notifications.alertmanagerUrl"
 

@@ -14,6 +14,7 @@ from typing import Annotated, Literal
 from pydantic import Field
 
 from incident_commander.api._attention import Attention, FinalCheck
+from incident_commander.api._delegation import Delegation
 from incident_commander.api._effect import FixEffect, ServiceMeasure, WorkloadState
 from incident_commander.api._failure import CurrentFailure
 from incident_commander.api._fix_proposal import FixVerdict
@@ -510,6 +511,7 @@ class StepRecord(Model):
     job: PlannedJob | None = None
     runs: Annotated[list[JobRun], Field(max_length=3)] | None = None
     """The Jobs that were started from the template, in order."""
+    delegation: Delegation | None = None
 
     @property
     def is_custom_fix(self) -> bool:
@@ -589,6 +591,11 @@ class Attempt(Model):
     def runs(self) -> list[JobRun]:
         """The Jobs that were started from the template, in order."""
         return [run for step in self.steps for run in step.runs or ()]
+
+    @property
+    def is_delegated(self) -> bool:
+        """Whether the approver makes the writes."""
+        return any(step.verb is Verb.DELEGATE for step in self.steps)
 
     @property
     def is_mitigation(self) -> bool:

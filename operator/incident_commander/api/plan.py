@@ -15,6 +15,7 @@ from pydantic import Field
 
 from incident_commander.api._approval_reason import LOG_APPROVAL_REASON as LOG_APPROVAL_REASON
 from incident_commander.api._autonomy import Autonomy, AutonomyDecision
+from incident_commander.api._delegation import Delegation
 from incident_commander.api._jobs import PlannedJob
 from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.causes import Cause
@@ -57,6 +58,8 @@ class ActionName(enum.StrEnum):
     PATCH_OBJECT = "PatchObject"
     GITOPS_PROPOSAL = "GitOpsProposal"
     ESCALATE = "Escalate"
+    REVERT_AS_APPROVER = "RevertAsApprover"
+    ROLLBACK_HELM_RELEASE = "RollbackHelmRelease"
 
 
 STANDING_ACTIONS = (
@@ -73,6 +76,9 @@ STANDING_ACTIONS = (
 )
 """The actions that need no diagnosis: their effect can be measured, and they have an undo or only replace pods."""
 POD_REPLACEMENTS = frozenset({ActionName.RESTART_ROLLOUT, ActionName.DELETE_POD, ActionName.EVICT_POD})
+DELEGATED_ACTIONS = frozenset({ActionName.REVERT_AS_APPROVER, ActionName.ROLLBACK_HELM_RELEASE})
+"""The actions that the approver carries out. They are planned only where a policy lists them."""
+EXECUTOR_ACTIONS = tuple(action for action in ActionName if action not in DELEGATED_ACTIONS)
 
 
 @dataclass(frozen=True, slots=True)
@@ -153,6 +159,8 @@ ACTION_TRAITS = {
     ActionName.PATCH_OBJECT: _ActionTraits("patch", "patched", may_stop_work=True),
     ActionName.GITOPS_PROPOSAL: _ActionTraits("change", "changed", "{} in git"),
     ActionName.ESCALATE: _ActionTraits("escalate", "escalated"),
+    ActionName.REVERT_AS_APPROVER: _ActionTraits("revert", "reverted", "a change that affects {}"),
+    ActionName.ROLLBACK_HELM_RELEASE: _ActionTraits("roll back", "rolled back", "the Helm release of {}"),
 }
 
 
@@ -171,6 +179,8 @@ class Verb(enum.StrEnum):
     """Deletes a pod through the Eviction API, which enforces PodDisruptionBudgets."""
     NONE = "None"
     """Writes nothing and escalates instead."""
+    DELEGATE = "Delegate"
+    """The approver makes the write, and the executor only observes it."""
 
 
 class Risk(enum.StrEnum):
@@ -249,6 +259,7 @@ class Step(Model):
     """Low is undoable and local, High interrupts service or cannot be undone."""
     summary: Message = ""
     job: PlannedJob | None = None
+    delegation: Delegation | None = None
 
     @property
     def is_custom_fix(self) -> bool:
@@ -258,13 +269,15 @@ class Step(Model):
     @property
     def changes_pod_template(self) -> bool:
         """Whether the step writes a workload's pod template."""
-        return self.verb is Verb.PATCH and any(op.path.startswith("/spec/template") for op in self.operations)
+        is_edit = self.verb in (Verb.PATCH, Verb.DELEGATE)
+        return is_edit and any(op.path.startswith("/spec/template") for op in self.operations)
 
     @property
     def restores_revision(self) -> bool:
         """Whether the step returns a workload to an earlier revision, or to that revision's environment."""
         restores_variables = self.action is ActionName.SET_ENV and "value" not in self.parameters
-        return restores_variables or self.action in (ActionName.ROLLBACK_ROLLOUT, ActionName.ABORT_ROLLOUT)
+        rollbacks = (ActionName.ROLLBACK_ROLLOUT, ActionName.ABORT_ROLLOUT, ActionName.ROLLBACK_HELM_RELEASE)
+        return restores_variables or self.action in rollbacks
 
     @property
     def sets_field(self) -> bool:
@@ -295,7 +308,8 @@ class Step(Model):
     @property
     def has_manual_undo(self) -> bool:
         """Whether only a user may undo the step, as when it fences a database or interrupts a Job."""
-        return self.interrupts_job or (self.sets_field and self.parameters.get("undo") == "Manual")
+        is_declared = self.sets_field and self.parameters.get("undo") == "Manual"
+        return is_declared or self.interrupts_job or self.verb is Verb.DELEGATE
 
     @property
     def replaces_stuck_pod(self) -> bool:
@@ -429,6 +443,11 @@ class Plan(Model):
     def has_manual_undo(self) -> bool:
         """Whether a step forbids the automatic undo."""
         return any(step.has_manual_undo for step in self.steps)
+
+    @property
+    def is_delegated(self) -> bool:
+        """Whether the approver makes the writes."""
+        return any(step.verb is Verb.DELEGATE for step in self.steps)
 
     @property
     def rests_on_logs(self) -> bool:

@@ -445,7 +445,7 @@ async def _find_catalogue_violations(
     bounds = get_bounds(await _read_plan_policy(cluster, incident, statements, target))
     violations = []
     for step in proposal.plans[0].steps:
-        if step.action is ActionName.REVERT_CHANGE or proposal.plans[0].fix_proposal:
+        if step.action in (ActionName.REVERT_CHANGE, ActionName.REVERT_AS_APPROVER) or proposal.plans[0].fix_proposal:
             continue  # derived from the change journals or a FixProposal, which voters and the executor read
         try:
             situation = await read_situation(

@@ -8,6 +8,7 @@ from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
 
+from incident_commander.actions._delegated.progress import Progress, read_progress
 from incident_commander.actions.authorship import find_reverting_manager
 from incident_commander.actions.send import fetch_object
 from incident_commander.actions.write import is_done, is_undone, written_address
@@ -55,7 +56,7 @@ from incident_commander.evidence.lookback import measure_alert_lookback, measure
 from incident_commander.evidence.runway import read_runway
 from incident_commander.forecasting.runway import Runway
 from incident_commander.history._attempts import find_overtaken_step, is_revert
-from incident_commander.history.words.plans import describe_manual_undo
+from incident_commander.history.words.plans import describe_manual_undo, get_written_object
 from incident_commander.history.words.text import format_count
 from incident_commander.planning._deployments import list_reverted_workloads
 from incident_commander.planning._preventive_revert import is_preventive_revert
@@ -87,7 +88,7 @@ from incident_commander.verification.runway import check_runway
 
 _TREND_LOOKBACK, _TREND_STEP_SECONDS = timedelta(minutes=2), 15
 _RECENT_EXIT = timedelta(minutes=2)
-_PERSISTENT_VERBS = frozenset({Verb.PATCH, Verb.CREATE, Verb.DELETE})
+_PERSISTENT_VERBS = frozenset({Verb.PATCH, Verb.CREATE, Verb.DELETE, Verb.DELEGATE})
 """Verbs whose effect can be checked later."""
 
 
@@ -107,7 +108,7 @@ async def observe(
     Alert and PromQL checks cannot decide the window that began at ``since`` before it ends. Until then, they run only
     as evidence of recovery.
     """
-    observation = await _check_change_in_place(cluster, attempt) if attempt is not None else Observation(())
+    observation = await _check_change_in_place(cluster, attempt, history) if attempt is not None else Observation(())
     window = timedelta(seconds=plan.window_seconds)
     handover = await find_handover(cluster, history, attempt) if attempt is not None else None
     target = handover.successor if handover and str(target) == str(handover.abandoned) else target
@@ -387,7 +388,9 @@ def _add_health_check(
     )
 
 
-async def _check_change_in_place(cluster: Cluster, attempt: Attempt) -> Observation:
+async def _check_change_in_place(
+    cluster: Cluster, attempt: Attempt, history: ChangeHistory | None = None
+) -> Observation:
     """Check that the attempt's changes took effect and that no other client has reverted or overwritten them."""
     if (overtaken := find_overtaken_step(attempt)) is not None:
         message = f"another client changed {overtaken.target} during the revert"
@@ -395,7 +398,11 @@ async def _check_change_in_place(cluster: Cluster, attempt: Attempt) -> Observat
     written = [s for s in attempt.steps if s.verb in _PERSISTENT_VERBS and s.outcome is StepOutcome.APPLIED]
     written = [step for step in written if not step.is_trigger]
     # Deleting a finished Job does not revert its work.
-    results = [await _check_step_in_place(cluster, attempt, step) for step in written if not step.job]
+    results = [
+        await (_check_delegated(cluster, history, s) if s.delegation else _check_step_in_place(cluster, attempt, s))
+        for s in written
+        if not s.job
+    ]
     problems = [result for result in results if result is not None]
     if not problems:
         message = f"{format_count(len(written), 'change')} still in place"
@@ -431,6 +438,28 @@ async def _check_step_in_place(cluster: Cluster, attempt: Attempt, step: StepRec
         message = f"{step.target} was not resized: {resize.message}"
         return _build_change_observation(CheckResult.FAIL, message, resize.refused)
     return None
+
+
+async def _check_delegated(cluster: Cluster, history: ChangeHistory | None, step: StepRecord) -> Observation | None:
+    """Return the check of an approver's write that is not known to be in place, otherwise None."""
+    written = get_written_object(step)
+    try:
+        progress = await read_progress(cluster, history, step)
+    except ClusterError as error:
+        return _build_change_observation(CheckResult.INCONCLUSIVE, f"{written} could not be read: {error}")
+    changed = f"another client changed {written} after {step.action}"
+    problems = {
+        Progress.IN_EFFECT: _build_change_observation(
+            CheckResult.FAIL, f"another client reverted {step.action} on {written}"
+        ),
+        Progress.OVERWRITTEN: replace(
+            _build_change_observation(CheckResult.INCONCLUSIVE, changed), changed_since=changed
+        ),
+        Progress.UNKNOWN: _build_change_observation(
+            CheckResult.INCONCLUSIVE, f"the change journals do not show the current state of {written}"
+        ),
+    }
+    return problems.get(progress)
 
 
 def _build_change_observation(result: CheckResult, message: str, permanent: bool = False) -> Observation:

@@ -47,7 +47,7 @@ async def check_targets(cluster: Cluster, plan: Plan) -> None:
             raise StaleRequest(f"{ref} was deleted", _OUTDATED_ADVICE) from None
         if ref.uid and target.get("metadata", {}).get("uid") != ref.uid:
             raise StaleRequest(f"{ref} was replaced by another object with the same name", _OUTDATED_ADVICE)
-        recorded = step.pre_image if step.verb is Verb.PATCH else ()
+        recorded = step.pre_image if step.verb in (Verb.PATCH, Verb.DELEGATE) else ()
         if changed := next((field for field in recorded if not has_recorded_value(target, field)), None):
             raise StaleRequest(
                 f"{ref} changed since the plan was made: {changed.path} was modified",
@@ -86,7 +86,7 @@ async def check_guards(cluster: Cluster, incident: Incident, plan: Plan, operato
 async def check_undo(cluster: Cluster, attempt: Attempt) -> None:
     """Raise ``StaleRequest`` if the executor would refuse to undo a step of the attempt."""
     for step in attempt.steps:
-        if not step.undo_possible:
+        if not step.undo_possible or step.delegation:
             continue
         try:
             if step.job:

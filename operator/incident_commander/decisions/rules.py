@@ -33,6 +33,7 @@ from incident_commander.planning._approval.permissions import list_required_perm
 
 DEFAULT_SNOOZE = timedelta(hours=1)
 MAX_SNOOZE = timedelta(days=7)
+_NEEDS_COMMAND = "this {} is written with your own credentials, which only kubectl incident can use"
 
 
 class Action(enum.StrEnum):
@@ -67,6 +68,8 @@ class DecisionRequest:
     """Zero ends a snooze. None snoozes for ``DEFAULT_SNOOZE``, unless a snooze is already active."""
     preview_digest: str = ""
     """Digest of the partial undo that the user saw. If set, only that part is undone."""
+    carries_out: bool = False
+    """Whether the client makes the writes of a plan that is left to the approver. Only the CLI does."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -176,6 +179,8 @@ def _decide_plan(incident: Incident, request: DecisionRequest, now: datetime) ->
     plan = get_pending_plan(incident, request.plan_digest, now)
     approval = Approval(plan_digest=plan.digest, decision=request.action, approver=request.user, reason=request.reason)
     approved = request.action is Action.APPROVE
+    if approved and plan.is_delegated and not request.carries_out:
+        raise PlanRefused(_NEEDS_COMMAND.format("fix"), "run the command, which shows the difference first", "approve")
     permissions = list_required_permissions(plan, request.user) if approved else []
     # A merge patch would keep an earlier approval's list.
     if permissions or (incident.spec.approval is not None and incident.spec.approval.permissions):
@@ -188,6 +193,8 @@ def _decide_plan(incident: Incident, request: DecisionRequest, now: datetime) ->
 
 def _request_undo(incident: Incident, request: DecisionRequest) -> SpecChange:
     attempt = get_undoable_attempt(incident, request.plan_digest, partly=bool(request.preview_digest))
+    if attempt.is_delegated and not request.carries_out:
+        raise PlanRefused(_NEEDS_COMMAND.format("undo"), "run the command, which shows the difference first", "undo")
     digest, earlier = request.preview_digest or attempt.plan_digest, incident.spec.undo
     undo = UndoRequest(plan_digest=digest, requester=request.user, reason=request.reason)
     if request.preview_digest or (earlier is not None and earlier.part_of):  # A merge patch would keep that value.

@@ -64,7 +64,7 @@ def find_workload(incident: Incident, plan: Plan) -> TargetRef | None:
         for entry in dependants
         if entry.dependency is Dependency.BACKEND
     )
-    patched = (step.target for step in plan.steps if step.verb is Verb.PATCH)
+    patched = (step.target for step in plan.steps if step.verb is Verb.PATCH or step.changes_pod_template)
     refs = (*takeovers, *patched, plan.object, incident.spec.target_ref)
     return next((ref for ref in refs if ref is not None and ref.kind in MEASURED_KINDS), None)
 

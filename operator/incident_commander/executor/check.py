@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 
 from incident_commander.actions._admission import explain_denied_client
-from incident_commander.actions._restore.span import get_span
+from incident_commander.actions._restore.span import reads_journal
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api.causes import Cause
@@ -115,7 +115,7 @@ async def verify_plan(
     first = plan.steps[0]
     try:
         policy = (
-            await read_target_context(cluster, incident, first.target, history if get_span(first) else None)
+            await read_target_context(cluster, incident, first.target, history if reads_journal(first) else None)
         ).policy
     except Refusal as refusal:
         if refusal.reason != Reason.TARGET_DELETED or record.find_attempt(incident) is None:
@@ -296,7 +296,7 @@ async def dry_run_step(
 
     ``is_for_git`` accepts a denial that applies to any patch by the executor.
     """
-    if cleared.step.verb is Verb.NONE:
+    if cleared.step.verb in (Verb.NONE, Verb.DELEGATE):
         return
     try:
         await write(cluster, cleared.step, cleared.target, dry_run=True, history=history)

@@ -23,6 +23,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Conflict, Refusal, Unavailable
 from incident_commander.executor import breaker, gather, journal, record
+from incident_commander.executor._delegated import follow_delegated
 from incident_commander.executor._jobs import JobRunner
 from incident_commander.executor._partial_undo.run import undo_partly
 from incident_commander.executor.check import Denied, GuardDeferred, verify_plan
@@ -138,10 +139,11 @@ class Executor:
     async def _advance(self, incident: Incident) -> float | None:
         phase = incident.status.phase
         for last in incident.status.execution.attempts[-1:]:
-            if last.job and (
-                phase is Phase.ROLLING_BACK or last.outcome in (StepOutcome.INTENDED, StepOutcome.UNDOING)
-            ):
+            is_open = phase is Phase.ROLLING_BACK or last.outcome in (StepOutcome.INTENDED, StepOutcome.UNDOING)
+            if last.job and is_open:
                 return await self._run_jobs(incident, last, last.job)
+            if last.is_delegated and is_open:
+                return await self._observe_approver(incident, last)
         if phase is Phase.EXECUTING:
             if _needs_follow_up(incident) and record.find_attempt(incident) is None:
                 return record.CONTROLLER_POLL_SECONDS  # The previous attempt's pause and request end first.
@@ -157,6 +159,15 @@ class Executor:
         await self._ensure_ledger_loaded()
         async with self._targets.hold(_list_lock_names(attempt)):
             delay = await self._jobs.advance(incident, attempt, job)
+        if delay is None:
+            self._wake_next()
+            await self._trip_if_needed()
+        return delay
+
+    async def _observe_approver(self, incident: Incident, attempt: Attempt) -> float | None:
+        """Record the writes that the approver makes, or their undo."""
+        await self._ensure_ledger_loaded()
+        delay = await follow_delegated(self._cluster, self._clearance.history, incident, attempt, self._clock.now())
         if delay is None:
             self._wake_next()
             await self._trip_if_needed()
@@ -216,7 +227,7 @@ class Executor:
             self.ledger.release(incident, attempt)
             return 0.0
         async with self._targets.hold(_list_lock_names(attempt)):
-            if plan.job:
+            if plan.job or plan.is_delegated:
                 return 0.0
             if plan.delivery:
                 return await self.delivery.start(stored, plan, attempt, cleared[0])
@@ -346,4 +357,6 @@ def _has_undo_timed_out(incident: Incident) -> bool:
     attempts = incident.status.execution.attempts
     resolved = find_condition(incident.status.conditions, ConditionType.RESOLVED)
     undo_failed = resolved is not None and resolved.reason == Reason.UNDO_FAILED
-    return undo_failed and bool(attempts) and attempts[-1].outcome is StepOutcome.APPLIED and not attempts[-1].job
+    return undo_failed and any(
+        a.outcome is StepOutcome.APPLIED and not (a.job or a.is_delegated) for a in attempts[-1:]
+    )

@@ -75,6 +75,7 @@ def _build_intent(plan: Plan, step: Step, now: datetime) -> StepRecord:
         message=step.summary,
         intended_at=now,
         job=step.job,
+        delegation=step.delegation,
     )
 
 

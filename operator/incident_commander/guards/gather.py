@@ -14,7 +14,7 @@ from datetime import datetime
 from pydantic import ValidationError
 
 from incident_commander.actions._restore.rollout_settings import WITH_SETTINGS
-from incident_commander.actions._restore.span import get_span
+from incident_commander.actions._restore.span import reads_journal
 from incident_commander.actions.action import Situation
 from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal
@@ -75,7 +75,7 @@ async def read_target_context(
             with_config=with_config,
             with_custom=is_custom,
             with_job_templates=any(step.job for step in steps),
-            for_restore=any(s.target == target and (get_span(s) or WITH_SETTINGS in s.parameters) for s in steps),
+            for_restore=any(s.target == target and (reads_journal(s) or WITH_SETTINGS in s.parameters) for s in steps),
         )
     except Forbidden as error:
         if not is_custom:

@@ -14,7 +14,7 @@ def check_gitops(inputs: GuardInput) -> GuardVerdict:
     managed, owner = find_declared_owner(inputs.target, inputs.related)
     patch = inputs.policy is not None and inputs.policy.spec.git_ops is GitOps.PATCH
     is_ignored = inputs.step.job or (owner.kind is OwnershipKind.GITOPS and not causes_drift(inputs.step))
-    if (is_ignored or inputs.step.is_trigger) and not inputs.plan.proposal_only:
+    if (is_ignored or inputs.step.is_trigger or inputs.step.delegation) and not inputs.plan.proposal_only:
         return allow("NoDrift")
     if (delivery := inputs.plan.delivery) is not None:
         if delivery not in list_deliveries(inputs.policy) and causes_drift(inputs.step):

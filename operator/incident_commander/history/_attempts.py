@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 
 from incident_commander.api.incident import Attempt, Incident, StepOutcome, StepRecord
-from incident_commander.api.plan import ActionName, Verb
+from incident_commander.api.plan import DELEGATED_ACTIONS, ActionName, Verb
 from incident_commander.api.reasons import Reason
 
 EXECUTED_OUTCOMES = frozenset({StepOutcome.APPLIED, StepOutcome.UNDONE, StepOutcome.UNDO_FAILED})
@@ -60,7 +60,7 @@ def list_unwritten_steps(attempt: Attempt) -> list[StepRecord]:
 
 def is_revert(step: StepRecord) -> bool:
     """Return True if the step returns an object to an earlier state."""
-    return step.action in (ActionName.ROLLBACK_ROLLOUT, ActionName.REVERT_CHANGE)
+    return step.action in (ActionName.ROLLBACK_ROLLOUT, ActionName.REVERT_CHANGE, *DELEGATED_ACTIONS)
 
 
 def is_partial_revert(attempt: Attempt) -> bool:

@@ -378,9 +378,11 @@ def _truncate_middle(text: str) -> str:
 
 def _list_decisions(incident: Incident, act_by: datetime | None) -> Iterator[str]:
     """Yield the decisions to offer as buttons or commands."""
+    plan = incident.status.plan
+    needs_command = plan is not None and plan.is_delegated  # A button cannot write with the user's credentials.
     if act_by is not None:
-        yield from ("Approve", "Reject")
-    if incident.spec.undo is None and has_undoable_change(incident):
+        yield from ("Reject",) if needs_command else ("Approve", "Reject")
+    if incident.spec.undo is None and has_undoable_change(incident) and not needs_command:
         yield "Undo"
     if incident.spec.claim is not None and (needs_attention(incident) or not incident.status.phase.terminal):
         yield from ("Release",) if incident.current_claim else ("Release", "Claim")

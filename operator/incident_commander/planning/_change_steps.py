@@ -8,6 +8,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from itertools import chain, count, takewhile
 from typing import NamedTuple
 
+from incident_commander.actions._delegated.revert import CHANGE
 from incident_commander.actions._restore.span import RETRY, VERSIONS, Span
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -29,7 +30,14 @@ FACT_BY_ACTION: Mapping[ActionName, str] = {
     ActionName.RESTART_ROLLOUT: "restartedWorkloads",
     ActionName.SUSPEND_JOB: "runningJobs",
 }
-OWN_PARAMETERS = ("toRevision", VERSIONS, RETRY)
+APPROVER_REVERTS, HELM_ROLLBACKS = "approverReverts", "helmRollbacks"
+DELEGATED_FACTS: Mapping[ActionName, str] = {
+    ActionName.REVERT_AS_APPROVER: APPROVER_REVERTS,
+    ActionName.ROLLBACK_HELM_RELEASE: HELM_ROLLBACKS,
+}
+"""The writes of an approver. Each list is a whole way back, as those of ``FACT_BY_ACTION`` are together."""
+CHANGE_FACTS: Mapping[ActionName, str] = {**FACT_BY_ACTION, **DELEGATED_FACTS}
+OWN_PARAMETERS = ("toRevision", VERSIONS, RETRY, CHANGE)
 """The parameters that differ between the objects of one Runbook step."""
 _MAX_FACT_LENGTH = 256
 
@@ -63,8 +71,10 @@ class Reversal(NamedTuple):
     @property
     def parameters(self) -> dict[str, str]:
         """The step parameters that are specific to the object."""
-        if self.action is ActionName.ROLLBACK_ROLLOUT:
+        if self.action in (ActionName.ROLLBACK_ROLLOUT, ActionName.ROLLBACK_HELM_RELEASE):
             return {"toRevision": self.argument}
+        if self.action is ActionName.REVERT_AS_APPROVER:
+            return {CHANGE: self.argument}
         if self.action is not ActionName.REVERT_CHANGE or not self.argument:
             return {}
         return {RETRY: "true"} if self.argument == RETRY else {VERSIONS: self.argument}
@@ -116,7 +126,11 @@ def decode_failing(hypothesis: Hypothesis) -> frozenset[str]:
 
 def decode_reversals(hypothesis: Hypothesis, action: ActionName, fact: str = "") -> Iterable[Reversal]:
     """Yield the action's writes. They are always in the namespace of the hypothesis's object."""
-    for entry in decode_list(hypothesis, fact or FACT_BY_ACTION.get(action, "")):
+    entries = decode_list(hypothesis, fact or CHANGE_FACTS.get(action, ""))
+    if action is ActionName.REVERT_AS_APPROVER:  # The step acts on the failing workload, and names another object.
+        yield from (Reversal(action, hypothesis.object, entry) for entry in entries if hypothesis.object)
+        return
+    for entry in entries:
         kind_name, name, argument, *_ = [*entry.split("/"), "", ""]
         if (kind := kinds.find_kind_by_name(kind_name)) and name and hypothesis.object is not None:
             namespace = hypothesis.object.namespace
@@ -126,12 +140,16 @@ def decode_reversals(hypothesis: Hypothesis, action: ActionName, fact: str = "")
 
 def list_restored_targets(hypotheses: Iterable[Hypothesis]) -> list[TargetRef]:
     """Return the objects that the hypotheses would restore to recorded versions. They may no longer exist."""
-    reversals = (r for hypothesis in hypotheses for r in decode_reversals(hypothesis, ActionName.REVERT_CHANGE))
-    return [reversal.target for reversal in reversals if VERSIONS in reversal.parameters]
+    actions = (ActionName.REVERT_CHANGE, ActionName.REVERT_AS_APPROVER)
+    reversals = (r for hypothesis in hypotheses for action in actions for r in decode_reversals(hypothesis, action))
+    return [reversal.target for reversal in reversals if reversal.parameters.keys() & {VERSIONS, CHANGE}]
 
 
 def fits_change(steps: Iterable[RunbookStep], hypothesis: Hypothesis) -> bool:
-    """Return False if the steps only revert edits and the change is a running Job, or the other way round."""
+    """Return False if the steps are for another kind of change: an edit, a running Job or an approver's write."""
+    steps = list(steps)
+    if needed := {DELEGATED_FACTS[step.action] for step in steps if step.action in DELEGATED_FACTS}:
+        return needed <= hypothesis.facts.keys()
     suspends = {step.action is ActionName.SUSPEND_JOB for step in steps if step.on == "Change"}
     return not suspends or (FACT_BY_ACTION[ActionName.SUSPEND_JOB] in hypothesis.facts) in suspends
 

@@ -21,12 +21,16 @@ from incident_commander.evidence._workloads.writes import list_edit_times
 from incident_commander.evidence.kube import fields
 from incident_commander.history.words.differences import list_unmasked_lines, parse_recorded_value
 from incident_commander.intake.correlate import AFTERMATH
-from incident_commander.planning._change_steps import FACT_BY_ACTION, LAST_WORKING_STATE, REVERT_EFFECTS
+from incident_commander.planning._change_steps import (
+    CHANGE_FACTS,
+    LAST_WORKING_STATE,
+    REVERT_EFFECTS,
+)
 from incident_commander.ports import Object
 
 CHANGE_CAUSES = (Cause.HARMFUL_CHANGE, Cause.CRASH_AFTER_ROLLOUT, Cause.CONFIGURATION_CHANGED, Cause.REPLICAS_CHANGED)
 """The causes that claim no more than that a change is at fault. Others name a defect, which may outlast a revert."""
-_REVERT_FACTS = ("revertCommand", "servedRevision", REVERT_EFFECTS, LAST_WORKING_STATE, *FACT_BY_ACTION.values())
+_REVERT_FACTS = ("revertCommand", "servedRevision", REVERT_EFFECTS, LAST_WORKING_STATE, *CHANGE_FACTS.values())
 _DIGEST_LENGTH = 12
 
 
@@ -85,6 +89,8 @@ def digest_fields(plan: Plan) -> list[str]:
 
 def _list_field_edits(step: Step) -> frozenset[FieldEdit]:
     ref = str(step.target)
+    if revert := step.delegation and step.delegation.revert:
+        return frozenset(FieldEdit(str(revert.object), "", change, "") for change in revert.changes)
     if step.verb in (Verb.CREATE, Verb.DELETE):
         return frozenset({FieldEdit(ref, "", "", step.verb.value)})
     lines = list_unmasked_lines(step.operations, step.pre_image)

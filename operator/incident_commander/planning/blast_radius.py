@@ -35,7 +35,7 @@ from incident_commander.planning.replacement.order import (
 from incident_commander.planning.replacement.pending_config import list_pending_config
 from incident_commander.ports import Object
 
-RESTORES_RELEASE = (ActionName.ROLLBACK_ROLLOUT, ActionName.SET_ENV)
+RESTORES_RELEASE = (ActionName.ROLLBACK_ROLLOUT, ActionName.ROLLBACK_HELM_RELEASE, ActionName.SET_ENV)
 _STABLE_AFTER = timedelta(minutes=2)
 """A crash-looping pod is ready between crashes, so a more recent exit marks it as failing."""
 

@@ -16,6 +16,7 @@ from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import API_VERSION
 from incident_commander.api.plan import (
+    DELEGATED_ACTIONS,
     MAX_PROMQL_CHECKS,
     ActionName,
     Plan,
@@ -48,6 +49,7 @@ from incident_commander.planning._autonomy.decision import decide_autonomy
 from incident_commander.planning._change_steps import expand_step, find_offer, fits_change
 from incident_commander.planning._custom_fixes import require_offered
 from incident_commander.planning._custom_resources import require_field_offered, resolve_resource
+from incident_commander.planning._delegation import may_delegate, require_only_delegated
 from incident_commander.planning._deployments import NO_WIDENING, Widening, add_doubts, list_unreverted, omit_unrelated
 from incident_commander.planning._failed_reverts import is_refuted, require_untried
 from incident_commander.planning._fix_proposals.provenance import require_reversible, require_volumes_kept
@@ -182,6 +184,8 @@ def derive_candidates(
     for hypothesis, runbook in match_runbooks(incident, hypotheses, runbooks, tried):
         name = runbook.metadata.name
         if any(done.metadata.name == name for _, done, _ in plans):
+            continue
+        if not may_delegate(runbook, hypothesis, policy, [rejection.reason for rejection in declined]):
             continue
         advised = _mention_reverted_fix(mention_offer(hypothesis, runbook, hypotheses, tried), runbook, declined)
         try:
@@ -426,6 +430,7 @@ def derive(
     if not steps:
         raise Refusal("NoTarget", "no object of the change can be reverted automatically")
     steps += (_build_replacement(build_target_ref(pod), situations, policy, issued_at) for pod in stuck_pods)
+    require_only_delegated(steps)
     is_executable, delivery = choose_delivery(runbook, steps, situations, policy)
     if is_executable:
         steps = [unwrap_proposal(step, situations, policy, issued_at) for step in steps]
@@ -493,7 +498,8 @@ def _build_step(
     else:
         situation = _require_situation(situations, ref)
     name = runbook_step.action
-    edits_target = name not in (ActionName.ESCALATE, ActionName.GITOPS_PROPOSAL) and not runbook_step.runs_template
+    is_direct = name not in (ActionName.ESCALATE, ActionName.GITOPS_PROPOSAL, *DELEGATED_ACTIONS)
+    edits_target = is_direct and not runbook_step.runs_template
     if edits_target and "trigger" not in parameters and _would_be_reverted(situation, policy):
         name, parameters = ActionName.GITOPS_PROPOSAL, {"action": name.value, **parameters}
     return CATALOGUE[name].plan(

@@ -59,8 +59,8 @@ def normalize_step(step: Step) -> Step:
 
 def describe_changed_field(step: Step, current: Object) -> str:
     """Describe the first field in the step's pre-image that has changed, or return an empty string."""
-    if step.verb is not Verb.PATCH:
-        return ""  # only a patch records fields of its target; the executor derives every step again
+    if step.verb not in (Verb.PATCH, Verb.DELEGATE):
+        return ""  # only an edit records fields of its target; the executor derives every step again
     for field in step.pre_image:
         if not has_recorded_value(current, field):
             return f"{step.target} changed since it was planned: {field.path} has a different value"

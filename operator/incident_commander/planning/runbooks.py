@@ -14,7 +14,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.runbook import Runbook
 from incident_commander.errors import ConfigurationError, InvalidPayload
 from incident_commander.evidence._manifests.loader import TYPED_FILE, DocumentError, load_documents
-from incident_commander.planning._change_steps import FACT_BY_ACTION
+from incident_commander.planning._change_steps import CHANGE_FACTS
 from incident_commander.planning._symptoms import drop_unknown_cause, iter_match_errors
 from incident_commander.planning.parsed_once import parsed_once
 from incident_commander.planning.template import list_references
@@ -140,9 +140,9 @@ def _check_steps(runbook: Runbook, source: str) -> None:
             if index != len(runbook.spec.steps) - 1:
                 raise InvalidPayload(f"{where}.action", "Escalate can only be the last step")
             continue
-        if step.on == "Change" and step.action not in FACT_BY_ACTION:
-            raise InvalidPayload(f"{where}.action", f"actOn Change needs one of {', '.join(FACT_BY_ACTION)}")
-        objects = FACT_BY_ACTION[step.action] if step.on == "Change" else step.on
+        if step.on == "Change" and step.action not in CHANGE_FACTS:
+            raise InvalidPayload(f"{where}.action", f"actOn Change needs one of {', '.join(CHANGE_FACTS)}")
+        objects = CHANGE_FACTS[step.action] if step.on == "Change" else step.on
         if step.resource and step.names_built_in_object:
             objects = f"{step.resource.kind}/{step.resource.name}"
         if objects in written:

@@ -30,6 +30,10 @@ class Deployer:
     def is_server_side(self) -> bool:
         return self.tool in ("helm-4", "server-side-apply")
 
+    @property
+    def helm_folder(self) -> Path:
+        return install_packages(f"kubernetes-helm=={HELM_3}") / "bin" if self.tool == "helm-3" else install_tools()
+
     def run(self, *command: str | Path, stdin: str = "") -> None:
         done = subprocess.run(command, input=stdin, env=self._variables, capture_output=True, text=True, check=False)
         assert done.returncode == 0, f"{command}: {done.stderr[:3000]}"
@@ -70,8 +74,16 @@ class Deployer:
         return self._build_helm_command("upgrade", "--install", "shop", str(chart), "--disable-openapi-validation")
 
     def _build_helm_command(self, *arguments: str) -> list[str]:
-        folder = install_packages(f"kubernetes-helm=={HELM_3}") / "bin" if self.tool == "helm-3" else install_tools()
-        return [str(folder / "helm"), *arguments, "-n", self.namespace, "--qps", "500", "--burst-limit", "500"]
+        return [
+            str(self.helm_folder / "helm"),
+            *arguments,
+            "-n",
+            self.namespace,
+            "--qps",
+            "500",
+            "--burst-limit",
+            "500",
+        ]
 
 
 def _join(manifests: Sequence[Object]) -> str:

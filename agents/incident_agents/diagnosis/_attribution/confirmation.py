@@ -12,6 +12,7 @@ from incident_agents.diagnosis.finding import Finding
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import CitationKind, Diagnosis, Hypothesis
 from incident_commander.evidence._workloads.changes import Change, list_all_changes
+from incident_commander.history.words.plans import get_written_object
 from incident_commander.planning._change_steps import SUSPECTED_CHANGE
 
 _LOOKBACK = timedelta(hours=24)
@@ -24,7 +25,7 @@ def confirm_change(case: Case, plan: Plan, reported: Hypothesis, diagnosis: Diag
     The change must precede the symptom. It must also reach the failing workloads, unless a log line that the
     ``diagnosis`` cites names the changed object.
     """
-    written, name = [str(step.target) for step in plan.steps], reported.facts.get(SUSPECTED_CHANGE, "")
+    written, name = [str(get_written_object(step)) for step in plan.steps], reported.facts.get(SUSPECTED_CHANGE, "")
     edits = [e for change in list_all_changes(case.evidence, _LOOKBACK) for e in change.edits]
     edits = sorted((e for e in edits if str(e.object) in written), key=lambda e: (e.at, e.kind.value, str(e.object)))
     starts = [n for n, edit in enumerate(edits) if f"{name} ".startswith(f"{identify_change(Change((edit,)))} ")]
@@ -33,8 +34,9 @@ def confirm_change(case: Case, plan: Plan, reported: Hypothesis, diagnosis: Diag
     for change in (Change(tuple(edits[n:end])) for n in starts[-1:] for end in range(n + 1, len(edits) + 1)):
         is_reached = (change.workloads | change.callers) & (case.near_refs | case.target_refs)
         is_tied = is_reached or change.main_edit.object.name in logged
-        own = {str(write.target) for write in plan_revert(case, change, workload).writes}
-        is_whole = own.issuperset(str(step.target) for step in plan.steps if not step.replaces_stuck_pod)
+        revert = plan_revert(case, change, workload)
+        own = {str(write.target) for write in (revert.previews if plan.is_delegated else revert.writes)}
+        is_whole = own.issuperset(str(get_written_object(step)) for step in plan.steps if not step.replaces_stuck_pod)
         if is_tied and is_whole and change.at <= (case.symptom_at or case.now):
             return build_change_finding(
                 case,
@@ -44,6 +46,7 @@ def confirm_change(case: Case, plan: Plan, reported: Hypothesis, diagnosis: Diag
                 evidence=(),
                 measured=False,
                 doubt=_DOUBT,
+                is_linked=plan.is_delegated,
                 workload=workload,
             )
     return None

@@ -12,6 +12,7 @@ from incident_agents.diagnosis._attribution.commands import (
     describe_effects,
     list_revert_commands,
 )
+from incident_agents.diagnosis._attribution.delegation import describe_approver_reverts, describe_helm_rollback
 from incident_agents.diagnosis._attribution.effects import list_differences
 from incident_agents.diagnosis._attribution.results import REVERT_RESULT, assess_revert
 from incident_agents.diagnosis._attribution.reversals import plan_revert
@@ -62,6 +63,8 @@ def build_change_finding(
     writes, migrations = encode_reversals(revert.writes), find_migrations(case, change)
     fits = len(revert.writes) <= MAX_STEPS and all(len(listed) <= MAX_FACT_LENGTH for listed in writes.values())
     commands = () if "migrated" in migrations else list_revert_commands(revert, case.evidence.namespace)
+    home = finding.object.namespace if finding.object else None
+    delegated = describe_approver_reverts(revert, home, is_linked=measured or is_linked) if commands and home else {}
     result = assess_revert(case, change)
     facts = {
         REVERT_RESULT: "" if result is FixResult.UNTESTED else str(result.name).title(),
@@ -70,6 +73,8 @@ def build_change_finding(
         UNUSUAL_EDIT: "true" if Way.RESTORE_IF_APPROVED in revert.ways else "",
         MEASURED_HARM: "true" if measured else "",
         **(writes if fits else {}),
+        **delegated,
+        **describe_helm_rollback(change, revert),
         "inexactRevert": next(iter(revert.deviations), ""),
         **migrations,
         "doubt": "" if measured else doubt,

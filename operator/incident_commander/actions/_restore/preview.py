@@ -92,7 +92,9 @@ def preview_revert(history: Sequence[ObjectChange], newest: int, oldest: int, *,
         if current.withheld:
             return Preview(entries, None)
         try:
-            return Preview(entries, combine_changes(_build_object(current), entries, is_autoscaled=is_autoscaled))
+            return Preview(
+                entries, combine_changes(build_recorded_object(current), entries, is_autoscaled=is_autoscaled)
+            )
         except RestoreRefused as refusal:
             if refusal.obstacle is not Obstacle.CHANGED_SINCE or not later:
                 raise
@@ -164,7 +166,7 @@ def _get_digest(version: Version | None) -> str:
     return version.digest if version else ""
 
 
-def _build_object(version: Version) -> Object | None:
+def build_recorded_object(version: Version) -> Object | None:
     """Stand in for the live object. The planner and the command read the real one."""
     if (content := version.restorable_content) is None:
         return None

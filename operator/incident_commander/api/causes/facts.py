@@ -69,6 +69,7 @@ COMMON: Mapping[str, str] = {
 
 SHARED_FACTS: Mapping[str, str] = {
     "address": "the address that the caller is configured with",
+    "approverReverts": "the objects and change IDs that only an approver may revert, for RevertAsApprover",
     "backend": "the backend that the route currently uses",
     "baseline": "the value of `usage`, `latency`, `loss` or `rate` before it changed",
     "capacity": "the size of the volume",
@@ -105,6 +106,7 @@ SHARED_FACTS: Mapping[str, str] = {
     "growthPerHour": "the increase in memory usage per hour",
     "hard": "the quota's limit for the resource",
     "host": "the hostname that fails to resolve, or whose certificate is invalid",
+    "helmRollbacks": "the workloads (`Kind/name/REVISION`) of a Helm upgrade that only `helm rollback` restores",
     "hpa": "the name of the HorizontalPodAutoscaler",
     "image": "the image that cannot be pulled",
     "inexactRevert": "how the state after a revert would differ from the state before the change",

@@ -607,7 +607,7 @@ class Cause(enum.StrEnum):
         object="top controller, or the edited Service or route",
         facts=(
             "measuredHarm editedObjects releasedWorkloads restartedWorkloads inexactRevert changedBy remedy doubt "
-            "revertResult remoteService changeSet failingWorkloads "
+            "revertResult remoteService changeSet failingWorkloads approverReverts helmRollbacks "
             "lastWorkingState failureLink suspectedChange revertCommand revertEffects unusualEdit nextRemedy"
         ),
         explains=(

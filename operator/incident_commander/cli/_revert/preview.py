@@ -37,9 +37,7 @@ def render_preview(
         verb = "Scale to zero" if restore.method is Method.SCALE_TO_ZERO else restore.method.value
         yield styled("")
         yield styled(f"{verb} {reference(get_subject(restore))}", "bold")
-        old, new = (_dump(obj and redact_content(restore.kind, obj)) for obj in (restore.live, restore.result))
-        lines = list(difflib.unified_diff(old, new, lineterm=""))[2:]
-        yield from (styled(f"  {line}", _STYLES.get(line[0], ""), sys.maxsize) for line in lines)
+        yield from render_diff(*(obj and redact_content(restore.kind, obj) for obj in (restore.live, restore.result)))
         yield from (styled(f"  Warning: {warning}.", "yellow") for warning in list_warnings(restore, changes))
     yield styled("")
     for follow_up in follow_ups:
@@ -52,6 +50,12 @@ def render_preview(
             yield styled(f"Restart {name}, whose pods started with the reverted configuration.", "bold")
         else:
             yield styled(f"Annotate {name}, so that it tries again to create its missing pods.", "bold")
+
+
+def render_diff(old: Object | None, new: Object | None) -> Iterator[Text]:
+    """Yield the lines of a unified diff between two objects, which must be redacted."""
+    lines = list(difflib.unified_diff(_dump(old), _dump(new), lineterm=""))[2:]
+    return (styled(f"  {line}", _STYLES.get(line[0], ""), sys.maxsize) for line in lines)
 
 
 def _dump(content: Object | None) -> list[str]:

@@ -83,6 +83,9 @@ def approve(
 
     Shows the plan, verifies its certificate, asks for confirmation and records your user name. The approval applies
     only to this plan's digest.
+
+    If the operator may not make the plan's write, such as `helm rollback`, this command shows the difference and makes
+    the write with your credentials. Run it again if it is interrupted.
     """
     from incident_commander.cli.work.decide import Verdict, decide
     from incident_commander.cli.work.session import run_on_cluster

@@ -54,22 +54,22 @@ async def decide(
     """Show the pending plan, then approve or reject exactly that plan."""
     _, incident = await ctx.incident(name)
     ctx.set_operation(f"{verdict.lower()} the plan of Incident {incident.key}")
+    if verdict is Verdict.APPROVE and incident.status.plan is not None and incident.status.plan.is_delegated:
+        from incident_commander.cli._delegated.approve import approve_and_write
+
+        await approve_and_write(ctx, incident, operator_namespace, digest=digest, reason=reason, yes=yes)
+        return
     delay = ""
     with explain_refusals(ctx, incident):
         plan = get_pending_plan(incident, digest, ctx.now())
         if verdict is Verdict.APPROVE:
             await check_targets(ctx.cluster, plan)
-        votes = ("Votes", describe_votes(incident.status.consensus, list_members(incident)))
-        warnings = [("Warning", warning) for warning in warn_about_rating(incident)]
         live = await read_diff_sources(ctx.cluster, plan)
         if plan.fix_proposal:
             ctx.out.print(render_plan_diff(plan, live), "")
         elif live:
             ctx.out.print(*render_configuration(plan, live))
-        cause = cause_rows(incident.status.hypotheses, plan=plan if plan.fix_proposal else None)
-        fix = (row for row in plan_rows(plan) if row[0] != "Caution")
-        risks = (row for row in summarise(incident, ctx.program).rows if row[0] in ("Why", "Caution"))
-        ctx.out.print(build_table([*cause, *fix, votes, *risks, *warnings]))
+        print_request(ctx, incident, plan)
         if verdict is Verdict.APPROVE:
             await _verify_certificate(ctx, incident, plan)
             ctx.set_operation(f"approve the plan of Incident {incident.key}")
@@ -78,6 +78,16 @@ async def decide(
         request = DecisionRequest(Action(verdict), await ctx.username(), plan.digest, reason=reason)
         change = await record_decision(ctx, incident, request)
     ctx.out.print(styled(f"{change.confirmation} Execution is delayed: {delay}" if delay else change.message))
+
+
+def print_request(ctx: CommandContext, incident: Incident, plan: Plan) -> None:
+    """Print the cause, the fix, the votes and the evidence against the fix."""
+    cause = cause_rows(incident.status.hypotheses, plan=plan if plan.fix_proposal else None)
+    fix = (row for row in plan_rows(plan) if row[0] != "Caution")
+    votes = ("Votes", describe_votes(incident.status.consensus, list_members(incident)))
+    risks = (row for row in summarise(incident, ctx.program).rows if row[0] in ("Why", "Caution"))
+    warnings = [("Warning", warning) for warning in warn_about_rating(incident)]
+    ctx.out.print(build_table([*cause, *fix, votes, *risks, *warnings]))
 
 
 async def _verify_certificate(ctx: CommandContext, incident: Incident, plan: Plan) -> None:

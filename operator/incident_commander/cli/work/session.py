@@ -86,6 +86,7 @@ class CommandContext:
 
     def __init__(self, session: Session, connection: Connection | None, options: ConnectionOptions) -> None:
         self._connection = connection
+        self.options = options
         self.namespace = options.namespace or (connection.namespace if connection is not None else "")
         self.all_namespaces = options.all_namespaces
         self.now = session.now

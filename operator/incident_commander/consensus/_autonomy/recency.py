@@ -15,7 +15,7 @@ REVOTE_AFTER = timedelta(seconds=30)
 """The age of a certificate from which the coordinator calls another vote before it starts the execution."""
 MAX_VOTE_AGE = timedelta(seconds=90)
 """The executor's limit, which also allows for the round's own duration."""
-_EVIDENCE_BOUND = POD_REPLACEMENTS | {ActionName.REVERT_CHANGE}
+_EVIDENCE_BOUND = POD_REPLACEMENTS | {ActionName.REVERT_CHANGE, ActionName.REVERT_AS_APPROVER}
 
 
 def needs_recent_votes(plan: Plan) -> bool:

@@ -9,6 +9,7 @@ from incident_commander.api import kinds
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import Attempt, Verification
 from incident_commander.api.meta import TargetRef
+from incident_commander.api.names import FIELD_MANAGER_REVERT
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.coordinator._verification.capacity import find_capacity_doubts, read_suspect_nodes
@@ -31,6 +32,7 @@ from incident_commander.evidence.kube.mounts import get_sources
 from incident_commander.evidence.kube.owners import Objects
 from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS, Topology
 from incident_commander.evidence.situation import read_config_maps
+from incident_commander.history.words.plans import get_written_object
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Object
 from incident_commander.verification._credit.capacity import is_node_lost
 from incident_commander.verification._credit.load import Load, acts_through_pods, assess_load, may_change_demand
@@ -169,7 +171,7 @@ def _split_changes(
 
     The fix includes what its write or its commit created, such as a NetworkPolicy or a pruned ConfigMap.
     """
-    start, targets = written.start - CREATION_WINDOW, {str(step.target) for step in plan.steps}
+    start, targets = written.start - CREATION_WINDOW, {str(get_written_object(step)) for step in plan.steps}
     end = written.end + MAX_RECORDING_DELAY
     if any(step.sets_field or step.job for step in plan.steps):  # These reach the workload through another client.
         targets, end = {*targets, str(workload)}, end + timedelta(seconds=plan.verification.settle_seconds)
@@ -179,13 +181,22 @@ def _split_changes(
         is_same_write = change.is_own or any(str(e.object) in targets and start <= e.at <= end for e in change.edits)
         for edit in change.edits:
             is_created = is_same_write and edit.verb in ("created", "re-created") and edit.at >= start
-            if (str(edit.object) in targets or is_created) and edit.at <= end:
+            is_approvers = edit.at >= start and _is_delegated_write(plan, edit)
+            if (str(edit.object) in targets or is_created or is_approvers) and edit.at <= end:
                 own += [edit] if edit.at >= start else []
             else:  # A setting that only the fix's rollout has loaded is an effect of the fix.
                 loads = (load for load in edit.effective if edit.at >= start or not start <= load.start <= end)
                 foreign.append(replace(edit, effective=tuple(loads)))
         others += [Change(tuple(foreign))] if foreign else []
     return own, others
+
+
+def _is_delegated_write(plan: Plan, edit: ObjectEdit) -> bool:
+    """Return True for any object of a Helm rollback, or for a restart that follows an approver's revert."""
+    delegations = (step.delegation for step in plan.steps if step.delegation)
+    return any(
+        edit.author == FIELD_MANAGER_REVERT if d.revert else edit.helm_release == d.helm_release for d in delegations
+    )
 
 
 def _describe_fix(

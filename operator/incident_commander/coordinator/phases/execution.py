@@ -6,6 +6,7 @@ from datetime import timedelta
 
 from incident_commander.actions._deployers.leftovers import append_leftovers
 from incident_commander.actions.helm_drift import describe_outdated_releases
+from incident_commander.api._delegation import NOT_CARRIED_OUT
 from incident_commander.api._effect import FixEffect
 from incident_commander.api._jobs import JobResult, JobRun, JobStage
 from incident_commander.api.conditions import ConditionType, find_condition
@@ -149,6 +150,8 @@ def _handle_refusal(view: View, draft: Draft, attempt: Attempt) -> Transition:
     if attempt.reason == Reason.TARGET_DELETED and view.target is not TargetState.PRESENT:
         end = (Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.TARGET_DELETED)
         return draft.end(*end, attempt.message, resolved=False).build()
+    if attempt.reason == NOT_CARRIED_OUT:
+        return escalate(draft, Reason.EXECUTION_TIMED_OUT, attempt.message)
     if attempt.reason in (*STALE_REASONS, Reason.TARGET_DELETED):
         return replan_or_escalate(view, draft, Reason.PLAN_STALE, message)
     return apply_hold(view, draft) or escalate(draft, Reason.GUARD_REFUSED, f"the executor refused the fix. {message}")

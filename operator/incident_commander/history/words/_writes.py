@@ -10,7 +10,9 @@ from incident_commander.history.words.differences import parse_recorded_value
 
 
 def get_written_object(step: Step | StepRecord) -> TargetRef:
-    """Return the object that the step creates, or else its target."""
+    """Return the object that the step creates or that its approver reverts, or else its target."""
+    if step.delegation and step.delegation.revert:
+        return step.delegation.revert.object
     created = parse_recorded_value(step.operations[0].value) if step.verb is Verb.CREATE and step.operations else None
     if not isinstance(created, dict) or not fields.name(created):
         return step.target

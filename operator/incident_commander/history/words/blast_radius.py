@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from incident_commander.api._delegation import Delegation
 from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.plan import Plan, Verb
 from incident_commander.history.words._writes import get_written_object
@@ -25,8 +26,16 @@ def describe_blast_radius(plan: Plan | None) -> str:
         if written := {str(ref): ref for ref in (get_written_object(s) for s in plan.steps if s.verb is verb)}:
             local_writes = [ref.short_ref for ref in written.values() if ref.namespace in (namespace, None)]
             parts.append(f"{label} {_list_names(local_writes, len(written), 'object')}")
+    parts += dict.fromkeys(_describe_delegation(step.delegation, namespace) for step in plan.steps if step.delegation)
     left = [f"does not revert {format_unreverted(plan)}"] if plan.unreverted else []
     return "; ".join([*parts, describe_disruption(radius, namespace), *left])
+
+
+def _describe_delegation(delegation: Delegation, namespace: str | None) -> str:
+    if delegation.revert is None:
+        return f"restores every object of Helm release {delegation.helm_release}"
+    ref = delegation.revert.object
+    return f"writes {ref.short_ref}" if ref.namespace == namespace else f"writes {ref}, which other namespaces may use"
 
 
 def format_unreverted(plan: Plan | None) -> str:

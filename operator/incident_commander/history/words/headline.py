@@ -166,6 +166,10 @@ def _describe_steps(
         if step.action is ActionName.REVERT_CHANGE and (scaling := _describe_scaling(step)):
             phrases.append(f"{'scaled' if is_past else 'scale'} {name} back {scaling}")
             continue
+        if step.delegation:
+            phrase = f"{traits.past if is_past else traits.infinitive} {step.delegation.description}"
+            phrases += [] if phrase in phrases else [phrase]
+            continue
         has_detail = traits.is_sizing or (with_fields and step.action is ActionName.PATCH_OBJECT)
         sizes = list_changes(step.operations, step.pre_image) if has_detail else []
         detail = f" ({describe_changes(sizes).replace(';', ',')})" if sizes else ""
@@ -192,11 +196,10 @@ def describe_operator_change(incident: Incident, target: str, *, with_fields: bo
     if not (steps := _list_written_steps(incident)):
         return ""
     outcomes = {step.effective_outcome for step in steps}
+    actor = "the approver" if steps[0].delegation else "the operator"
     if outcomes & {StepOutcome.INTENDED, StepOutcome.FAILED}:
-        return (
-            f"the operator {'tried' if StepOutcome.FAILED in outcomes else 'began'} to {_describe_steps(steps, target)}"
-        )
-    change = f"the operator {_describe_steps(steps, target, is_past=True, with_fields=with_fields)}"
+        return f"{actor} {'tried' if StepOutcome.FAILED in outcomes else 'began'} to {_describe_steps(steps, target)}"
+    change = f"{actor} {_describe_steps(steps, target, is_past=True, with_fields=with_fields)}"
     if StepOutcome.UNDO_FAILED in outcomes:
         return f"{change} and could not undo that"
     if lift := get_lift(incident):

@@ -97,7 +97,7 @@ def describe_verification(verification: VerificationPlan) -> str:
 
 def describe_step(step: Step) -> str:
     """Describe what a step changes, and in which object."""
-    if "toRevision" not in step.parameters and step.action is not ActionName.ROLLBACK_ROLLOUT:
+    if step.delegation or ("toRevision" not in step.parameters and step.action is not ActionName.ROLLBACK_ROLLOUT):
         return step.summary or f"{step.action} {step.target}"
     revision = (
         f"revision {step.parameters['toRevision']}" if "toRevision" in step.parameters else "the previous revision"
@@ -112,6 +112,10 @@ def build_step_diff(step: Step | StepRecord) -> list[list[Marked]]:
     if step.job:
         variables = [("Env", f"{name}={value}") for name, value in step.job.variables.items()]
         return [[("+", f"{label:8}{text}") for label, text in (*_list_job_rows(step.job), *variables)]]
+    if step.delegation and step.delegation.revert:
+        return [
+            [("", f"kubectl incident approve shows the difference to a user who may read {get_written_object(step)}")]
+        ]
     if step.verb in (Verb.DELETE, Verb.EVICT):
         verb = "evicted" if step.verb is Verb.EVICT else "deleted"
         return [[("-", f"the object {step.target} (uid {step.target.uid or 'not pinned'}) is {verb}")]]
@@ -151,6 +155,8 @@ def undo_rows(attempt: Attempt) -> Iterator[Row]:
     for index, step in enumerate(reversed(attempt.steps)):
         if step.job and step.job.undo:
             description = f"an undo Job runs {step.job.undo}"
+        elif step.delegation:
+            description = f"{step.delegation.description} is applied again"
         elif any(operation.path == "" for operation in step.undo_operations):
             description = "the created object is deleted"
         elif step.undo_possible:

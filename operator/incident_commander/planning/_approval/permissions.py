@@ -23,7 +23,8 @@ def find_required_permission(step: Step, plan: Plan | None = None, approver: str
     proposed = plan.fix_proposal if plan else None
     is_risky = plan is not None and plan.is_proposed_fix and not is_low_risk(step)
     is_restricted = is_risky or step.interrupts_job or (proposed is not None and approver == proposed.author)
-    if step.verb is Verb.NONE or not (is_restricted or needs_approver(step) or _crosses_zero(step, plan)):
+    is_executors = step.verb not in (Verb.NONE, Verb.DELEGATE)
+    if not is_executors or not (is_restricted or needs_approver(step) or _crosses_zero(step, plan)):
         return None
     ref = step.target
     if (kind := kinds.find_kind(ref.api_version, ref.kind)) is None:

@@ -19,7 +19,7 @@ _MAX_NAMES = 3
 
 def explain_unrestored_secret(write: Write) -> str | None:
     """Name the Secrets that the restored pods would read with content from the reverted change."""
-    if write.source is None or write.before is None or not write.step.changes_pod_template:
+    if write.source is None or write.before is None or write.step.delegation or not write.step.changes_pod_template:
         return None
     situation, sources = write.situation, get_sources(write.after or {})
     secrets = sorted(name for kind, name in sources if kind == kinds.SECRET)

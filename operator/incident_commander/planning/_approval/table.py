@@ -22,6 +22,7 @@ from incident_commander.planning._approval import (
     revisions,
 )
 from incident_commander.planning._approval.cutovers import explain_cutover
+from incident_commander.planning._approval.delegation import explain_delegation
 from incident_commander.planning._approval.derivation import Derivation
 from incident_commander.planning._approval.earlier_plans import explain_undone_revert, explain_withdrawn_request
 from incident_commander.planning._approval.moved_data import explain_moved_data
@@ -117,6 +118,12 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         lambda w: permissions.explain_required_approver(w.step, w.plan),
         value=Consent.REQUIRED,
         weigh=_weigh_approver,
+    ),
+    WriteRule(
+        "ApproverWrites",
+        "The executor has no permission for the write, so the approver makes it with their own credentials.",
+        explain_delegation,
+        value=Consent.REQUIRED,
     ),
     WriteRule(
         "ProposedFix",

@@ -33,6 +33,8 @@ def insert_offer(plans: Sequence[Ranked], offered: Sequence[Ranked], hypotheses:
 def _is_outranked(fix: Plan, offer: Hypothesis, revert: Plan) -> bool:
     """Return True if the revert comes first. Timing alone does not displace an automatic or a custom fix."""
     is_revert = any({step.action, step.parameters.get("action")} & _REVERTS for step in fix.steps)
+    if revert.is_delegated:  # It is the only whole way back, but it takes a person with kubectl.
+        return bool(fix.approval_reason) if is_revert else FAILURE_LINK in offer.facts
     if revert.only_asks:
         needs_user = "revertCommand" in offer.facts and offer.facts.keys().isdisjoint(FACT_BY_ACTION.values())
         return needs_user and FAILURE_LINK in offer.facts and not is_revert

@@ -159,6 +159,9 @@ def _match_restored_revision(step: Step, situation: Situation) -> Revision | Non
         # A rollback that is no longer possible is refused elsewhere.
         with suppress(Refusal):
             return select_revisions(situation, int(number) if number.isdigit() else None)[1]
+    if step.action is ActionName.ROLLBACK_HELM_RELEASE:
+        revisions = situation.revision_history.revisions
+        return next((r for r in revisions if str(r.number) == step.parameters.get("toRevision")), None)
     if step.changes_pod_template and (get_span(step) or step.is_patch):
         with suppress(Refusal):
             return find_revision(preview_patch(step, situation.target), situation.revision_history.revisions)

@@ -10,14 +10,14 @@ from decimal import Decimal
 
 from incident_commander.actions._patch.effects import is_low_risk, list_effects, starts_workload, stops_workload
 from incident_commander.actions.fields import decode
-from incident_commander.api.plan import ActionName, Plan, Step, Verb
+from incident_commander.api.plan import DELEGATED_ACTIONS, ActionName, Plan, Step, Verb
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.evidence._service.pods import MEASURED_KINDS
 
 _SIZING = {ActionName.SCALE_WORKLOAD, ActionName.PATCH_HPA, ActionName.SET_RESOURCES}
 _SIZE = re.compile(r"/((min|max)?(replicas|replicaCount|instances)|cpu|memory)$", re.IGNORECASE)
 """The fields that size built-in workloads, and their conventional names in custom resources."""
-_REVERTS = (ActionName.ROLLBACK_ROLLOUT, ActionName.REVERT_CHANGE)
+_REVERTS = (ActionName.ROLLBACK_ROLLOUT, ActionName.REVERT_CHANGE, *DELEGATED_ACTIONS)
 _OWN_KINDS = (*MEASURED_KINDS, "Pod", "HorizontalPodAutoscaler", "ConfigMap")
 _METADATA = ("/metadata", "/spec/template/metadata/annotations")
 

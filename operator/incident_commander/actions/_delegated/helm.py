@@ -1,0 +1,76 @@
+"""RollbackHelmRelease: the approver rolls back a Helm upgrade that changed something the executor cannot restore."""
+
+from __future__ import annotations
+
+from incident_commander.actions import rollouts
+from incident_commander.actions._restore.diff import diff_or_replace
+from incident_commander.actions._values import parse_count
+from incident_commander.actions.action import Action, Parameters, StepRequest
+from incident_commander.actions.fields import pointer
+from incident_commander.actions.ownership import find_declared_owner
+from incident_commander.actions.rollback_rollout import get_template
+from incident_commander.actions.steps import build_patch_step, check, parse_whole_number
+from incident_commander.api._delegation import Delegation
+from incident_commander.api.plan import ActionName, Step, Undo, Verb
+from incident_commander.errors import Refusal
+from incident_commander.evidence._workloads.applications import Tool, find_application
+from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.revisions import Revision
+from incident_commander.ports import Object
+
+_TEMPLATE = pointer("spec", "template")
+_RESTARTED_AT = "kubectl.kubernetes.io/restartedAt"
+
+
+class RollbackHelmRelease(Action):
+    """The approver runs `helm rollback` for an upgrade that changed a Secret, or anything else that cannot be restored.
+
+    `kubectl incident approve` finds the revision in Helm's history, compares the two, and runs the approver's own
+    Helm. There is one step for each workload that the upgrade rolled out. Its operations are the pod template that the
+    rollback must bring back, which the operator observes but never writes. It always needs approval, and only
+    `kubectl incident undo` undoes it.
+
+    Use it in a step with ``actOn: Change``. The planner adds ``toRevision``, the workload's earlier revision.
+    """
+
+    name = ActionName.ROLLBACK_HELM_RELEASE
+    takes = Parameters(optional=("toRevision",), parsers={"toRevision": parse_count})
+    kinds = frozenset({"Deployment", "StatefulSet", "DaemonSet"})
+
+    def step(self, request: StepRequest) -> Step:
+        """Build the step. Refuse a workload that a GitOps tool manages, or that belongs to no release."""
+        target, situation = check(request), request.situation
+        release, number = _find_release(request), parse_whole_number(request, "toRevision")
+        revision = next((r for r in situation.revision_history.revisions if r.number == number), None)
+        if revision is None:
+            raise Refusal("NoSuchRevision", f"{reference(target)} has no revision {number} any more")
+        live = fields.mapping(target, "spec", "template")
+        values, pins = diff_or_replace(_TEMPLATE, live, _predict_template(live, revision))
+        delegation = Delegation(helm_release=release)
+        summary = f"roll back {delegation.description} with the approver's Helm, for {reference(target)}"
+        risk = rollouts.assess_rollout_risk(target)
+        step = build_patch_step(request, values=values, pins=pins, risk=risk, summary=summary)
+        return step.model_copy(update={"verb": Verb.DELEGATE, "delegation": delegation, "undo": Undo(possible=True)})
+
+
+def _find_release(request: StepRequest) -> str:
+    target = request.situation.target
+    if (owner := find_declared_owner(target, request.situation.related)[1]).reverts:
+        raise Refusal("OwnedByGitOps", f"{reference(target)} is managed by {owner}; revert the change there")
+    application = find_application(target)
+    if application is None or application.tool is not Tool.HELM:
+        raise Refusal("NotAHelmRelease", f"{reference(target)} belongs to no Helm release")
+    if application.release_namespace != fields.namespace(target):
+        raise Refusal("OtherNamespace", f"{application} is stored in another namespace; run helm rollback yourself")
+    return application.name
+
+
+def _predict_template(live: Object, revision: Revision) -> Object:
+    """Return the pod template after the rollback. Helm keeps the mark of a restart, which no chart sets."""
+    template = get_template(revision)
+    metadata = template.setdefault("metadata", {})
+    annotations = {k: v for k, v in (metadata.pop("annotations", None) or {}).items() if k != _RESTARTED_AT}
+    if restarted_at := fields.text(live, "metadata", "annotations", _RESTARTED_AT):
+        annotations[_RESTARTED_AT] = restarted_at
+    return template | {"metadata": metadata | ({"annotations": annotations} if annotations else {})}

@@ -1,0 +1,88 @@
+"""The user's own Helm, run against the same cluster as this command."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import os
+import re
+import shutil
+from dataclasses import dataclass
+
+import yaml
+
+from incident_commander.cli.work.failure import CommandError, ExitCode
+from incident_commander.cli.work.session import CommandContext
+from incident_commander.evidence.kube import fields
+from incident_commander.evidence.redaction.outbound import redact
+from incident_commander.ports import Object
+
+_RELEASE_NAME = re.compile(r"[a-z0-9]([-a-z0-9.]{0,51}[a-z0-9])?")
+_MAX_ERROR_LENGTH = 500
+
+
+@dataclass(frozen=True, slots=True)
+class HistoryEntry:
+    """One line of ``helm history``."""
+
+    revision: int
+    status: str
+    description: str
+
+
+class HelmRelease:
+    """One release in the command's namespace. Every method raises ``CommandError``."""
+
+    def __init__(self, ctx: CommandContext, name: str) -> None:
+        if not _RELEASE_NAME.fullmatch(name):
+            raise ctx.build_error(f"{name!r} is not the name of a Helm release", "do not approve this plan")
+        if (program := shutil.which("helm")) is None:
+            raise ctx.build_error("helm is not on your PATH", "nothing was written; install Helm, and run this again")
+        self.name = name
+        self._ctx, self._program = ctx, program
+
+    async def read_history(self) -> list[HistoryEntry]:
+        """Return the revisions, newest first."""
+        try:
+            listed = json.loads(await self._run("history", self.name, "--output", "json"))
+            entries = [HistoryEntry(int(e["revision"]), e["status"], e.get("description", "")) for e in listed]
+        except (ValueError, KeyError, TypeError) as error:
+            raise self._ctx.build_error("the output of helm history is unreadable", "use Helm 3 or later") from error
+        return sorted(entries, key=lambda entry: entry.revision, reverse=True)
+
+    async def read_objects(self, part: str, revision: int) -> list[Object]:
+        """Return a revision's ``manifest`` or ``hooks``. They contain the values of Secrets."""
+        text = await self._run("get", part, self.name, "--revision", str(revision))
+        problem = f"revision {revision} of Helm release {self.name} has a document that is not a Kubernetes object"
+        try:
+            documents = list(filter(None, yaml.safe_load_all(text)))
+        except yaml.YAMLError:  # Its message would quote the document.
+            raise self._ctx.build_error(problem, "review the release, and run helm rollback yourself") from None
+        if not all(isinstance(d, dict) and fields.text(d, "kind") and fields.name(d) for d in documents):
+            raise self._ctx.build_error(problem, "review the release, and run helm rollback yourself")
+        return documents
+
+    async def roll_back(self, revision: int) -> None:
+        """Run ``helm rollback``. It waits for hooks, but not for pods."""
+        await self._run("rollback", self.name, str(revision))
+
+    async def _run(self, *arguments: str) -> str:
+        ctx, pipe = self._ctx, asyncio.subprocess.PIPE
+        flags = {"namespace": ctx.namespace, "kubeconfig": ctx.options.kubeconfig, "kube-context": ctx.options.context}
+        options = (f"--{flag}={value}" for flag, value in flags.items() if value)
+        process = await asyncio.create_subprocess_exec(
+            self._program, *arguments, *options, stdout=pipe, stderr=pipe, env=_build_environment()
+        )
+        output, errors = await process.communicate()
+        if process.returncode:
+            said = redact(errors.decode(errors="replace").strip())[-_MAX_ERROR_LENGTH:]
+            is_denied = "is forbidden" in said
+            advice = "send this command to a user with that access" if is_denied else "correct that, and run this again"
+            code = ExitCode.FORBIDDEN if is_denied else ExitCode.NO
+            raise CommandError(ctx.operation, f"helm {arguments[0]} failed: {said}", advice, code)
+        return output.decode(errors="replace")
+
+
+def _build_environment() -> dict[str, str]:
+    """Drop the variables with which Helm would reach another cluster than the kubeconfig's, or act as another user."""
+    return {name: value for name, value in os.environ.items() if not name.startswith("HELM_KUBE")}

@@ -1,0 +1,43 @@
+"""Undo an approver's writes with the user's own credentials, and tell the operator."""
+
+from __future__ import annotations
+
+from incident_commander.actions.write import Address
+from incident_commander.api import kinds
+from incident_commander.api.incident import Attempt, Incident, StepOutcome
+from incident_commander.cli._delegated.access import require_access
+from incident_commander.cli._delegated.prepare import prepare_writes, require_certified
+from incident_commander.cli.render.text import styled
+from incident_commander.cli.work.decide import record_decision
+from incident_commander.cli.work.session import CommandContext
+from incident_commander.decisions.effects import warn_about_fault
+from incident_commander.decisions.errors import NotApplicable
+from incident_commander.decisions.rules import Action, DecisionRequest
+
+
+async def write_undo(
+    ctx: CommandContext, incident: Incident, attempt: Attempt, operator_namespace: str, *, reason: str, yes: bool
+) -> None:
+    """Show the difference, write it, and then record the undo. Raises ``DecisionRefused`` or ``CommandError``.
+
+    The record comes last, so that an interrupted command can be run again.
+    """
+    operation, meta = ctx.operation, incident.metadata
+    plan, certificate = incident.status.plan, incident.status.consensus.certificate
+    if plan is None or certificate is None or plan.digest != attempt.plan_digest:
+        advice = f"find the write with `{ctx.program} changes {ctx.flag()}`, and revert it"
+        raise NotApplicable("the Incident no longer has the certified plan of that fix", advice, "")
+    await require_certified(ctx, incident, plan, certificate.issued_at)
+    await require_access(ctx, [("patch", Address(kinds.INCIDENT, meta.namespace, meta.name))])
+    applied = {step.name for step in attempt.steps if step.outcome is StepOutcome.APPLIED}
+    steps = [step for step in plan.steps if step.name in applied]
+    write = await prepare_writes(ctx, plan, steps, operator_namespace, is_undo=True)
+    ctx.set_operation(operation, meta.namespace)
+    for warning in warn_about_fault(incident, attempt):
+        ctx.out.print(styled(f"Warning: {warning}.", "yellow"), soft_wrap=True)
+    ctx.confirm(f"Undo attempt {attempt.id} of {incident.key} with your own credentials?", yes=yes)
+    request = DecisionRequest(Action.UNDO, await ctx.username(), attempt.plan_digest, reason=reason, carries_out=True)
+    if write is not None:
+        await write()
+    change = await record_decision(ctx, incident, request)
+    ctx.out.print(styled(f"{change.confirmation} Follow it with `{ctx.program} show {meta.name} {ctx.flag()}`."))

@@ -1,0 +1,220 @@
+"""An approver's writes on a real API server, with real Helm and the operator's own permissions."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import subprocess
+import time
+from pathlib import Path
+
+import pytest
+
+from incident_commander.api import kinds
+from incident_commander.api.plan import ActionName
+from tests.functional.deployments.tools import Deployer
+from tests.functional.house import COMMAND, House, alert, writes_to
+
+ALERT = "KubeDeploymentReplicasMismatch"
+MERGE = "application/merge-patch+json"
+PASSWORD = "correct-horse-battery"
+RBAC = "rbac.authorization.k8s.io"
+
+
+class Outage:
+    """One namespace whose policy lists every action."""
+
+    def __init__(self, house: House, prometheus, folder: Path, tool: str = "helm-4") -> None:
+        self.house, self.prometheus, self.request = house, prometheus, house.plane.request
+        self.namespace = f"own-{abs(hash(folder)) % 10**8}"
+        self.helm = Deployer(tool, house.plane, self.namespace, folder)
+        house.namespace(self.namespace)
+        verification = {"windowSeconds": 25, "settleSeconds": 10, "pollSeconds": 2}
+        house.policy(self.namespace, self.namespace, actions=list(ActionName), verification=verification)
+        self.since = house.plane.audit_position()
+
+    def await_ready(self, count: int = 1) -> None:
+        path = kinds.DEPLOYMENT.path(self.namespace, "web")
+        self.house.wait("web", lambda: self.request("GET", path)["status"].get("readyReplicas", 0) == count)
+
+    def fire(self) -> dict:
+        self.await_ready(0)
+        time.sleep(6)  # Both journals must have the change.
+        self.prometheus.firing.add((ALERT, self.namespace, "web"))
+        self.house.post([alert(ALERT, self.namespace, "web")], group_key=self.namespace)
+        status = self.await_phase("AwaitingApproval", "Escalated")
+        assert status["phase"] == "AwaitingApproval", (status["message"], status.get("hypotheses"))
+        assert {step["verb"] for step in status["plan"]["steps"]} == {"Delegate"}, status["message"]
+        return status
+
+    def await_phase(self, *phases: str) -> dict:
+        def read_status():
+            status = (self.house.incident(self.namespace) or {}).get("status", {})
+            return status if status.get("phase") in phases else None
+
+        return self.house.wait(f"{self.namespace} in {phases}", read_status, seconds=180)
+
+    def await_remediation(self) -> None:
+        self.await_ready()
+        self.prometheus.firing.discard((ALERT, self.namespace, "web"))
+        status = self.await_phase("Resolved", "Escalated", "Closed")
+        assert status["outcome"] == "Remediated", status["message"]
+        assert not list(writes_to(self.house.plane, self.namespace, "deployments", self.since))
+
+    def build_command(self, verb: str, kubeconfig: Path | None = None) -> list[str]:
+        name, config = (
+            self.house.incident(self.namespace)["metadata"]["name"],
+            kubeconfig or self.house.plane.kubeconfig,
+        )
+        return [str(COMMAND), verb, name, "-n", self.namespace, "--yes", "--kubeconfig", str(config)]
+
+    def run(self, verb: str, *, code: int = 0, kubeconfig: Path | None = None, has_helm: bool = True) -> str:
+        variables = {"PATH": str(self.helm.helm_folder) if has_helm else os.devnull, "HOME": str(self.helm.folder)}
+        command = self.build_command(verb, kubeconfig)
+        done = subprocess.run(command, env=variables, capture_output=True, text=True, check=False, timeout=240)
+        assert done.returncode == code, done.stdout + done.stderr
+        return " ".join((done.stdout + done.stderr).split())
+
+    def add_tenant(self) -> Path:
+        """Return the kubeconfig of a user who may edit the namespace, and approve and verify its Incidents."""
+        self.request("POST", kinds.SERVICE_ACCOUNT.path(self.namespace), {"metadata": {"name": "tenant"}})
+        subjects = [{"kind": "ServiceAccount", "name": "tenant", "namespace": self.namespace}]
+        for role in ("edit", "incident-approver", "incident-verifier"):
+            body = {"roleRef": {"apiGroup": RBAC, "kind": "ClusterRole", "name": role}, "subjects": subjects}
+            kind = kinds.CLUSTER_ROLE_BINDING if role == "incident-verifier" else kinds.ROLE_BINDING
+            self.request("POST", kind.path(self.namespace), {"metadata": {"name": f"{self.namespace}-{role}"}, **body})
+        return self.house.plane.kubeconfig_for(f"{self.namespace}/tenant")
+
+
+def build_release(tag: str, *others: dict) -> list[dict]:
+    """The application's settings are in a Secret, which a checksum rolls out."""
+    secret = kinds.SECRET.body(metadata={"name": "web"}, stringData={"IMAGE_TAG": tag, "PASSWORD": PASSWORD})
+    metadata = {"labels": {"app": "web"}, "annotations": {"checksum/secret": hashlib.sha256(tag.encode()).hexdigest()}}
+    container = {"name": "app", "image": "app:1", "envFrom": [{"secretRef": {"name": "web"}}]}
+    template = {"metadata": metadata, "spec": {"containers": [container]}}
+    spec = {"selector": {"matchLabels": {"app": "web"}}, "strategy": {"type": "Recreate"}, "template": template}
+    return [secret, kinds.DEPLOYMENT.body(metadata={"name": "web"}, spec=spec), *others]
+
+
+def break_secret(outage: Outage, *, before=(), after=()) -> None:
+    outage.helm.deploy(build_release("1", *before))
+    outage.await_ready()
+    time.sleep(12)  # Otherwise the installation and the upgrade are one change.
+    outage.helm.deploy(build_release("crash", *after))
+    outage.fire()
+
+
+@pytest.mark.parametrize("tool", ["helm-3", "helm-4"])
+def test_helm_rolls_back_a_secret_and_the_undo_applies_it_again(house, prometheus, tmp_path, tool):
+    outage = Outage(house, prometheus, tmp_path, tool)
+    hook = kinds.CONFIG_MAP.body(metadata={"name": "note", "annotations": {"helm.sh/hook": "post-rollback"}})
+    break_secret(outage, before=[hook], after=[hook])
+    assert "helm is not on your PATH" in outage.run("approve", code=1, has_helm=False)
+    output = outage.run("approve")
+    assert "helm rollback shop 1, from revision 2" in output
+    assert f"Patch Secret/{outage.namespace}/web changes key IMAGE_TAG Patch" in output
+    assert f"Run the post-rollback hook ConfigMap/{outage.namespace}/note" in output
+    assert PASSWORD not in output
+    outage.await_remediation()
+    assert "helm rollback shop 2, from revision 3" in outage.run("undo")
+    assert outage.await_phase("Closed", "Escalated")["outcome"] == "RolledBack"
+    outage.await_ready(0)
+
+
+CLAIM = kinds.PERSISTENT_VOLUME_CLAIM.body(
+    metadata={"name": "data"}, spec={"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+)
+BINDING = kinds.CLUSTER_ROLE_BINDING.body(
+    metadata={"name": "from-helm-history"}, roleRef={"apiGroup": RBAC, "kind": "ClusterRole", "name": "view"}
+)
+
+
+@pytest.mark.parametrize(
+    ("objects", "refusal"),
+    [
+        ({"after": [CLAIM]}, "would delete PersistentVolumeClaim/"),
+        ({"before": [BINDING]}, "would write ClusterRoleBinding/from-helm-history with your rights"),
+    ],
+    ids=["claim", "privilege"],
+)
+def test_a_dangerous_rollback_is_refused(house, prometheus, tmp_path, objects, refusal):
+    outage = Outage(house, prometheus, tmp_path)
+    break_secret(outage, **objects)
+    assert refusal in outage.run("approve", code=1)
+    assert "approval" not in house.incident(outage.namespace)["spec"]
+
+
+def test_a_release_that_was_upgraded_again_is_not_touched(house, prometheus, tmp_path):
+    outage = Outage(house, prometheus, tmp_path)
+    break_secret(outage)
+    outage.helm.deploy(build_release("crash", kinds.CONFIG_MAP.body(metadata={"name": "later"})))
+    assert "it was upgraded again" in outage.run("approve", code=1)
+
+
+def break_admission(outage: Outage) -> None:
+    """Add a webhook for the namespace's pods whose Service does not exist, and lose the pod."""
+    outage.house.deploy(outage.namespace, "web")
+    outage.await_ready()
+    time.sleep(12)
+    webhook = {
+        "name": "guard.example.com",
+        "admissionReviewVersions": ["v1"],
+        "sideEffects": "None",
+        "clientConfig": {"service": {"namespace": outage.namespace, "name": "guard"}},
+        "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": outage.namespace}},
+        "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]}],
+    }
+    body = {"metadata": {"name": outage.namespace}, "webhooks": [webhook]}
+    outage.request("POST", kinds.VALIDATING_WEBHOOK.path(), body)
+    time.sleep(2)
+    outage.request("DELETE", kinds.POD.path(outage.namespace))
+    outage.fire()
+
+
+def has_webhook(outage: Outage) -> bool:
+    listed = outage.request("GET", kinds.VALIDATING_WEBHOOK.path())["items"]
+    return outage.namespace in (item["metadata"]["name"] for item in listed)
+
+
+def test_a_webhook_is_reverted_by_an_administrator_and_not_by_a_tenant(house, prometheus, tmp_path):
+    outage = Outage(house, prometheus, tmp_path)
+    tenant = outage.add_tenant()
+    break_admission(outage)
+    refusal = outage.run("approve", code=4, kubeconfig=tenant)
+    assert ("cluster administrator" in refusal, "namespaceSelector" in refusal) == (True, False)
+    assert "namespaceSelector" not in repr(house.incident(outage.namespace))
+    assert f"Delete ValidatingWebhookConfiguration/{outage.namespace}" in outage.run("approve")
+    outage.await_remediation()
+    outage.run("undo")
+    assert (outage.await_phase("Closed", "Escalated")["outcome"], has_webhook(outage)) == ("RolledBack", True)
+
+
+def test_an_edited_incident_gets_nothing_written(house, prometheus, tmp_path):
+    outage = Outage(house, prometheus, tmp_path)
+    break_admission(outage)
+    incident = house.incident(outage.namespace)
+    plan = incident["status"]["plan"]
+    plan["steps"][0]["delegation"]["revert"]["object"]["name"] = "another"
+    house.kill("coordinator")
+    try:
+        path = kinds.INCIDENT.path(outage.namespace, incident["metadata"]["name"], "status")
+        outage.request("PATCH", path, {"status": {"plan": plan}}, MERGE)
+        assert "modified after the vote" in outage.run("approve", code=1)
+    finally:
+        house.start("coordinator")
+    assert has_webhook(outage)
+
+
+def test_a_command_that_is_killed_before_its_write_can_be_run_again(house, prometheus, tmp_path):
+    outage = Outage(house, prometheus, tmp_path)
+    break_admission(outage)
+    house.kill("executor")
+    try:
+        with subprocess.Popen(outage.build_command("approve"), stdout=subprocess.DEVNULL) as command:
+            outage.await_phase("Executing")
+            command.kill()
+    finally:
+        house.start("executor")
+    assert has_webhook(outage)
+    outage.run("approve")
+    outage.await_remediation()
