@@ -86,6 +86,7 @@ nav:
           - reference/attribution.md
           - reference/rollbacks.md
           - reference/restores.md
+          - reference/approver-writes.md
           - reference/suspending-jobs.md
           - reference/proposed-fixes.md
           - reference/patchable-fields.md

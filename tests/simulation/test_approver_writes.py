@@ -12,6 +12,7 @@ from incident_commander.api.incident import Outcome, Phase, StepOutcome
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode
 from incident_commander.cli._delegated import access, approve
+from incident_commander.cli._revert import writes
 from incident_commander.cli.apps import plugin_app
 from incident_commander.cli.work.session import CommandContext, Connection, Session
 from incident_commander.consensus.digest import plan_digest
@@ -193,6 +194,40 @@ def test_a_deleted_workload_is_created_again(monkeypatch, name):
     user = Approver(site, monkeypatch, lambda s: s.delete(kinds.DEPLOYMENT, name), *report)
     assert f"Create Deployment/shop/{name}" in user.run("approve")
     assert user.await_end().outcome is Outcome.REMEDIATED, describe(user.status)
+
+
+def interrupt_second_write(monkeypatch):
+    """Return a user whose command has created only one of a deleted Deployment and its Service."""
+
+    def delete_both(site):
+        site.delete(kinds.SERVICE)
+        site.delete(kinds.DEPLOYMENT)
+
+    user, write = Approver(Site(actions=ALL_ACTIONS), monkeypatch, delete_both), writes._write
+
+    async def fail_for_workload(ctx, restore, history, *, dry_run=False):
+        if restore.kind == kinds.DEPLOYMENT and not dry_run:
+            raise errors.Unavailable("connection lost")
+        return await write(ctx, restore, history, dry_run=dry_run)
+
+    with monkeypatch.context() as broken:
+        broken.setattr(writes, "_write", fail_for_workload)
+        assert "Created Service/shop/api" in user.run("approve", code=5)
+    return user
+
+
+def test_a_command_that_stopped_between_two_steps_makes_only_the_second(monkeypatch):
+    user = interrupt_second_write(monkeypatch)
+    user.wait(30)
+    output = user.run("approve")
+    assert ("Service/shop/api is already reverted" in output, "Created Deployment/shop/api" in output) == (True, True)
+    assert user.await_end().outcome is Outcome.REMEDIATED, describe(user.status)
+
+
+def test_an_abandoned_command_is_reported_as_partly_applied(monkeypatch):
+    status = interrupt_second_write(monkeypatch).await_end()
+    assert status.phase is Phase.ESCALATED
+    assert "only partly applied, and did not change Deployment/api" in status.message, describe(status)
 
 
 @pytest.mark.parametrize("reverts_objects", [False, True])

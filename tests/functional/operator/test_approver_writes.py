@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import json
 import os
 import subprocess
 import time
@@ -11,12 +12,12 @@ from pathlib import Path
 import pytest
 
 from incident_commander.api import kinds
+from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
 from tests.functional.deployments.tools import Deployer
 from tests.functional.house import COMMAND, House, alert, writes_to
 
 ALERT = "KubeDeploymentReplicasMismatch"
-MERGE = "application/merge-patch+json"
 PASSWORD = "correct-horse-battery"
 RBAC = "rbac.authorization.k8s.io"
 
@@ -43,7 +44,8 @@ class Outage:
         self.prometheus.firing.add((ALERT, self.namespace, "web"))
         self.house.post([alert(ALERT, self.namespace, "web")], group_key=self.namespace)
         status = self.await_phase("AwaitingApproval", "Escalated")
-        assert status["phase"] == "AwaitingApproval", (status["message"], status.get("hypotheses"))
+        causes = [(h["cause"], h["confidence"], h["summary"], h.get("facts")) for h in status.get("hypotheses", ())]
+        assert status["phase"] == "AwaitingApproval", f"{causes} {[entry['message'] for entry in status['timeline']]}"
         assert {step["verb"] for step in status["plan"]["steps"]} == {"Delegate"}, status["message"]
         return status
 
@@ -152,28 +154,35 @@ def test_a_release_that_was_upgraded_again_is_not_touched(house, prometheus, tmp
 
 
 def break_admission(outage: Outage) -> None:
-    """Add a webhook for the namespace's pods whose Service does not exist, and lose the pod."""
-    outage.house.deploy(outage.namespace, "web")
-    outage.await_ready()
-    time.sleep(12)
+    """Make a webhook whose Service does not exist mandatory for the namespace's pods, and lose the pod."""
     webhook = {
         "name": "guard.example.com",
         "admissionReviewVersions": ["v1"],
         "sideEffects": "None",
+        "failurePolicy": "Ignore",
         "clientConfig": {"service": {"namespace": outage.namespace, "name": "guard"}},
         "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": outage.namespace}},
+        "objectSelector": {"matchLabels": {"case": outage.namespace}},
         "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]}],
     }
     body = {"metadata": {"name": outage.namespace}, "webhooks": [webhook]}
     outage.request("POST", kinds.VALIDATING_WEBHOOK.path(), body)
+    labels = {"app": "web", "case": outage.namespace}
+    template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "app", "image": "app:1"}]}}
+    spec = {"selector": {"matchLabels": labels}, "template": template}
+    outage.request("POST", kinds.DEPLOYMENT.path(outage.namespace), {"metadata": {"name": "web"}, "spec": spec})
+    outage.await_ready()
+    time.sleep(12)
+    patch = [{"op": "replace", "path": "/webhooks/0/failurePolicy", "value": "Fail"}]
+    outage.request("PATCH", kinds.VALIDATING_WEBHOOK.path(name=outage.namespace), patch, "application/json-patch+json")
     time.sleep(2)
     outage.request("DELETE", kinds.POD.path(outage.namespace))
     outage.fire()
 
 
-def has_webhook(outage: Outage) -> bool:
-    listed = outage.request("GET", kinds.VALIDATING_WEBHOOK.path())["items"]
-    return outage.namespace in (item["metadata"]["name"] for item in listed)
+def is_mandatory(outage: Outage) -> bool:
+    configuration = outage.request("GET", kinds.VALIDATING_WEBHOOK.path(name=outage.namespace))
+    return configuration["webhooks"][0]["failurePolicy"] == "Fail"
 
 
 def test_a_webhook_is_reverted_by_an_administrator_and_not_by_a_tenant(house, prometheus, tmp_path):
@@ -183,10 +192,10 @@ def test_a_webhook_is_reverted_by_an_administrator_and_not_by_a_tenant(house, pr
     refusal = outage.run("approve", code=4, kubeconfig=tenant)
     assert ("cluster administrator" in refusal, "namespaceSelector" in refusal) == (True, False)
     assert "namespaceSelector" not in repr(house.incident(outage.namespace))
-    assert f"Delete ValidatingWebhookConfiguration/{outage.namespace}" in outage.run("approve")
+    assert "- failurePolicy: Fail + failurePolicy: Ignore" in outage.run("approve")
     outage.await_remediation()
     outage.run("undo")
-    assert (outage.await_phase("Closed", "Escalated")["outcome"], has_webhook(outage)) == ("RolledBack", True)
+    assert (outage.await_phase("Closed", "Escalated")["outcome"], is_mandatory(outage)) == ("RolledBack", True)
 
 
 def test_an_edited_incident_gets_nothing_written(house, prometheus, tmp_path):
@@ -197,12 +206,15 @@ def test_an_edited_incident_gets_nothing_written(house, prometheus, tmp_path):
     plan["steps"][0]["delegation"]["revert"]["object"]["name"] = "another"
     house.kill("coordinator")
     try:
-        path = kinds.INCIDENT.path(outage.namespace, incident["metadata"]["name"], "status")
-        outage.request("PATCH", path, {"status": {"plan": plan}}, MERGE)
+        identity = f"--kubeconfig={house.plane.kubeconfig_for(f'{OPERATOR_NAMESPACE}/coordinator')}"
+        address = ("incident", incident["metadata"]["name"], "-n", outage.namespace, "--subresource=status")
+        outage.helm.run(
+            "kubectl", "patch", *address, identity, "--type=merge", "-p", json.dumps({"status": {"plan": plan}})
+        )
         assert "modified after the vote" in outage.run("approve", code=1)
     finally:
         house.start("coordinator")
-    assert has_webhook(outage)
+    assert is_mandatory(outage)
 
 
 def test_a_command_that_is_killed_before_its_write_can_be_run_again(house, prometheus, tmp_path):
@@ -215,6 +227,6 @@ def test_a_command_that_is_killed_before_its_write_can_be_run_again(house, prome
             command.kill()
     finally:
         house.start("executor")
-    assert has_webhook(outage)
+    assert is_mandatory(outage)
     outage.run("approve")
     outage.await_remediation()

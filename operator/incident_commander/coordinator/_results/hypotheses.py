@@ -20,7 +20,8 @@ from incident_commander.evidence._causes.facts import FixResult
 from incident_commander.evidence._causes.table import explain_result
 from incident_commander.evidence.differences import summarise_differences
 from incident_commander.evidence.edited import ObjectChange
-from incident_commander.planning._change_steps import SUSPECTED_CHANGE
+from incident_commander.history.words.plans import get_written_object
+from incident_commander.planning._change_steps import HELM_ROLLBACKS, SUSPECTED_CHANGE
 from incident_commander.planning._failed_reverts import (
     CHANGE_CAUSES,
     advise_after_revert,
@@ -47,9 +48,10 @@ def find_tested(hypotheses: Sequence[Hypothesis], plan: Plan, edits: Sequence[Ob
 
 def _names_written_object(hypothesis: Hypothesis, plan: Plan) -> bool:
     facts = hypothesis.facts
-    listed = (facts.get(name, "").split() for name in (SUSPECTED_CHANGE, "editedObjects", "releasedWorkloads"))
+    lists = (SUSPECTED_CHANGE, "editedObjects", "releasedWorkloads", HELM_ROLLBACKS)
+    listed = (facts.get(name, "").split() for name in lists)
     names = {"/".join(entry.split("/")[:2]) for entries in listed for entry in entries}
-    return any(step.target.short_ref in names for step in list_editing_steps(plan))
+    return any(get_written_object(step).short_ref in names for step in list_editing_steps(plan))
 
 
 def _suspects_reverted_change(hypothesis: Hypothesis, plan: Plan, edits: Sequence[ObjectChange]) -> bool:

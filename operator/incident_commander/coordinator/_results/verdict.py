@@ -17,6 +17,7 @@ from incident_commander.coordinator._results.hypotheses import (
 from incident_commander.coordinator.transition import Draft
 from incident_commander.coordinator.view import View
 from incident_commander.evidence._causes.facts import FixResult
+from incident_commander.history.words.plans import get_written_object
 from incident_commander.planning._approval.writes import find_source
 from incident_commander.planning._failed_reverts import digest_fields, list_editing_steps
 from incident_commander.planning.replacement.downgrades import MIGRATION_FACTS, omit_lost_log
@@ -37,7 +38,7 @@ def record_revert_result(view: View, draft: Draft, verification: Verification, s
         record_confirmed(draft, tested)
     if result is not FixResult.UNCHANGED:
         return
-    objects = [str(step.target) for step in list_editing_steps(plan)]
+    objects = [str(get_written_object(step)) for step in list_editing_steps(plan)]
     related = (h for h in status.hypotheses if h is tested or str(h.object) in objects)
     may_have_migrated = any(fact in omit_lost_log(h.facts) for h in related for fact in MIGRATION_FACTS)
     # If the earlier state now works worse than a likely cause, that change may have altered what it relied on.
@@ -56,7 +57,7 @@ def record_revert_result(view: View, draft: Draft, verification: Verification, s
 
 def _is_revert(plan: Plan) -> bool:
     steps = [step for step in list_editing_steps(plan) if not is_retry(step)]
-    return bool(steps) and all(map(find_source, steps))
+    return bool(steps) and all(step.delegation or find_source(step) for step in steps)
 
 
 def _assess_result(verification: Verification, state: OutageState, attempt: Attempt, seen: Observation) -> FixResult:

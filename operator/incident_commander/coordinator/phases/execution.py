@@ -35,6 +35,7 @@ from incident_commander.guards.past_attempts import may_have_written
 from incident_commander.guards.undone_by_person import describe_external_revert
 from incident_commander.history._attempts import find_overtaken_step, list_unwritten_steps
 from incident_commander.history.words.blast_radius import format_unreverted
+from incident_commander.history.words.plans import get_written_object
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.planning.tried import OUT_OF_DATE
 from incident_commander.verification._service.served import USERS_SERVED, ServedReason
@@ -275,7 +276,7 @@ def follow_undo(view: View) -> Transition:
                 f"the fix {result} ({failed.message[:500]}), but {message}",
             )
         elif unwritten := list_unwritten_steps(attempt):
-            names = ", ".join(step.target.short_ref for step in unwritten)[:256]
+            names = ", ".join(get_written_object(step).short_ref for step in unwritten)[:256]
             why = f" ({unwritten[0].message[:256]})" if unwritten[0].reason else ""
             message = f"the plan was only partly applied, and did not change {names}{why}; {message}"
         return draft.end(Phase.ESCALATED, Outcome.ESCALATED, reason, message, resolved=False).build()
