@@ -89,7 +89,7 @@ def digest_fields(plan: Plan) -> list[str]:
 
 def _list_field_edits(step: Step) -> frozenset[FieldEdit]:
     ref = str(step.target)
-    if revert := step.delegation and step.delegation.revert:
+    if step.delegation and (revert := step.delegation.revert):
         return frozenset(FieldEdit(str(revert.object), "", change, "") for change in revert.changes)
     if step.verb in (Verb.CREATE, Verb.DELETE):
         return frozenset({FieldEdit(ref, "", "", step.verb.value)})

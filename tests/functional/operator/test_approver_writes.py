@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
 import hashlib
-import json
 import os
 import subprocess
 import time
@@ -11,9 +11,11 @@ from pathlib import Path
 
 import pytest
 
+from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.api import kinds
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
+from incident_commander.ports import PatchType
 from tests.functional.deployments.tools import Deployer
 from tests.functional.house import COMMAND, House, alert, writes_to
 
@@ -198,6 +200,16 @@ def test_a_webhook_is_reverted_by_an_administrator_and_not_by_a_tenant(house, pr
     assert (outage.await_phase("Closed", "Escalated")["outcome"], is_mandatory(outage)) == ("RolledBack", True)
 
 
+async def edit_as_coordinator(house: House, metadata: dict, status: dict) -> None:
+    kubeconfig = house.plane.kubeconfig_for(f"{OPERATOR_NAMESPACE}/coordinator")
+    cluster = await KubernetesCluster.connect(str(kubeconfig), None)
+    try:
+        address = (kinds.INCIDENT, metadata["namespace"], metadata["name"])
+        await cluster.patch(*address, {"status": status}, patch_type=PatchType.MERGE, subresource="status")
+    finally:
+        await cluster.close()
+
+
 def test_an_edited_incident_gets_nothing_written(house, prometheus, tmp_path):
     outage = Outage(house, prometheus, tmp_path)
     break_admission(outage)
@@ -206,11 +218,7 @@ def test_an_edited_incident_gets_nothing_written(house, prometheus, tmp_path):
     plan["steps"][0]["delegation"]["revert"]["object"]["name"] = "another"
     house.kill("coordinator")
     try:
-        identity = f"--kubeconfig={house.plane.kubeconfig_for(f'{OPERATOR_NAMESPACE}/coordinator')}"
-        address = ("incident", incident["metadata"]["name"], "-n", outage.namespace, "--subresource=status")
-        outage.helm.run(
-            "kubectl", "patch", *address, identity, "--type=merge", "-p", json.dumps({"status": {"plan": plan}})
-        )
+        asyncio.run(edit_as_coordinator(house, incident["metadata"], {"plan": plan}))
         assert "modified after the vote" in outage.run("approve", code=1)
     finally:
         house.start("coordinator")

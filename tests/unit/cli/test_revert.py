@@ -13,7 +13,7 @@ import typer
 
 from incident_commander.actions.handover import executor_paths
 from incident_commander.api import kinds
-from incident_commander.cli._revert import recovery, work
+from incident_commander.cli._revert import recovery, writes
 from incident_commander.cli._revert.recovery import Result, report_revert
 from incident_commander.errors import ClusterError, Invalid
 from incident_commander.evidence._service.history import ServiceHistory, WorkloadHistory
@@ -281,7 +281,7 @@ def test_leftovers_are_printed_once_and_only_for_an_accepted_write(site, monkeyp
     site.deploy_settings({"size": "0"})
     change = site.find_ids("cm")[0]
     with monkeypatch.context() as refusing:
-        refusing.setattr(work, "send", AsyncMock(side_effect=Invalid("denied")))
+        refusing.setattr(writes, "send", AsyncMock(side_effect=Invalid("denied")))
         assert "kubectl patch" not in site.revert(change, code=5)
     assert site.revert(change).count("keeps data.level") == 1
 
@@ -291,7 +291,7 @@ def test_repeating_an_interrupted_revert_returns_field_ownership(site, monkeypat
     site.deploy_settings({"size": "0"})
     change = site.find_ids("cm")[0]
     with monkeypatch.context() as interrupted:
-        interrupted.setattr(work, "hand_over_fields", AsyncMock(side_effect=ClusterError("connection reset")))
+        interrupted.setattr(writes, "hand_over_fields", AsyncMock(side_effect=ClusterError("connection reset")))
         assert "run this command again" in site.revert(change)
     assert executor_paths(site.world.api.get(kinds.CONFIG_MAP, "shop", "settings"))
     assert "nothing to change" in site.revert(change, "--undo-file", "again.json", code=1)

@@ -88,7 +88,7 @@ def is_retry(step: Step) -> bool:
 
 def recreates_target(step: Step | StepRecord) -> bool:
     """Return True if the step creates its own target, which was deleted. The target's UID is the deleted object's."""
-    if (revert := step.delegation and step.delegation.revert) is not None:
+    if step.delegation and (revert := step.delegation.revert):
         return revert.change_type == ChangeType.DELETED and str(revert.object) == str(step.target)
     return step.action is ActionName.REVERT_CHANGE and step.verb is Verb.CREATE
 

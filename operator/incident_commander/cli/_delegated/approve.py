@@ -9,7 +9,7 @@ from incident_commander.api.incident import Attempt, Incident, Phase, StepOutcom
 from incident_commander.api.plan import Plan
 from incident_commander.cli._delegated.prepare import prepare_writes, require_certified
 from incident_commander.cli.render.text import styled
-from incident_commander.cli.work.decide import explain_refusals, print_request, record_decision
+from incident_commander.cli.work.decide import Verdict, decide, explain_refusals, print_request, record_decision
 from incident_commander.cli.work.session import CommandContext
 from incident_commander.decisions.preflight import check_guards, check_targets
 from incident_commander.decisions.rules import Action, DecisionRequest, get_pending_plan, require_digest
@@ -19,7 +19,19 @@ _CLEARANCE_TIMEOUT = timedelta(minutes=3)
 _POLL_SECONDS = 1.0
 
 
-async def approve_and_write(
+async def approve(
+    ctx: CommandContext, name: str, operator_namespace: str, *, digest: str | None, reason: str, yes: bool
+) -> None:
+    """Approve the pending plan, and make its writes if they are the approver's."""
+    _, incident = await ctx.incident(name)
+    if incident.status.plan is None or not incident.status.plan.is_delegated:
+        await decide(ctx, name, Verdict.APPROVE, operator_namespace, digest=digest, reason=reason, yes=yes)
+        return
+    ctx.set_operation(f"approve the plan of Incident {incident.key}")
+    await _approve_and_write(ctx, incident, operator_namespace, digest=digest, reason=reason, yes=yes)
+
+
+async def _approve_and_write(
     ctx: CommandContext, incident: Incident, operator_namespace: str, *, digest: str | None, reason: str, yes: bool
 ) -> None:
     """Show the exact difference, record the approval and write. A repetition continues an interrupted command."""

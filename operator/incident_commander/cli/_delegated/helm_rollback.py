@@ -36,7 +36,6 @@ from incident_commander.ports import Object
 from incident_commander.ports.cluster import Discovery
 
 _SUCCEEDED = ("deployed", "superseded")
-_ROLLBACK = "Rollback to "
 _Key = tuple[Kind, str | None, str]
 
 
@@ -67,7 +66,10 @@ async def prepare_rollback(
         ctx.out.print(styled(f"Note: Helm release {release.name} already has that state."))
         return None
     revisions = await _read_revisions(ctx, release, is_undo=is_undo)
-    if is_undo and (progress != {Progress.REVERTED} or not revisions.last.description.startswith(_ROLLBACK)):
+    is_rollback = revisions.last.description.startswith("Rollback")
+    if is_rollback and revisions.last.status not in _SUCCEEDED:
+        raise _refuse(ctx, release, f"revision {revisions.last.revision} is a rollback that failed")
+    if is_undo and (progress != {Progress.REVERTED} or not is_rollback):
         raise _refuse(ctx, release, "it was changed again after the rollback")
     for step, situation in () if is_undo else zip(steps, situations, strict=True):
         await _require_certified_upgrade(ctx, release, revisions, plan, step, situation)

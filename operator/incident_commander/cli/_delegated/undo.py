@@ -8,14 +8,36 @@ from incident_commander.api.incident import Attempt, Incident, StepOutcome
 from incident_commander.cli._delegated.access import require_access
 from incident_commander.cli._delegated.prepare import prepare_writes, require_certified
 from incident_commander.cli.render.text import styled
-from incident_commander.cli.work.decide import record_decision
+from incident_commander.cli.work.decide import explain_refusals, record_decision
 from incident_commander.cli.work.session import CommandContext
+from incident_commander.cli.work.undo import undo as request_undo
 from incident_commander.decisions.effects import warn_about_fault
 from incident_commander.decisions.errors import NotApplicable
-from incident_commander.decisions.rules import Action, DecisionRequest
+from incident_commander.decisions.rules import Action, DecisionRequest, get_undoable_attempt
 
 
-async def write_undo(
+async def undo(
+    ctx: CommandContext,
+    name: str,
+    operator_namespace: str,
+    *,
+    digest: str | None,
+    reason: str,
+    yes: bool,
+    partly: bool,
+) -> None:
+    """Request the undo of the last fix, and make its writes if they were the approver's."""
+    _, incident = await ctx.incident(name)
+    if not any(attempt.is_delegated for attempt in incident.undoable_attempts[-1:]):
+        await request_undo(ctx, name, operator_namespace, digest=digest, reason=reason, yes=yes, partly=partly)
+        return
+    ctx.set_operation(f"undo the fix for Incident {incident.key}")
+    with explain_refusals(ctx, incident):
+        attempt = get_undoable_attempt(incident, digest, partly=partly)
+        await _write_undo(ctx, incident, attempt, operator_namespace, reason=reason, yes=yes)
+
+
+async def _write_undo(
     ctx: CommandContext, incident: Incident, attempt: Attempt, operator_namespace: str, *, reason: str, yes: bool
 ) -> None:
     """Show the difference, write it, and then record the undo. Raises ``DecisionRefused`` or ``CommandError``.

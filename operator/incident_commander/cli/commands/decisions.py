@@ -87,13 +87,13 @@ def approve(
     If the operator may not make the plan's write, such as `helm rollback`, this command shows the difference and makes
     the write with your credentials. Run it again if it is interrupted.
     """
-    from incident_commander.cli.work.decide import Verdict, decide
+    from incident_commander.cli._delegated import approve as work
     from incident_commander.cli.work.session import run_on_cluster
 
     run_on_cluster(
         ctx,
         ConnectionOptions(kubeconfig, context, namespace),
-        lambda desk: decide(desk, name, Verdict.APPROVE, operator_namespace, digest=digest, reason=reason, yes=yes),
+        lambda desk: work.approve(desk, name, operator_namespace, digest=digest, reason=reason, yes=yes),
     )
 
 
@@ -134,15 +134,17 @@ def undo(
     """Undo an Incident's last change.
 
     Shows the undo and its consequences, asks for confirmation and records your user name. The executor restores the
-    previous values, unless another client has since changed the object.
+    previous values, unless another client has since changed the object. If an approver wrote the fix, this command
+    writes the undo with your credentials.
     """
-    from incident_commander.cli.work import undo
+    from incident_commander.cli._delegated.undo import undo
+    from incident_commander.cli.work.undo import lift_fix
 
     if lift and partial:
         raise typer.BadParameter("a lift ends the whole fix; omit --lift or --partial", param_hint="--partial")
     if lift:
-        return lambda desk: undo.lift_fix(desk, name, digest=digest, reason=reason, yes=yes)
-    return lambda desk: undo.undo(desk, name, operator_namespace, digest=digest, reason=reason, yes=yes, partly=partial)
+        return lambda desk: lift_fix(desk, name, digest=digest, reason=reason, yes=yes)
+    return lambda desk: undo(desk, name, operator_namespace, digest=digest, reason=reason, yes=yes, partly=partial)
 
 
 @command(

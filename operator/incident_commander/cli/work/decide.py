@@ -54,11 +54,6 @@ async def decide(
     """Show the pending plan, then approve or reject exactly that plan."""
     _, incident = await ctx.incident(name)
     ctx.set_operation(f"{verdict.lower()} the plan of Incident {incident.key}")
-    if verdict is Verdict.APPROVE and incident.status.plan is not None and incident.status.plan.is_delegated:
-        from incident_commander.cli._delegated.approve import approve_and_write
-
-        await approve_and_write(ctx, incident, operator_namespace, digest=digest, reason=reason, yes=yes)
-        return
     delay = ""
     with explain_refusals(ctx, incident):
         plan = get_pending_plan(incident, digest, ctx.now())

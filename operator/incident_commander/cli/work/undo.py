@@ -47,11 +47,6 @@ async def undo(
     ctx.set_operation(f"undo the fix for Incident {incident.key}")
     with explain_refusals(ctx, incident):
         attempt = get_undoable_attempt(incident, digest, partly=partly)
-        if attempt.is_delegated:
-            from incident_commander.cli._delegated.undo import write_undo
-
-            await write_undo(ctx, incident, attempt, operator_namespace, reason=reason, yes=yes)
-            return
         if partly:
             rows, preview_digest = await _preview_part(ctx, incident, attempt)
         else:
