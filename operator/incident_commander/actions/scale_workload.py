@@ -10,7 +10,7 @@ from incident_commander.actions.steps import build_patch_step, cap_increase, che
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.errors import Refusal
-from incident_commander.evidence._workloads.rollouts import desired_pods
+from incident_commander.evidence._workloads.rollouts import desired_pods, ready_pods
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
 
@@ -51,11 +51,14 @@ class ScaleWorkload(Action):
         if current == 0:
             require_may_start(request.situation)
         floor = -(-current * request.bounds.min_healthy_percent // 100)
+        if target["kind"] == "Deployment" and (ready := ready_pods(target)):  # Its unready pods are removed first.
+            floor = min(floor, ready)
         if replicas < max(1, floor) and not (replicas == 0 and has_other_backends(request.situation)):
             raise Refusal(
                 "BelowHealthyFloor",
-                f"{replicas} replicas are fewer than {max(1, floor)}, which is"
-                f" {request.bounds.min_healthy_percent} % of the {current} that {reference(target)} has",
+                f"{replicas} replicas are fewer than {max(1, floor)}, which {reference(target)} must keep under"
+                f" minHealthyPercent ({request.bounds.min_healthy_percent} % of {current});"
+                f" scale it to {max(1, floor)} or more",
             )
         if replicas > max(current, request.bounds.max_replicas):
             raise Refusal(

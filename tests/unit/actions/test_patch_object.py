@@ -257,3 +257,8 @@ def test_a_memory_limit_that_no_container_can_run_with_is_refused(memory):
     container = {"name": "web", "resources": {"limits": {"memory": memory}}}
     with pytest.raises(Refusal, match="at least 6Mi"):
         patch(json.dumps({"spec": {"template": {"spec": {"containers": [container]}}}}))
+
+
+def test_a_stricter_security_context_is_refused_with_its_reason_and_an_alternative():
+    with pytest.raises(Refusal, match=r"its undo would grant privileges.*propose the revert"):
+        patch(web("securityContext: {allowPrivilegeEscalation: false}"))

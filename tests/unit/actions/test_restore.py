@@ -190,3 +190,8 @@ def test_a_change_to_many_workloads_fits_in_one_hypothesis():
         cause=Cause.HARMFUL_CHANGE, object=refs[0], confidence=60, summary="s", facts=encode_reversals(reversals)
     )
     assert list(decode_reversals(hypothesis, ActionName.REVERT_CHANGE)) == reversals
+
+
+def test_an_edit_that_was_reverted_is_reported_as_such():
+    with pytest.raises(RestoreRefused, match="already reverted"):
+        restore(CONFIG, config(a="1"), config(a="2"), config(a="1", b="later"))

@@ -63,3 +63,10 @@ def test_a_start_from_zero_needs_an_approver_who_may_patch_the_workload() -> Non
 def test_a_start_from_zero_is_refused(spec: Object, scalers: list[Object], reason: str) -> None:
     related = {"horizontalpodautoscalers.autoscaling": scalers}
     assert refusal(SCALE, workload(spec={"replicas": 0, **spec}), related, replicas="3") == reason
+
+
+def test_a_deployment_may_go_back_to_its_ready_replicas() -> None:
+    live, bounds = workload(spec={"replicas": 2}), Bounds(min_healthy_percent=75)
+    half_ready, ready = (live | {"status": {"readyReplicas": count, "availableReplicas": count}} for count in (1, 2))
+    assert plan(SCALE, half_ready, NO_HPA, bounds=bounds, replicas="1").operations[0].value == "1"
+    assert refusal(SCALE, ready, NO_HPA, bounds=bounds, replicas="1") == "BelowHealthyFloor"

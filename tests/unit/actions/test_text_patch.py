@@ -165,3 +165,7 @@ def test_edits_take_the_line_endings_of_a_crlf_file(old_ending, new_ending):
     (operation,) = step.operations
     expected = FILE.replace(*edits[0]).replace(*edits[1]).replace("\n", "\r\n")
     assert withheld.resolve(decode(operation.value), live["data"]) == expected
+
+
+def test_a_mode_that_ends_in_a_protocol_is_no_credential():
+    assert edit("net:\n  tls:\n    mode: requireTLS\n", "    mode: requireTLS", "    mode: disabled").operations

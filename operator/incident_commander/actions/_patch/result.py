@@ -15,7 +15,15 @@ from incident_commander.evidence.kube import fields
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.ports import Object
 
-_RESTART_ADVICE = "to restart the pods, propose --restart KIND/NAME, which is the action RestartRollout"
+_ADVICE = {
+    "restartedat": "to restart the pods, propose --restart KIND/NAME, which is the action RestartRollout",
+    "/securitycontext": (
+        "that holds for a stricter value too, because its undo would grant privileges. If a new Pod Security level or"
+        " policy refuses the pods, propose the revert of that change; otherwise a user must change it"
+    ),
+}
+"""The nearest allowed alternative, by a part of the refused field's lower-case path."""
+_DEFAULT_ADVICE = "if the field is right, a user must change it"
 _MAX_NAMED_FIELDS = 6
 
 
@@ -56,8 +64,8 @@ def redact_rejection(message: str) -> str:
 def require_allowed(live: Object, result: Object) -> None:
     """Raise ``Refusal`` (``FieldNotAllowed``) if the objects differ outside the allow-list."""
     if violations := _find_violations(live, result):
-        is_restart = "restartedat" in violations[0].lower()
-        advice = _RESTART_ADVICE if is_restart else "if the field is right, a user must change it"
+        path = violations[0].partition(" (")[0].lower()
+        advice = next((text for part, text in _ADVICE.items() if part in path), _DEFAULT_ADVICE)
         raise Refusal("FieldNotAllowed", f"{reference(live)}: a patch may not change {violations[0]}; {advice}")
 
 

@@ -236,7 +236,13 @@ def _revert_edit(kind: Kind, name: str, live: Object, recorded: Sequence[Version
     if not restore.values and redacted:
         raise RestoreRefused(Obstacle.REDACTED, f"the previous values of {name} are redacted", redacted)
     if not restore.values:
-        raise RestoreRefused(Obstacle.NOTHING_TO_CHANGE, f"{name} has no recorded edit that can be reverted")
+        is_reverted = before != after and not merge.excluded and masked != recorded[1].content
+        problem = (
+            f"the edit of {name} was already reverted"
+            if is_reverted
+            else f"{name} has no recorded edit that can be reverted"
+        )
+        raise RestoreRefused(Obstacle.NOTHING_TO_CHANGE, problem)
     moved = (p for p in recorded[0].pinned if p in merge.keep and read(before, p) != read(after, p))
     emails = [path for path in recorded[0].email_fields if is_within(path, *restore.values)]
     return replace(restore, skipped=[*redacted, *merge.excluded, *moved], notes=_describe_emails(emails))

@@ -64,6 +64,7 @@ _CAPITALISED_WORDS = "|".join(word.capitalize() for word in _SHORT_WORDS.split("
 _SETTING_NAME = compile_lazily(
     rf"(?=.*[a-z]{{3}})(?:[a-z]{{3,20}}+(?!\d)|{_SHORT_WORDS})?"
     rf"(?>[A-Z][a-z]{{2,20}}+(?!\d)|{_CAPITALISED_WORDS}){{1,10}}(?:[A-Z]{{2,5}})?"
+    r"|[a-z]{3,20}+(?:TLS|SSL|HTTPS?|TCP|UDP|DNS|URL|URI)"
 )
 """Camel case with the short words and abbreviations that settings use, as in ``http2IdleTimeoutMs``."""
 _CAMEL_CASE = compile_lazily(r"(?>(?:[A-Z]{0,6}+[a-z]{3,20}+){1,6})[A-Z]{0,5}")
