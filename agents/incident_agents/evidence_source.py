@@ -129,12 +129,15 @@ class EvidenceSource:
         kinds = tuple(kind for kind in scope.kinds if kind in self._full_scope.kinds)
         return replace(scope, kinds=kinds, logs=scope.logs and self._full_scope.logs)
 
-    async def evidence(self, incident: Incident, scope: Scope | None = None) -> Evidence:
-        """Return evidence at most two seconds old. A cached wider snapshot also serves a narrower scope."""
+    async def evidence(self, incident: Incident, scope: Scope | None = None, *, changes: bool = False) -> Evidence:
+        """Return evidence at most two seconds old. A cached wider snapshot also serves a narrower scope.
+
+        ``changes`` adds the change history to a full read, even if this source omits it by default.
+        """
         if scope is not None:
             return (await self._get_snapshot(incident, scope)).evidence
         async with self._slots:
-            return (await self._get_snapshot(incident, self._full_scope, changes=self._changes)).evidence
+            return (await self._get_snapshot(incident, self._full_scope, changes=changes or self._changes)).evidence
 
     async def is_regression_ongoing(self, incident: Incident, alert: Alert) -> bool:
         """Measure the signal that a regression alert names. Raises ``ClusterError`` or ``MetricsUnavailable``."""

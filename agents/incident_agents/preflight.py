@@ -20,6 +20,7 @@ from weakref import WeakValueDictionary
 import structlog
 
 from incident_agents._current_harm import mark_ended_harm
+from incident_agents._proposed.alternatives import advise_on_delegation
 from incident_agents._proposed.backends import require_measured_backends
 from incident_agents._proposed.warm_up import require_warmed_up
 from incident_agents._rulebook import Rulebook
@@ -239,7 +240,7 @@ class RulebookReader:
     async def translate_fix(self, incident: Incident, proposal: FixProposal) -> ProposedFix:
         """Return the planner's input for a FixProposal, or raise ``Refusal``."""
         require_enabled(self._fix_proposals)
-        return await read_proposed_fix(self._changes, incident, proposal)
+        return await read_proposed_fix(self._changes, incident, proposal, reverts_objects=self._reverts_objects)
 
     async def derive_fix(
         self, incident: Incident, proposal: FixProposal, now: datetime, issued_at: datetime
@@ -249,6 +250,7 @@ class RulebookReader:
             fix = await self.translate_fix(incident, proposal)
             reverted = [ref for ref, step in zip(fix.targets, proposal.spec.steps, strict=True) if step.revert]
             derived, rulebook = await self._derive(incident, [fix], [fix.runbook], (), now, issued_at, reverted)
+            derived = replace(derived, declined=tuple(advise_on_delegation(fix, entry) for entry in derived.declined))
             for plan in derived.plans:
                 await require_measured_backends(self._cluster, self._metrics, plan, rulebook.situations, now)
             if self._metrics and derived.plans:

@@ -147,6 +147,19 @@ def test_the_author_needs_get_on_every_target(cluster):
 
 
 @pytest.mark.apiserver
+def test_a_shared_objects_revert_and_an_offered_field_need_no_access_to_the_object(cluster):
+    cluster.allow("tenant", "incident-proposer", "shop")
+
+    def propose(kind, **step):
+        fix = build_fix("tenant", steps=[{"target": {"kind": kind, "name": "guard"}, **step}])
+        return explain_denial(cluster.user("tenant"), "POST", PATH, fix)
+
+    assert propose("ValidatingWebhookConfiguration", revert="0123456789ab") == ""
+    assert propose("Cluster.v1.postgresql.cnpg.io", action="SetField") == ""
+    assert "revert a recorded change instead" in propose("RoleBinding", action="RestartRollout")
+
+
+@pytest.mark.apiserver
 def test_only_the_withdrawal_by_its_author_changes_a_fix(cluster):
     path = submit(cluster, previewKey="a" * 64)
 

@@ -157,7 +157,7 @@ async def test_a_recorded_change_is_reverted_by_its_id(shop):
     await shop.expect_accepted(plan)
 
 
-async def test_objects_must_be_on_the_failing_path_or_the_workloads_own(shop):
+async def test_another_workloads_objects_can_change_only_during_a_failure(shop):
     bodies = {
         "Deployment": {"spec": {"replicas": 3}},
         "ConfigMap": {"data": {"MODE": "safe"}},
@@ -169,7 +169,7 @@ async def test_objects_must_be_on_the_failing_path_or_the_workloads_own(shop):
             ("db", True, None),
             ("proxy", True, None),
             ("db", False, "ActsElsewhere"),
-            ("ledger", True, "ActsElsewhere"),
+            ("ledger", True, None),
         ]:
             result = await shop.propose(patch(f"{kind}/{name}", **body), failing=failing)
             assert getattr(result, "reason", None) == reason, (kind, name, result)
@@ -179,10 +179,12 @@ async def test_unusable_proposals_are_refused_with_a_reason(shop):
     for reason, steps, spec in [
         ("KindNotSupported", [step("Node/node", action="CordonNode")], {}),
         ("KindNotSupported", [patch("Secret/web", data={})], {}),
-        ("ActionNotProposable", [step(action="RunJob", parameters={"template": "reset"})], {}),
+        ("NotOffered", [step(action="RunJob", parameters={"template": "reset"})], {}),
+        ("MissingParameter", [step("CronJob/backup", action="RunJob")], {}),
+        ("ActionNotProposable", [step(action="RevertAsApprover")], {}),
         ("UnknownParameter", [step(action="RestartRollout", parameters={"action": "SetField"})], {}),
         ("UnknownParameter", [step(action="ScaleWorkload", parameters={"replicas": "4", "undo": "Manual"})], {}),
-        ("ActionNotProposable", [step(action="SetField", parameters={"undo": "Manual"})], {}),
+        ("KindNotSupported", [step(action="SetField", parameters={"undo": "Manual"})], {}),
         ("BadParameter", [step("Deployment/../web", action="RestartRollout")], {}),
         ("TargetNotFound", [step("Deployment/gone", action="RestartRollout")], {}),
         ("NothingRemembered", [step(revert="0123456789ab")], {}),
@@ -233,8 +235,8 @@ async def test_a_dependency_that_is_only_named_can_be_fixed_with_approval(shop, 
     assert "only its name" in getattr(plan, "approval_reason", ""), plan
     await shop.expect_accepted(plan)
     preview = await shop.preview()
-    assert (preview.refusals, "ActsElsewhere" in str(preview.notes)) == ([], source == "log")
-    assert preview.is_refusal_likely == (source == "log")
+    assert (preview.refusals, preview.is_refusal_likely) == ([], False)
+    assert ("no known link" in preview.approval) == (source == "log")
     assert "not data" in preview.steps[0].undo
 
 
@@ -244,11 +246,9 @@ async def test_an_edit_links_a_workload_only_if_it_shortly_preceded_the_alert(sh
     shop.world.clock.advance(60 * minutes)
     result = await shop.propose(patch("ConfigMap/ledger", data={"MODE": "safe"}), failing=True)
     preview = await shop.preview()
-    if minutes == 5:
-        assert "only an edit" in result.approval_reason
-        assert "only an edit" in preview.approval
-    else:
-        assert result.reason in str(preview.notes)
+    caution = "only an edit" if minutes == 5 else "no known link"
+    assert (caution in result.approval_reason, caution in preview.approval) == (True, True)
+    await shop.expect_accepted(result)
 
 
 @pytest.mark.parametrize(

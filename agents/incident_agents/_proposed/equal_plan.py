@@ -46,7 +46,9 @@ class EqualPlans:
         This needs ``spec.safeFixes``. A fix that the MCP server submits always keeps its approval.
         """
         is_eligible = plan.fix_proposal is not None and not plan.fix_proposal.submitted_by and plan.approval_reason
-        if not (is_eligible and incident.spec.alerts and allows_safe_fixes(rulebook.policy)):
+        if _has_unknown_effect(plan) or not (
+            is_eligible and incident.spec.alerts and allows_safe_fixes(rulebook.policy)
+        ):
             return plan
         evidence, diagnosis = await self.source.diagnosis(incident, changes=True)
         if not is_confident(diagnosis, MIN_ACTION_CONFIDENCE):
@@ -59,10 +61,20 @@ class EqualPlans:
         diagnosed = [runbook for runbook in runbooks if runbook.spec.match.causes]
         derived, own_rulebook = await self.rules.candidates(incident, hypotheses, diagnosed, tried, now, plan.issued_at)
         own = next(iter(derived.plans), None)
-        if own is None or own.autonomy is None or not _has_same_effect(plan, rulebook, own, own_rulebook):
+        if (
+            own is None
+            or own.autonomy is None
+            or _has_unknown_effect(own)
+            or not _has_same_effect(plan, rulebook, own, own_rulebook)
+        ):
             return plan
         adopted = plan.model_copy(update={"autonomy": own.autonomy, "approval_reason": own.approval_reason})
         return apply_rejections(with_digest(adopted), rulebook.situations, rulebook.history, now)
+
+
+def _has_unknown_effect(plan: Plan) -> bool:
+    """Return True if the steps' operations do not show all that the plan changes."""
+    return any(step.delegation or step.is_custom_fix for step in plan.steps)
 
 
 def _has_same_effect(plan: Plan, rulebook: Rulebook, other: Plan, other_rulebook: Rulebook) -> bool:

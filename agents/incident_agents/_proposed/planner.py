@@ -7,6 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
 
+from incident_agents._proposed.changes import list_unlinked_reverts, require_whole_upgrade
 from incident_agents._proposed.equal_plan import EqualPlans
 from incident_agents._review import Review, compare_with_expected
 from incident_agents._rulebook import Rulebook
@@ -16,6 +17,7 @@ from incident_agents.preflight import RulebookReader
 from incident_agents.resolution.propose import build_proposal, has_same_hold
 from incident_agents.verification.vote import CheckAvailability, describe_measurement
 from incident_commander.api import kinds
+from incident_commander.api._delegation import RecordedRevert
 from incident_commander.api._fix_proposal import FixProposal
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.meta import TargetRef
@@ -42,12 +44,13 @@ _LINK_SCOPE = Scope(
 _MAX_PROBES = 3
 """A check that times out on a busy node may work at the next try."""
 Links = dict[str, str | None]
-"""For each changed object of another workload, its link to the failure. None if only a log could show one."""
+"""For each changed object of another workload, its link to the failure. None if no link is known."""
 
 
 def add_approval_reasons(plan: Plan, links: Links) -> Plan:
     """Require approval for each change to another workload."""
-    doubts = (link or f"no link from {ref} to {plan.object} was found without logs" for ref, link in links.items())
+    unknown = f"has no known link to the failing {plan.object}, so check that it causes the failure"
+    doubts = (link or f"{ref} {unknown}" for ref, link in links.items())
     for doubt in reversed(list(doubts)):
         plan = add_evidence(plan, OTHER_WORKLOAD, doubt, is_first=True)
     return plan
@@ -79,6 +82,10 @@ class FixPlanner:
             raise Refusal(VoteReason.NOT_MEASURABLE, f"the fix could not be verified: {measurement.message}")
         others = list_other_objects(plan, rulebook.situations)
         is_vote, scope = incident.status.phase is Phase.VOTING, self.source.restrict(replace(_LINK_SCOPE, logs=True))
+        if plan.is_delegated:
+            unlinked, has_logs = await self.check_changes(incident, plan, now)
+            links = (await self.check_relevance(incident, plan, others))[0] if others else {}
+            return add_approval_reasons(plan, links | {str(r.object): None for r in unlinked}), rulebook, has_logs
         if not others and not (is_vote and scope.logs):
             return plan, rulebook, False  # Only a vote must state whether the logs were read.
         if is_vote:
@@ -109,17 +116,26 @@ class FixPlanner:
     ) -> tuple[Links, bool]:
         """Return the links of other workloads' objects, and whether logs were read. Raises ``Refusal``.
 
-        An agent without logs cannot rule a link out, and leaves that to the log readers.
+        A proposed fix without a known link only cautions its approver. A standing Runbook's is refused, but an agent
+        without logs cannot rule a link out, and leaves that to the log readers.
         """
         evidence = await self.source.evidence(incident, scope)
         has_logs = (scope is None or scope.logs) and self.source.has_read_logs(evidence)
         is_listed = others and evidence.was_collected(kinds.CONFIG_MAP)
         configs = await self.cluster.list(kinds.CONFIG_MAP, incident.metadata.namespace) if is_listed else []
         links = {str(refs[0]): explain_link(incident, evidence, plan, refs, configs) for refs in others}
-        if has_logs and (unlinked := [ref for ref, link in links.items() if link is None]):
+        if has_logs and not plan.fix_proposal and (unlinked := [ref for ref, link in links.items() if link is None]):
             message = f"no dependency links {unlinked[0]} to the failing {plan.object}"
-            raise Refusal(VoteReason.ACTS_ELSEWHERE, f"{message}; propose it without this Incident")
+            raise Refusal(VoteReason.ACTS_ELSEWHERE, f"{message}; propose the change as a fix instead")
         return links, has_logs
+
+    async def check_changes(self, incident: Incident, plan: Plan, now: datetime) -> tuple[list[RecordedRevert], bool]:
+        """Return the approver's reverts that have no known link, and whether logs were read. Raises ``Refusal``."""
+        evidence = await self.source.evidence(incident, changes=True)
+        require_whole_upgrade(plan, evidence)
+        reads_logs = self.source.restrict(replace(_LINK_SCOPE, logs=True)).logs
+        unlinked = list_unlinked_reverts(incident, plan, evidence, now, reads_logs=reads_logs)
+        return unlinked, self.source.has_read_logs(evidence)
 
     async def preview_links(self, incident: Incident, plan: Plan, rulebook: Rulebook) -> Links:
         """Return the links from as few reads as possible. Raises ``Refusal``."""

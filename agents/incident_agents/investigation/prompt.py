@@ -77,6 +77,8 @@ Before you answer, you have {MAX_FIX_STEPS} further calls to fix the failure.
 - If the evidence shows the cause, call preview_fix with the smallest change that removes it. Include every step that
   the recovery needs. Correct what is refused, then call propose_fix. The operator verifies the fix or undoes it.
 - `earlierFixes` has the fixes that were tried or refused, with their results. Do not repeat one.
-- You have no shell. If the fix needs a command in a container, a Secret or another namespace, call advise_fix.
+- You can revert any listed change, also of a shared object, and roll back a Helm upgrade that changed a Secret.
+- You have no shell. A command in a database is possible only as one of `customFixes`. If the fix needs another
+  command, a new Secret value or another namespace, call advise_fix.
 - A harmful change is worse than none. Do not guess.""",
 )

@@ -10,7 +10,7 @@ from incident_agents.agent import Ballot, Case
 from incident_agents.preflight import RulebookReader
 from incident_agents.verification.vote import CheckAvailability, DryRun, DryRunOutcome, explain_unknown_health, vote
 from incident_commander.actions._admission import explain_denied_client
-from incident_commander.actions._restore.span import recreates_target
+from incident_commander.actions._restore.span import reads_journal, recreates_target
 from incident_commander.actions.send import fetch_object, send
 from incident_commander.actions.write import build_apply_request, get_address, written_address
 from incident_commander.api.detection import is_detected, is_regression
@@ -67,7 +67,13 @@ class VerificationAgent:
         dry_runs, instruments, rulebook = await asyncio.gather(
             asyncio.gather(*(self._check_step(plan, step) for step in plan.steps)),
             self.probe_checks(case.incident, plan, case.now),
-            self._rules.read(case.incident, (step.target for step in plan.steps), case.now),
+            self._rules.read(  # A previewed plan is not in the Incident's status.
+                case.incident,
+                (step.target for step in plan.steps),
+                case.now,
+                with_job_templates=plan.job is not None,
+                restored=(step.target for step in plan.steps if reads_journal(step)),
+            ),
         )
         return vote(plan, dry_runs, instruments, rulebook.certain(plan))
 

@@ -58,11 +58,27 @@ class ParameterBounds(BaseModel, extra="forbid"):
         return "" if fits else f"be an integer from {self.minimum} to {self.maximum}"
 
 
-class Offer(BaseModel, extra="forbid"):
+class Audience(BaseModel, extra="forbid"):
+    """The users of an offer: one Runbook for certain alerts, proposed fixes, or both."""
+
+    runbook: ShortText = ""
+    alerts: list[str] = []
+    proposals: bool = False
+    description: ShortText = ""
+    """What the fix does and when it helps, for proposers."""
+
+    @model_validator(mode="after")
+    def _require_user(self) -> Self:
+        is_for_runbook = {"runbook", "alerts"} & self.model_fields_set or not self.proposals
+        if is_for_runbook and not {"runbook", "alerts"} <= self.model_fields_set:
+            raise ValueError("set both runbook and alerts, or proposals: true, or all three")
+        return self
+
+
+class Offer(Audience):
     """The purpose for which a template may run. ``check`` and ``undo`` replace its command and arguments."""
 
-    runbook: ShortText
-    alerts: Annotated[list[ShortText], Field(min_length=1, max_length=32)]
+    alerts: Annotated[list[ShortText], Field(min_length=1, max_length=32)] = []
     target: Annotated[str, Field(pattern=r"^[A-Z][A-Za-z0-9]*/[a-z0-9.*-]{1,253}$")]
     parameters: Annotated[
         dict[Annotated[str, Field(pattern=VARIABLE_NAME)], ParameterBounds], Field(max_length=15)

@@ -99,7 +99,7 @@ class _ActionTraits:
     is_liftable: bool = False
     """Whether the step's undo operations carry out ``follow_up``."""
     is_proposable: bool = False
-    """Whether a FixProposal may name it. Others leave the namespace, drop traffic, lack an undo or need a Runbook."""
+    """Whether a FixProposal may name it. Others leave the namespace, drop traffic, lack an undo or need a diagnosis."""
     may_stop_work: bool = False
     """Whether it can silence a symptom by stopping the work that fails."""
 
@@ -146,7 +146,7 @@ ACTION_TRAITS = {
     ActionName.SET_ENV: _ActionTraits(
         "set", "set", "environment variables in {}", is_proposable=True, may_stop_work=True
     ),
-    ActionName.RUN_JOB: _ActionTraits("run", "ran", "a Job from {}"),
+    ActionName.RUN_JOB: _ActionTraits("run", "ran", "a Job from {}", is_proposable=True),
     ActionName.LIMIT_TRAFFIC: _ActionTraits(
         "block",
         "blocked",
@@ -155,12 +155,14 @@ ACTION_TRAITS = {
         is_liftable=True,
     ),
     ActionName.REVERT_CHANGE: _ActionTraits("revert", "reverted", "an edit to {}"),
-    ActionName.SET_FIELD: _ActionTraits("set", "set", "a field of {}"),
+    ActionName.SET_FIELD: _ActionTraits("set", "set", "a field of {}", is_proposable=True),
     ActionName.PATCH_OBJECT: _ActionTraits("patch", "patched", may_stop_work=True),
     ActionName.GITOPS_PROPOSAL: _ActionTraits("change", "changed", "{} in git"),
     ActionName.ESCALATE: _ActionTraits("escalate", "escalated"),
     ActionName.REVERT_AS_APPROVER: _ActionTraits("revert", "reverted", "a change that affects {}"),
-    ActionName.ROLLBACK_HELM_RELEASE: _ActionTraits("roll back", "rolled back", "the Helm release of {}"),
+    ActionName.ROLLBACK_HELM_RELEASE: _ActionTraits(
+        "roll back", "rolled back", "the Helm release of {}", is_proposable=True
+    ),
 }
 
 

@@ -63,7 +63,9 @@ class JobRunner:
         try:
             if incident.status.phase is not Phase.EXECUTING or incident.status.consensus.round != attempt.round:
                 raise Refusal(Reason.EXECUTION_TIMED_OUT, "the attempt was abandoned before the fix started")
-            plan = await verify_plan(self.cluster, incident, self.clock.now())
+            plan = await verify_plan(
+                self.cluster, incident, self.clock.now(), fix_proposals=self.clearance.fix_proposals
+            )
             if plan.digest != attempt.plan_digest:
                 raise Refusal(Reason.PLAN_STALE, "the Incident's status has another plan")
             await self.clearance.clear_step(incident, plan, plan.steps[0])

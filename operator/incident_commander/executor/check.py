@@ -40,6 +40,7 @@ from incident_commander.guards.gather import (
 from incident_commander.guards.guard import Breaker, ClaimedIncident, Guard, GuardInput, PastAttempt
 from incident_commander.planning._custom_fixes import explain_custom_fix
 from incident_commander.planning._custom_resources import require_field_offered
+from incident_commander.planning._fix_proposals.offers import require_open_offer
 from incident_commander.planning._fix_proposals.provenance import (
     require_enabled,
     require_proposed,
@@ -129,8 +130,10 @@ async def verify_plan(
         runbook = None if plan.fix_proposal else await read_runbook(cluster, plan.runbook)
         if plan.fix_proposal:
             require_enabled(fix_proposals)
-            proposal = await read_fix_proposal(cluster, incident, plan.fix_proposal, now)
-            fix = await read_proposed_fix(history, incident, proposal)
+            unstarted = record.without(incident, record.find_attempt(incident))
+            proposal = await read_fix_proposal(cluster, unstarted, plan.fix_proposal, now)
+            # The guards refuse a revert that this executor may not write, and the voters one that it could.
+            fix = await read_proposed_fix(history, incident, proposal, reverts_objects=not plan.is_delegated)
             require_proposed(
                 incident, plan, fix, await _plan_patches(cluster, incident, fix.runbook, fix.targets, plan.issued_at)
             )
@@ -201,7 +204,9 @@ async def read_step(
         read_breaker(cluster, operator_namespace),
     )
     confirmed = _confirm_step(plan, step, surroundings)
-    if step.sets_field:
+    if plan.fix_proposal:
+        require_open_offer(incident, step, step.target, surroundings.situation, plan.issued_at)
+    elif step.sets_field:
         require_field_offered(incident, await read_runbook(cluster, plan.runbook), step, surroundings.situation.target)
     if step.replaces_stuck_pod:
         require_still_stuck(plan, step, surroundings.situation)

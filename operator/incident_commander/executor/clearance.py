@@ -77,7 +77,7 @@ class Clearance:
         self._disabled = disabled_actions
         self._custom_fields = custom_fields
         self._reverts_objects = reverts_objects
-        self._fix_proposals = fix_proposals
+        self.fix_proposals = fix_proposals
         self.history = history
 
     @property
@@ -108,7 +108,7 @@ class Clearance:
                     self._ledger.recall(filter(None, targets)),
                 )
             plan = await verify_plan(
-                snapshot, incident, self._clock.now(), self.history, fix_proposals=self._fix_proposals
+                snapshot, incident, self._clock.now(), self.history, fix_proposals=self.fix_proposals
             )
             readings = [await self._read_step(snapshot, incident, plan, step) for step in _list_required_steps(plan)]
             return plan, readings, await self._read_state(snapshot, find_workload(incident, plan), readings)

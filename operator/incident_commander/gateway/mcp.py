@@ -42,7 +42,7 @@ from incident_commander.views.summary import build_summary
 MAX_RESULT_BYTES = 48_000
 CORE_TOOLS = frozenset(
     {"list_incidents", "show_incident", "diagnose", "list_recent_changes", "summarise_logs", "read_manifests"}
-    | {"preview_fix", "propose_fix", "wait_for_fix", "undo_fix"}
+    | {"list_custom_fixes", "preview_fix", "propose_fix", "wait_for_fix", "undo_fix"}
 )
 """Enough to find, propose and follow a fix."""
 _MAX_ERROR_LENGTH = 2048
@@ -339,6 +339,7 @@ def build_server(
     for function in functions:
         add_tool(function)
     if fixes:
+        add_tool(fixes.list_custom_fixes, _READS_FIX)
         add_tool(fixes.preview_fix, _READS_FIX)
         add_tool(fixes.propose_fix, _WRITES_FIX)
         add_tool(fixes.wait_for_fix, _READS_FIX)

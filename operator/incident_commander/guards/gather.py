@@ -16,8 +16,9 @@ from pydantic import ValidationError
 from incident_commander.actions._restore.rollout_settings import WITH_SETTINGS
 from incident_commander.actions._restore.span import reads_journal
 from incident_commander.actions.action import Situation
+from incident_commander.actions.edits import MAX_EDIT_AGE
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal
+from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal, ProposedStep
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, FixProposalRef
@@ -25,6 +26,7 @@ from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.reasons import Reason
 from incident_commander.api.runbook import Runbook
 from incident_commander.errors import Conflict, Forbidden, NotFound, Refusal, Unavailable
+from incident_commander.evidence.edited import list_edits
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards._stops import BREAKER_CONFIG_MAP as BREAKER_CONFIG_MAP
@@ -36,10 +38,11 @@ from incident_commander.guards.attempt_record import past_attempts
 from incident_commander.guards.breaker import parse_breaker
 from incident_commander.guards.guard import Breaker, PastAttempt
 from incident_commander.planning._fix_proposals.provenance import require_pending
-from incident_commander.planning._fix_proposals.steps import ProposedFix, resolve_target, translate
+from incident_commander.planning._fix_proposals.reverts import list_custom_locations, list_locations
+from incident_commander.planning._fix_proposals.steps import ProposedFix, translate
 from incident_commander.planning.policy import select_policy
 from incident_commander.planning.runbooks import packaged_runbook, parse_runbooks
-from incident_commander.ports import ChangeHistory, Cluster, Object
+from incident_commander.ports import ChangeHistory, Cluster, Object, Version
 from incident_commander.ports.cluster import iter_pages
 
 _MAX_LIST_TRIES = 3
@@ -136,11 +139,29 @@ async def read_fix_proposal(cluster: Cluster, incident: Incident, ref: FixPropos
     return proposal
 
 
-async def read_proposed_fix(history: ChangeHistory | None, incident: Incident, proposal: FixProposal) -> ProposedFix:
+async def read_proposed_fix(
+    history: ChangeHistory | None, incident: Incident, proposal: FixProposal, *, reverts_objects: bool = True
+) -> ProposedFix:
     """Translate a FixProposal, with its reverted changes from the change journals. Raises ``Refusal``."""
-    reverted = (resolve_target(proposal, step) for step in proposal.spec.steps if step.revert)
-    versions = {str(ref): await history.versions(kind, ref.namespace, ref.name) for kind, ref in reverted if history}
-    return translate(incident, proposal, versions)
+    steps = enumerate(proposal.spec.steps)
+    versions = {n: await _read_reverted(history, proposal, step) for n, step in steps if step.revert and history}
+    return translate(incident, proposal, versions, reverts_objects=reverts_objects)
+
+
+async def _read_reverted(history: ChangeHistory, proposal: FixProposal, step: ProposedStep) -> Sequence[Version]:
+    """Return the versions of the object that has the step's change: a built-in one, or else a custom resource."""
+    namespace, proposed_at = proposal.metadata.namespace or "", proposal.metadata.creation_timestamp
+
+    async def search(locations: Sequence[tuple[kinds.Kind, str | None]]) -> Sequence[Version]:
+        for kind, home in locations:
+            versions = await history.versions(kind, home, step.target.name)
+            if any(edit.id == step.revert for edit in list_edits(versions)):
+                return versions
+        return ()
+
+    if (versions := await search(list_locations(step.target, namespace))) or proposed_at is None:
+        return versions
+    return await search(list_custom_locations(step.target, await history.since(namespace, proposed_at - MAX_EDIT_AGE)))
 
 
 async def list_attempts(cluster: Cluster, labels: str | None = None) -> list[PastAttempt]:

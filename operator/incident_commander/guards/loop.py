@@ -82,6 +82,8 @@ def compute_write_digest(plan: Plan) -> str:
         target = plan.object if step.target.kind == "Pod" else step.target
         operations = () if step.action in POD_REPLACEMENTS else step.operations
         values = {f"{target}{o.path}={o.value}" for o in operations if "restartedAt" not in f"{o.path}{o.value}"}
+        if step.job or (step.delegation and step.delegation.revert):  # Only the parameters say what these write.
+            values = {f"{target}{sorted(step.parameters.items())}"}
         writes |= values or {str(target)}
     return compute_digest(sorted(writes)).removeprefix("sha256:")[:16]
 

@@ -24,6 +24,8 @@ def explain_custom_fix(plan: Plan, runbook: Runbook, policy: RemediationPolicy |
     # No entry can automate a standing fix that is not low-risk: its approver needs the write permission.
     if not any(step.is_custom_fix or (plan.is_standing_fix and is_low_risk(step)) for step in plan.steps):
         return None
+    if plan.fix_proposal:
+        return "a proposed custom fix always needs approval"
     entry = pin_runbook(runbook)
     if policy is not None and entry in (policy.spec.auto_runbooks or ()):
         return None
@@ -33,7 +35,7 @@ def explain_custom_fix(plan: Plan, runbook: Runbook, policy: RemediationPolicy |
 
 def require_offered(incident: Incident, plan: Plan, runbook: Runbook) -> None:
     """Raise ``Refusal`` (``NotOffered``) if the plan uses a Job template for another purpose than its owner's."""
-    if (job := plan.job) is None:
+    if (job := plan.job) is None or plan.fix_proposal:  # A proposed one is checked by ``require_open_offer``.
         return
     first, *others = plan.steps
     alerts = set(runbook.spec.match.alerts)
@@ -42,7 +44,9 @@ def require_offered(incident: Incident, plan: Plan, runbook: Runbook) -> None:
     elif first.target.namespace != incident.metadata.namespace:
         problem = f"is offered only to Incidents in namespace {first.target.namespace}"
     elif job.runbook != runbook.metadata.name:
-        problem = f"is offered to Runbook {job.runbook}, not to {runbook.metadata.name}"
+        problem = (
+            f"is offered to {f'Runbook {job.runbook}' if job.runbook else 'proposals'}, not to {runbook.metadata.name}"
+        )
     elif not alerts or not alerts <= set(job.alerts):
         problem = f"is offered for {', '.join(job.alerts)[:500]}; limit the Runbook's spec.match.alerts to these"
     else:

@@ -8,9 +8,9 @@ from fnmatch import fnmatchcase
 from typing import Literal
 
 import yaml
-from pydantic import BaseModel, ValidationError
+from pydantic import ValidationError
 
-from incident_commander.actions._job_offer import MAX_OFFER_LENGTH, ParameterBounds, get_offer_text
+from incident_commander.actions._job_offer import MAX_OFFER_LENGTH, Audience, ParameterBounds, get_offer_text
 from incident_commander.actions._set_field import get_key
 from incident_commander.actions.fields import decode
 from incident_commander.api._custom_fields import name_resource
@@ -27,11 +27,9 @@ from incident_commander.ports import Object
 _NAME = re.compile(r"[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?")
 
 
-class _FieldOffer(BaseModel, extra="forbid"):
-    """The values that one Runbook may set, by path or annotation name."""
+class FieldOffer(Audience):
+    """The values that may be set, by path or annotation name."""
 
-    runbook: str
-    alerts: list[str]
     target: str = "*"
     undo: Literal["Automatic", "Manual"] = "Automatic"
     parameters: dict[str, ParameterBounds]
@@ -60,7 +58,7 @@ def explain_unoffered_field(
     """
     name, alerts, (first, *others) = runbook.metadata.name, set(runbook.spec.match.alerts), runbook.spec.steps
     offer, key = (
-        next((offer for offer in _parse_offers(resource) if offer.runbook == name), None),
+        next((offer for offer in parse_field_offers(resource) if offer.runbook == name), None),
         get_key(step.parameters),
     )
     if first.name != step.name or any(other.action is not ActionName.ESCALATE for other in others):
@@ -77,14 +75,15 @@ def explain_unoffered_field(
     return requirement and f"must {requirement[:300]}, not {value!r}"
 
 
-def _parse_offers(resource: Object) -> list[_FieldOffer]:
+def parse_field_offers(resource: Object) -> list[FieldOffer]:
+    """Return the offers of a custom resource. Raises ``Refusal`` (``InvalidOffer``)."""
     text, location = get_offer_text(resource), f"{reference(resource)}: metadata.annotations[{ANNOTATION_OFFER}]"
     if len(text) > MAX_OFFER_LENGTH:
         raise Refusal("InvalidOffer", f"{location}: may have at most {MAX_OFFER_LENGTH} characters")
     try:
         # BaseLoader yields only strings, so that `on` keeps its spelling.
         offers = yaml.BaseLoader(text).get_single_data() or []
-        return [_FieldOffer.model_validate(offer) for offer in (offers if isinstance(offers, list) else [offers])]
+        return [FieldOffer.model_validate(offer) for offer in (offers if isinstance(offers, list) else [offers])]
     except (yaml.YAMLError, RecursionError) as error:
         raise Refusal("InvalidOffer", f"{location}: not YAML: {getattr(error, 'problem', 'unreadable')}") from error
     except ValidationError as error:

@@ -52,6 +52,7 @@ from incident_commander.planning._custom_resources import require_field_offered,
 from incident_commander.planning._delegation import may_delegate, require_only_delegated
 from incident_commander.planning._deployments import NO_WIDENING, Widening, add_doubts, list_unreverted, omit_unrelated
 from incident_commander.planning._failed_reverts import is_refuted, require_untried
+from incident_commander.planning._fix_proposals.offers import require_open_offer
 from incident_commander.planning._fix_proposals.provenance import require_reversible, require_volumes_kept
 from incident_commander.planning._fix_proposals.steps import ProposedFix
 from incident_commander.planning._offer.ranking import insert_offer, mention_offer
@@ -185,7 +186,8 @@ def derive_candidates(
         name = runbook.metadata.name
         if any(done.metadata.name == name for _, done, _ in plans):
             continue
-        if not may_delegate(runbook, hypothesis, policy, [rejection.reason for rejection in declined]):
+        refusals = [rejection.reason for rejection in declined]
+        if not (isinstance(hypothesis, ProposedFix) or may_delegate(runbook, hypothesis, policy, refusals)):
             continue
         advised = _mention_reverted_fix(mention_offer(hypothesis, runbook, hypotheses, tried), runbook, declined)
         try:
@@ -358,7 +360,7 @@ def _runbook_matches(incident: Incident, hypothesis: Hypothesis, runbook: Runboo
     """Return True if ``spec.match`` is satisfied, including a symptom that must have been measured."""
     if isinstance(hypothesis, template.SymptomMatch):
         return hypothesis.runbook == runbook.metadata.name
-    return (
+    return isinstance(hypothesis, ProposedFix) or (
         hypothesis.cause in runbook.spec.match.causes
         and not explain_mismatch(incident, hypothesis, runbook)
         and not needs_symptom(runbook)
@@ -420,6 +422,7 @@ def derive(
     steps: list[Step] = []
     for runbook_step, ref in widening.add_to(list(_resolve_steps(incident, hypothesis, runbook))):
         _require_allowed(policy, runbook_step.action)
+        _require_proposable(incident, hypothesis, runbook_step, ref, situations, issued_at)
         advised_step = _prepend_remedy(runbook_step, hypothesis, acted=bool(steps))
         steps.append(_build_step(incident, ref, advised_step, values, situations, policy, issued_at))
         if steps[-1].action is ActionName.DRAIN_NODE:
@@ -455,7 +458,7 @@ def derive(
     plan = plan.model_copy(update={"unreverted": unreverted})
     require_offered(incident, plan, runbook)
     require_untried(incident, plan, situations)
-    for step in (step for step in steps if step.sets_field):
+    for step in (step for step in steps if step.sets_field and not fix_proposal):
         require_field_offered(incident, runbook, step, situations[str(step.target)].target)
     plan = extend_verification(incident, plan)
     plan = plan.model_copy(update={"reverts_invalid_edit": reverts_invalid_edit(plan, hypothesis, situations) or None})
@@ -470,6 +473,18 @@ def derive(
         require_confidence(plan, hypothesis, situations, policy)
     plan = add_blast_radius(plan, situations, policy)
     return decide_autonomy(Derivation(incident, hypothesis, runbook, situations, policy, plan))
+
+
+def _require_proposable(
+    incident: Incident,
+    hypothesis: Hypothesis,
+    step: RunbookStep,
+    ref: TargetRef | None,
+    situations: Situations,
+    issued_at: datetime,
+) -> None:
+    if isinstance(hypothesis, ProposedFix) and ref is not None:
+        require_open_offer(incident, step, ref, situations.get(str(ref)), issued_at)
 
 
 def _build_step(

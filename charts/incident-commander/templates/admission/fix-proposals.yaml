@@ -54,10 +54,15 @@ spec:
       reason: Forbidden
       message: you need permission to get Incidents in this namespace; ClusterRole incident-proposer includes it
     # One expression per step, because the API server's cost limit allows only two authorization checks in each.
+    # Other kinds need no permission in a revert, whose plan has only the change's ID, or in SetField, which the
+    # resource's owner must offer to proposals.
     {{- range until 12 }}
-    {{- $target := printf "object.spec.steps[%d].target" . }}
+    {{- $step := printf "object.spec.steps[%d]" . }}
+    {{- $target := printf "%s.target" $step }}
     - expression: >-
         request.operation != 'CREATE' || size(object.spec.steps) <= {{ . }} ||
+        (!({{ $target }}.kind in variables.resources) &&
+        (has({{ $step }}.revert) || has({{ $step }}.action) && {{ $step }}.action == 'SetField')) ||
         [variables.resources[?{{ $target }}.kind].orValue(['*', '*'])].all(r,
         authorizer.group(r[0]).resource(r[1]).namespace(request.namespace).name({{ $target }}.name).check('get').allowed())
       reason: Forbidden
@@ -65,8 +70,8 @@ spec:
       messageExpression: >-
         'step {{ add1 . }}: ' + ({{ $target }}.kind in variables.resources ?
         'you need permission to get ' + {{ $target }}.kind + '/' + {{ $target }}.name :
-        'use a supported kind, spelled as in a manifest, such as Deployment; ' + {{ $target }}.kind +
-        ' needs permission to get all resources') + ' in namespace ' + request.namespace
+        'a patch or an action needs a supported kind, such as Deployment; for ' + {{ $target }}.kind +
+        ', revert a recorded change instead, or have permission to get all resources') + ' in namespace ' + request.namespace
     {{- end }}
     {{- else }}
     - expression: request.operation != 'CREATE'

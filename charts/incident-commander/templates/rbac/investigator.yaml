@@ -50,9 +50,9 @@ rules:
   - apiGroups: [incidentcommander.io]
     resources: [fixproposals]
     verbs: [create, get, list]
-  # Suggest one of the team's custom fixes.
+  # Suggest one of the team's custom fixes, or propose one whose action the policy lists.
   - apiGroups: [incidentcommander.io]
-    resources: [runbooks]
+    resources: [remediationpolicies, runbooks]
     verbs: [list]
   # Admission requires a proposer's `get` on each target.
   {{- range $group, $kinds := .Files.Get "files/fix-targets.yaml" | fromYaml }}

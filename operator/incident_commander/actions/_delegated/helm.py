@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from incident_commander.actions import rollouts
 from incident_commander.actions._restore.diff import diff_or_replace
 from incident_commander.actions._values import parse_count
@@ -16,7 +18,7 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence._workloads.applications import Tool, find_application
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
-from incident_commander.evidence.kube.revisions import Revision
+from incident_commander.evidence.kube.revisions import Revision, has_same_template
 from incident_commander.ports import Object
 
 _TEMPLATE = pointer("spec", "template")
@@ -32,6 +34,7 @@ class RollbackHelmRelease(Action):
     `kubectl incident undo` undoes it.
 
     Use it in a step with ``actOn: Change``. The planner adds ``toRevision``, the workload's earlier revision.
+    In a proposed fix, it defaults to the previous one.
     """
 
     name = ActionName.ROLLBACK_HELM_RELEASE
@@ -41,7 +44,10 @@ class RollbackHelmRelease(Action):
     def step(self, request: StepRequest) -> Step:
         """Build the step. Refuse a workload that a GitOps tool manages, or that belongs to no release."""
         target, situation = check(request), request.situation
-        release, number = _find_release(request), parse_whole_number(request, "toRevision")
+        release = _find_release(request)
+        if "toRevision" not in request.parameters:
+            request = replace(request, parameters={"toRevision": str(_find_previous_revision(request).number)})
+        number = parse_whole_number(request, "toRevision")
         revision = next((r for r in situation.revision_history.revisions if r.number == number), None)
         if revision is None:
             raise Refusal("NoSuchRevision", f"{reference(target)} has no revision {number} any more")
@@ -64,6 +70,17 @@ def _find_release(request: StepRequest) -> str:
     if application.release_namespace != fields.namespace(target):
         raise Refusal("OtherNamespace", f"{application} is stored in another namespace; run helm rollback yourself")
     return application.name
+
+
+def _find_previous_revision(request: StepRequest) -> Revision:
+    """Return the newest revision that differs by more than a restart. A changed checksum is such a difference."""
+    revisions = request.situation.revision_history.revisions
+    previous = next((r for r in revisions[1:] if not has_same_template(r, revisions[0], content=True)), None)
+    if previous is None:
+        name = reference(request.situation.target)
+        message = f"no upgrade has rolled out {name}, so its rollback could not be observed; run helm rollback yourself"
+        raise Refusal("NoPreviousRevision", message)
+    return previous
 
 
 def _predict_template(live: Object, revision: Revision) -> Object:

@@ -41,10 +41,10 @@ class PatchType(enum.StrEnum):
 
 
 class StepTarget(Model):
-    """An object in the FixProposal's namespace."""
+    """An object in the FixProposal's namespace. A revert can also name a shared object that the namespace relies on."""
 
     kind: ShortText
-    """Kind of the object, for example Deployment."""
+    """Kind of the object, for example Deployment. For SetField, it is Kind.version.group."""
     name: ShortText
     """Name of the object."""
 
@@ -70,7 +70,8 @@ class ProposedStep(Model):
     @property
     def writes_new_values(self) -> bool:
         """Whether the step does anything but revert a change, roll a workload back or restart it."""
-        return self.revert is None and self.action not in (ActionName.ROLLBACK_ROLLOUT, ActionName.RESTART_ROLLOUT)
+        restores = (ActionName.ROLLBACK_ROLLOUT, ActionName.ROLLBACK_HELM_RELEASE, ActionName.RESTART_ROLLOUT)
+        return self.revert is None and self.action not in restores
 
 
 class FixProposalSpec(Model):

@@ -16,7 +16,7 @@ from incident_commander.api._fix_proposal import FIX_PROPOSAL
 from incident_commander.api.plan import ActionName
 from incident_commander.cli._propose.inputs import read_input, read_manifests
 from incident_commander.cli.options import Output
-from incident_commander.cli.work.changes import read_confirmed_change
+from incident_commander.cli.work.changes import find_listed_change
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.session import CommandContext
 from incident_commander.decisions._fix_proposals.manifests import Selection, select_steps
@@ -79,7 +79,7 @@ async def build_request(
     manifests = [] if request else objects
     steps = request.pop("steps", [])
     for change_id in fix.reverts:
-        version = (await read_confirmed_change(ctx, change_id, options.operator_namespace))[0].version
+        version = (await find_listed_change(ctx, change_id, options.operator_namespace))[0].version
         steps.append({"target": f"{version.kind.kind}/{version.name}", "revert": change_id})
     if fix.target or fix.patch or fix.patch_file or fix.patch_type or fix.action or fix.parameters:
         steps.append(_build_target_step(fix))

@@ -25,6 +25,7 @@ app = typer.Typer()
     app,
     """kubectl incident propose cm/web -p '{"data":{"DB_HOST":"db"}}' --restart deploy/web --reason 'DB moved'""",
     "kubectl incident propose deploy/web --action ScaleWorkload --param replicas=6 --dry-run",
+    "kubectl incident propose --revert 3f9a1c07be52 --incident web-e728c9284a --reason 'The webhook refuses pods'",
     "kubectl incident propose -f web.yaml --reason 'Release 3.18' --yes -o json",
     "kubectl incident propose --withdraw fix-3f9a1c07be5281d0-1",
 )

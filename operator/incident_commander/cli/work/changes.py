@@ -77,13 +77,10 @@ async def print_changes(
         ctx.out.print(styled(f"Note: {note}.", "dim"))
 
 
-async def read_confirmed_change(
+async def find_listed_change(
     ctx: CommandContext, change_id: str, operator_namespace: str
-) -> tuple[ObjectChange, Sequence[Version]]:
-    """Return a change on which both journals agree, and its object's versions, newest first.
-
-    The object is in the current namespace or cluster-scoped. Raises ``CommandError`` if either side is unavailable.
-    """
+) -> tuple[ObjectChange, Timeline]:
+    """Return a change as the namespace's timeline lists it, perhaps without content. Raises ``CommandError``."""
     ctx.set_operation(f"revert change {change_id}")
     advice = f"list the IDs with `kubectl incident changes {ctx.flag()} --since 1d`"
     if not re.fullmatch("[0-9a-f]{12}", change_id):
@@ -98,6 +95,18 @@ async def read_confirmed_change(
     variants = {(edit.version.digest, edit.before and edit.before.digest) for edit in matches if not edit.unavailable}
     if len(variants) > 1 or any(edit.ref != listed.ref for edit in matches):
         raise ctx.build_error("several different changes have this ID", "revert the change manually")
+    return listed, timeline
+
+
+async def read_confirmed_change(
+    ctx: CommandContext, change_id: str, operator_namespace: str
+) -> tuple[ObjectChange, Sequence[Version]]:
+    """Return a change on which both journals agree, and its object's versions, newest first.
+
+    The object is in the current namespace or cluster-scoped. Raises ``CommandError`` if either side is unavailable.
+    """
+    start = ctx.now() - _MAX_REVERT_AGE
+    listed, timeline = await find_listed_change(ctx, change_id, operator_namespace)
     if listed.version.namespace not in (None, ctx.namespace) and listed.revert_command:
         raise ctx.build_error(f"{listed.ref} is in another namespace", f"run `{listed.revert_command}`")
     versions = await timeline.journal.versions(*get_key(listed.version))

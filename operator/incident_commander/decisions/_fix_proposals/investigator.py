@@ -20,12 +20,14 @@ from incident_commander.api._fix_proposal.preview import FixPreview
 from incident_commander.api.incident import Incident
 from incident_commander.api.investigation import FixAdvice, ToolStatus
 from incident_commander.decisions._fix_proposals import client
+from incident_commander.decisions._fix_proposals.custom_fixes import list_custom_fixes
 from incident_commander.decisions._fix_proposals.new_values import iter_new_values
 from incident_commander.decisions._fix_proposals.request import FixRequest, FixStep, Steps
 from incident_commander.decisions._fix_proposals.result import build_result
 from incident_commander.decisions._fix_proposals.tools import FixTools, Json, advise_on_notes, is_judged
 from incident_commander.decisions.errors import DecisionRefused
 from incident_commander.errors import ClusterError, Refusal, Throttled, Unavailable
+from incident_commander.guards._proposal_incident import read_incident_policy
 from incident_commander.llm.task import Shape
 from incident_commander.planning.runbooks import parse_runbooks
 from incident_commander.planning.tried import is_unjudged
@@ -54,8 +56,12 @@ class _Advice(Shape):
 
 
 _EXAMPLES = " ".join((inspect.getdoc(FixTools.preview_fix) or "").partition("\n\n")[2].split())
+_CUSTOM_FIXES = (
+    "An entry of `customFixes` can be a fix's only step: copy its target, action and parameters, and choose a value"
+    " within each bound."
+)
 _TOOLS: dict[str, tuple[type[Shape], str]] = {
-    "preview_fix": (_Preview, f"Return the values that a fix would set, or its refusals. {_EXAMPLES}"),
+    "preview_fix": (_Preview, f"Return the values that a fix would set, or its refusals. {_EXAMPLES} {_CUSTOM_FIXES}"),
     "propose_fix": (_Submission, "Submit the steps of your latest preview_fix. You can submit one fix."),
     "advise_fix": (_Advice, "Describe a fix that you cannot propose. Set runbook if one of `runbooks` performs it."),
 }
@@ -80,6 +86,7 @@ class InvestigatorFixSession:
         self._is_second_opinion, self._recorded_fixes = is_second_opinion, list_earlier_fixes(incident)
         self._cluster, self._clock, self._author, self._scrubber = cluster, clock, author, scrubber
         self._namespace, self._incident = incident.metadata.namespace or "", incident.metadata.name
+        self._subject = incident
         self._previewed: list[FixStep] = []
         self._changes = ""
         self._earlier: set[str] = set()
@@ -102,6 +109,9 @@ class InvestigatorFixSession:
             if not is_unjudged(fix.status)
         ]
         briefing: Json = {"earlierFixes": [*self._recorded_fixes, *fixes], "runbooks": self._runbooks}
+        policy = await read_incident_policy(self._cluster, self._subject)
+        if offered := await list_custom_fixes(self._cluster, self._namespace, policy.spec.actions if policy else ()):
+            briefing["customFixes"] = offered
         if unjudged := [fix.spec.to_json()["steps"] for fix in earlier if is_unjudged(fix.status)]:
             briefing["unjudgedFixes"] = {"steps": unjudged, "note": _UNJUDGED}
         self.briefing = self._scrubber.scrub(briefing)

@@ -53,7 +53,7 @@ class FixStep(_Input):
     """One change to one object. Set exactly one of patch, revert and action."""
 
     target: ShortText
-    """KIND/NAME, for example deployment/web or configmap/web-config."""
+    """KIND/NAME, for example deployment/web. For a revert, it is the changed object, which may be a shared one."""
     patch: dict[str, Any] | list[dict[str, Any]] | str | None = None
     """As for kubectl patch: an object with only the fields to change, or a list of JSON Patch operations."""
     patch_type: PatchType | None = None
@@ -61,7 +61,9 @@ class FixStep(_Input):
     revert: ShortText | None = None
     """The 12-digit hexadecimal ID of a recorded change to the target."""
     action: Annotated[ActionName, WithJsonSchema({"type": "string", "enum": [*_ACTIONS]})] | None = None
-    """For example RestartRollout, RollbackRollout (toRevision), ScaleWorkload (replicas) or DeletePod."""
+    """For example RestartRollout, RollbackRollout (toRevision), ScaleWorkload (replicas) or DeletePod.
+    RollbackHelmRelease, on a workload, also restores its Secrets. RunJob and SetField are for the team's custom fixes.
+    """
     parameters: Annotated[dict[str, ShortText], Field(max_length=16)] = {}
     """The action's parameters, for example {"replicas": "4"}."""
 
@@ -83,7 +85,9 @@ class FixStep(_Input):
         is_list = text.lstrip().startswith(("[", "- "))
         inferred = PatchType.TEXT if _is_text_patch(text) else PatchType.JSON if is_list else PatchType.STRATEGIC
         return ProposedStep(
-            target=_parse_target(self.target),
+            target=_parse_target(
+                self.target, is_revert=bool(self.revert), is_custom=self.action is ActionName.SET_FIELD
+            ),
             patch=text or None,
             patch_type=self.patch_type or inferred,
             revert=self.revert or None,
@@ -147,13 +151,19 @@ def _is_text_patch(text: str) -> bool:
         return False  # Screening reports the error.
 
 
-def _parse_target(target: str) -> StepTarget:
+def _parse_target(target: str, *, is_revert: bool, is_custom: bool) -> StepTarget:
     resource, _, name = target.partition("/")
+    if is_revert:  # A list of changes names CoreDNS with its namespace. The change's ID identifies the object.
+        name = name.rpartition("/")[2]
     if not name.strip(".") or not all(character.isalnum() or character in "-.:" for character in name):
         raise ValueError("the target must be KIND/NAME without a namespace, for example deployment/web")
+    if is_custom:
+        return StepTarget(kind=resource, name=name)
     singular, _, group = resource.lower().partition(".")
     for kind in (*kinds.ALL, kinds.ROLLOUT):
         is_in_group = group in ("", kind.group, f"{kind.version}.{kind.group}")
         if is_in_group and _SHORT_NAMES.get(singular, singular) in (kind.kind.lower(), kind.plural):
             return StepTarget(kind=kind.kind, name=name)
+    if is_revert and singular.isalnum():  # The operator finds a custom resource in the change journals.
+        return StepTarget(kind=resource.partition(".")[0], name=name)
     raise ValueError(f"{resource!r} is not a supported kind; use for example deployment, configmap or service")

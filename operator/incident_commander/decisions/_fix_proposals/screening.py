@@ -17,13 +17,18 @@ from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.evidence.trim import LAST_APPLIED
 from incident_commander.ports import Cluster, Object
 
+_SECRET_ADVICE = (
+    "if a Helm upgrade changed it, propose the action RollbackHelmRelease on the workload; otherwise change it with"
+    " your own tools"
+)
+
 
 async def screen_fix(cluster: Cluster, namespace: str, spec: FixProposalSpec) -> FixProposalSpec:
     """Refuse steps and checks with a credential or a redaction marker. The reason may quote logs, and is redacted."""
     for number, step in enumerate(spec.steps, 1):
         where, text = f"step {number} ({step.target.kind}/{step.target.name})", step.patch or "{}"
         if step.target.kind == kinds.SECRET.kind:
-            raise InvalidRequest(f"{where} changes a Secret", "change Secrets with your own tools", "")
+            raise InvalidRequest(f"{where} changes a Secret", _SECRET_ADVICE, "")
         live = await _read_referenced_target(cluster, namespace, step)
         is_edit = step.patch_type is PatchType.TEXT
         patch = _parse(where, text, live, is_edit=is_edit)

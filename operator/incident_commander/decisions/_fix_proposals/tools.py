@@ -15,7 +15,7 @@ from incident_commander.api._fix_proposal import UNDO_REFUSED, FixPhase, FixProp
 from incident_commander.api._fix_proposal.preview import PREVIEW_UNAVAILABLE, FixPreview
 from incident_commander.api.incident import CheckResult, Incident
 from incident_commander.api.names import DNS_LABEL
-from incident_commander.decisions._fix_proposals import client
+from incident_commander.decisions._fix_proposals import client, custom_fixes
 from incident_commander.decisions._fix_proposals.manifests import select_steps
 from incident_commander.decisions._fix_proposals.request import After, Checks, FixRequest, IncidentName, Reason, Steps
 from incident_commander.decisions._fix_proposals.result import build_result, describe_wait
@@ -62,6 +62,13 @@ class FixTools:
     console_url: str | None = None
     max_wait_seconds: int = _MAX_WAIT_SECONDS
 
+    async def list_custom_fixes(self, namespace: Namespace) -> Json:
+        """List the team's own fixes, such as a Job that runs a database command. There is no other way to run one.
+
+        Propose one as a fix's only step, with its target, action and parameters, and a value within each bound.
+        """
+        return redact({"customFixes": await custom_fixes.list_custom_fixes(self.cluster, namespace)})
+
     async def preview_fix(
         self, namespace: Namespace, steps: Steps, incident: IncidentName = None, checks: Checks = ()
     ) -> Json:
@@ -73,6 +80,7 @@ class FixTools:
         {"spec": {"template": {"spec": {"containers": [{"name": "web", "image": "web:2"}]}}}}}].
         To edit a ConfigMap file, patch {"key": "app.yml", "old": "port: 80", "new": "port: 81"}; old is whole
         unredacted lines that occur once. For several edits, patch a list of these.
+        {"target": "rolebinding/web", "revert": "3f9a1c07be52"} reverts a recorded change, also of a shared object.
         Never send a credential or a REDACTED marker. Weakening a probe is not a fix. Scale only a canary to zero.
         """
         selection = await select_steps(self.cluster, namespace, steps, author=self.author, now=self.clock.now())
@@ -236,7 +244,7 @@ def advise_on_refusal(preview: FixPreview) -> str:
 
 def advise_on_notes(preview: FixPreview) -> str:
     """Return the next step if a note predicts a refusal, or else an empty string."""
-    advice = "A refusal is likely. Follow `notes`, or give the user the fix as advice."
+    advice = "A refusal is likely. Call propose_fix only if the condition in `notes` holds; otherwise give advice."
     return advice if preview.is_refusal_likely else ""
 
 

@@ -27,7 +27,8 @@ def find_required_permission(step: Step, plan: Plan | None = None, approver: str
     if not is_executors or not (is_restricted or needs_approver(step) or _crosses_zero(step, plan)):
         return None
     ref = step.target
-    if (kind := kinds.find_kind(ref.api_version, ref.kind)) is None:
+    find_kind = kinds.custom_kind if step.sets_field else kinds.find_kind
+    if (kind := kinds.JOB if step.job else find_kind(ref.api_version, ref.kind)) is None:
         raise Refusal("OutsideCatalogue", f"the permission to write {ref} is unknown")
     # The API server authorises a creation without a name, so a Role with resourceNames does not allow it.
     name = "" if step.verb is Verb.CREATE else ref.name
@@ -44,7 +45,8 @@ def _crosses_zero(step: Step, plan: Plan | None) -> bool:
 
 def find_undo_permission(step: Step, plan: Plan | None = None) -> Permission | None:
     """Return the permission that a user needs to undo the step, if any. The undo repeats the reverted change."""
-    verb = {Verb.CREATE: Verb.DELETE, Verb.DELETE: Verb.CREATE}.get(step.verb, step.verb)
+    opposites = {} if step.job else {Verb.CREATE: Verb.DELETE, Verb.DELETE: Verb.CREATE}  # A Job's undo is a Job.
+    verb = opposites.get(step.verb, step.verb)
     return find_required_permission(step.model_copy(update={"verb": verb}), plan if step.undo.possible else None)
 
 

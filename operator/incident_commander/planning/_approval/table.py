@@ -86,6 +86,11 @@ def _weigh_approver(derivation: Derivation) -> Flag:
     return Author.PROPOSER if derivation.plan.fix_proposal else Consent.REQUIRED
 
 
+def _summarize_custom_fix(derivation: Derivation) -> str:
+    subject = "the proposed fix" if derivation.plan.fix_proposal else f"Runbook {derivation.plan.runbook}"
+    return f"{subject} is a team's own fix, which needs approval"
+
+
 def _weigh_migration(derivation: Derivation) -> Flag:
     """Weigh a migration. WayBack `Unsafe` if it was observed, else `Unknown`."""
     return WayBack.UNSAFE if "migrated" in derivation.hypothesis.facts else WayBack.UNKNOWN
@@ -157,7 +162,7 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         "The plan runs a custom fix or acts without a diagnosis, and its Runbook is not listed in `autoRunbooks`.",
         lambda d: explain_custom_fix(d.plan, d.runbook, d.policy),
         value=Consent.REQUIRED,
-        brief=lambda d: f"Runbook {d.plan.runbook} is a team's own fix, which needs approval",
+        brief=_summarize_custom_fix,
     ),
     PlanRule(
         "Prevention",

@@ -10,6 +10,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, StepOutcome
 from incident_commander.api.plan import POD_REPLACEMENTS, ActionName, FixProposalRef, Plan, Step
 from incident_commander.api.reasons import Reason, VoteReason
+from incident_commander.api.runbook import RunbookStep
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
 from incident_commander.planning._approval.writes import Write
@@ -48,11 +49,14 @@ def require_pending(incident: Incident, proposal: FixProposal, ref: FixProposalR
 
 
 def require_reversible(plan: Plan) -> None:
-    """Raise ``Refusal`` unless the executor can apply each step and, except for a pod replacement, undo it."""
+    """Raise ``Refusal`` unless the executor can apply each step and, except for a pod replacement, undo it.
+
+    The owner of a custom fix decides in its offer whether it needs an undo.
+    """
     if plan.proposal_only:
         raise Refusal("ManagedElsewhere", plan.proposal_reason)
     for step in plan.steps:
-        if not step.undo.possible and step.action not in POD_REPLACEMENTS:
+        if not (step.undo.possible or step.action in POD_REPLACEMENTS or step.is_custom_fix):
             raise Refusal(VoteReason.NOT_UNDOABLE, f"the change to {step.target} has no undo: {step.undo.reason}")
 
 
@@ -75,7 +79,10 @@ def require_proposed(incident: Incident, plan: Plan, fix: ProposedFix, patches: 
         (s.name, s.action, str(ref), {} if s.action is ActionName.PATCH_OBJECT else s.parameters)
         for s, ref in zip(spec.steps, fix.targets, strict=True)
     ]
-    planned = [(s.name, s.action, str(s.target), s.parameters) for s in plan.steps[:count]]
+    planned = [
+        (s.name, s.action, str(s.target), _omit_defaults(s, own))
+        for s, own in zip(plan.steps, spec.steps, strict=False)
+    ]
     checks, claims = plan.verification, (plan.runbook, plan.cause, plan.symptom, plan.reverts_invalid_edit)
     matches = {
         "author or reason": plan.fix_proposal == fix.reference,
@@ -92,3 +99,9 @@ def require_proposed(incident: Incident, plan: Plan, fix: ProposedFix, patches: 
     if [normalize_step(step) for step in plan.steps if step.is_patch] != list(map(normalize_step, patches)):
         raise Refusal(Reason.PLAN_STALE, f"the patch of FixProposal {fix.reference.name} now yields a different write")
     require_reversible(plan)
+
+
+def _omit_defaults(step: Step, proposed: RunbookStep) -> dict[str, str]:
+    """Return a step's parameters without the revision that a Helm rollback derives, which every voter compares."""
+    is_derived = step.action is ActionName.ROLLBACK_HELM_RELEASE and not proposed.parameters
+    return {name: value for name, value in step.parameters.items() if not (is_derived and name == "toRevision")}

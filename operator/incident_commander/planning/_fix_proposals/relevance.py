@@ -27,7 +27,9 @@ def list_other_objects(plan: Plan, situations: Mapping[str, Situation]) -> list[
     """Return each changed object that is not the Incident's workload's own, followed by the workloads that use it."""
     subject = situations.get(str(plan.object))
     own = {str(ref) for ref in (plan.object, *(_list_workloads(subject) if subject else ()))}
-    writes = (step for step in plan.steps if step.verb is not Verb.NONE and not step.is_custom_fix)
+    writes = (
+        step for step in plan.steps if step.verb is not Verb.NONE and (plan.fix_proposal or not step.is_custom_fix)
+    )
     if plan.fix_proposal:  # Restarting a reader is part of the ConfigMap's change, which is judged itself.
         readers = {reference(reader.workload) for reader in list_config_readers(plan, situations)}
         writes = (s for s in writes if s.action is not ActionName.RESTART_ROLLOUT or str(s.target) not in readers)

@@ -7,21 +7,31 @@ from collections.abc import Mapping, Sequence
 from datetime import timedelta
 from functools import reduce
 
-from incident_commander.actions._restore.span import VERSIONS, Span
+from incident_commander.actions._job_offer import VARIABLE_NAME
+from incident_commander.actions._restore.table import Reverter
+from incident_commander.actions.action import Parameters
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.actions.steps import iter_parameter_refusals
 from incident_commander.api import kinds
+from incident_commander.api._custom_fields import name_resource
 from incident_commander.api._fix_proposal import MAX_BASIC_STEPS, FixProposal, ProposedStep
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import ObjectMeta, TargetRef
-from incident_commander.api.plan import ACTION_TRAITS, ActionName, FixProposalRef, PromQLCheck, VerificationPlan
+from incident_commander.api.plan import (
+    ACTION_TRAITS,
+    ActionName,
+    FixProposalRef,
+    PromQLCheck,
+    VerificationPlan,
+    is_custom_action,
+)
 from incident_commander.api.runbook import Runbook, RunbookMatch, RunbookSpec, RunbookStep
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
-from incident_commander.evidence.edited import list_edits
 from incident_commander.evidence.redaction.markers import has_marker
 from incident_commander.evidence.redaction.outbound import redact
+from incident_commander.planning._fix_proposals.reverts import ProposedRevert, locate_revert
 from incident_commander.planning._symptoms import confine_checks
 from incident_commander.planning.replacement.downgrades import merge_migration_facts
 from incident_commander.ports import Version
@@ -53,33 +63,55 @@ def build_reference(proposal: FixProposal) -> FixProposalRef:
 
 def resolve_target(proposal: FixProposal, step: ProposedStep) -> tuple[kinds.Kind, TargetRef]:
     """Return a step's object in the FixProposal's namespace, or raise ``Refusal``."""
-    kind, name = kinds.find_kind_by_name(step.target.kind), step.target.name
+    name, is_custom = step.target.name, step.action is ActionName.SET_FIELD
+    kind = _parse_custom_kind(step.target.kind) if is_custom else kinds.find_kind_by_name(step.target.kind)
     if kind is None or not kind.namespaced:
-        message = f"a proposed fix cannot change kind {step.target.kind!r}; name a namespaced kind such as Deployment"
-        raise Refusal("KindNotSupported", message)
+        advice = "name a namespaced kind such as Deployment, or revert a recorded change of this object"
+        raise Refusal("KindNotSupported", f"a patch or an action cannot change kind {step.target.kind!r}; {advice}")
     if not _NAME.fullmatch(name):
         raise Refusal("BadParameter", f"{name!r} is not a valid name for a {kind.kind}")
     namespace = proposal.metadata.namespace
     return kind, TargetRef(api_version=kind.api_version, kind=kind.kind, namespace=namespace, name=name)
 
 
-def translate(incident: Incident, proposal: FixProposal, versions: Mapping[str, Sequence[Version]]) -> ProposedFix:
-    """Build the planner's input. ``versions`` has the history of each reverted object. Raises ``Refusal``."""
-    if incident.spec.target_ref is None:
+def _parse_custom_kind(text: str) -> kinds.Kind | None:
+    kind, version, group = [*text.split(".", 2), "", ""][:3]
+    if not (group and name_resource(TargetRef(api_version=f"{group}/{version}", kind=kind or "-", name="-"))):
+        message = "SetField needs a custom resource as Kind.version.group, such as Cluster.v1.postgresql.cnpg.io"
+        raise Refusal("KindNotSupported", message)
+    return kinds.custom_kind(f"{group}/{version}", kind)
+
+
+def translate(
+    incident: Incident, proposal: FixProposal, versions: Mapping[int, Sequence[Version]], *, reverts_objects: bool
+) -> ProposedFix:
+    """Build the planner's input. Raises ``Refusal``.
+
+    ``versions`` has the history of each reverted object, by the index of its step. ``reverts_objects`` is the chart
+    value ``executor.revertObjects``. If the executor may not write one revert, the approver writes them all.
+    """
+    if (workload := incident.spec.target_ref) is None:
         raise Refusal("NoTarget", f"Incident {incident.key} has no workload to measure; propose the fix without it")
-    if sum(step.writes_new_values for step in proposal.spec.steps) > MAX_BASIC_STEPS:
+    proposed, namespace = proposal.spec.steps, proposal.metadata.namespace or ""
+    if sum(step.writes_new_values for step in proposed) > MAX_BASIC_STEPS:
         message = f"a fix has at most {MAX_BASIC_STEPS} steps besides reverts, rollbacks and restarts; split it"
         raise Refusal("TooManySteps", message)
-    targets = [resolve_target(proposal, step)[1] for step in proposal.spec.steps]
+    reverts = {n: locate_revert(step, versions.get(n, ()), namespace) for n, step in enumerate(proposed) if step.revert}
+    targets = [reverts[n].target if n in reverts else resolve_target(proposal, s)[1] for n, s in enumerate(proposed)]
     if repeated := next((target for target in targets if targets.count(target) > 1), None):
         raise Refusal(
             "DuplicateTarget", f"several steps change {repeated}; combine them into one patch, or one list of edits"
         )
-    _require_config_first(targets)
-    steps = [
-        _translate_step(step, str(number), versions.get(str(target), ()))
-        for number, (step, target) in enumerate(zip(proposal.spec.steps, targets, strict=True), 1)
-    ]
+    executors = (Reverter.EXECUTOR, Reverter.APPROVED_EXECUTOR) if reverts_objects else (Reverter.EXECUTOR,)
+    is_delegated = any(revert.reverter not in executors for revert in reverts.values())
+    _require_combinable(proposed, is_delegated=is_delegated)
+    if is_delegated:
+        proposed_at = proposal.metadata.creation_timestamp
+        steps = [revert.to_approver_step(str(n + 1), proposed_at) for n, revert in reverts.items()]
+        targets = [workload.model_copy(update={"uid": None, "generation": None})] * len(steps)
+    else:
+        _require_config_first(targets)
+        steps = [_translate_step(step, str(n + 1), reverts.get(n)) for n, step in enumerate(proposed)]
     spec = RunbookSpec(
         match=RunbookMatch(causes=[Cause.UNKNOWN], min_confidence=0),
         steps=steps[:MAX_BASIC_STEPS],
@@ -98,6 +130,22 @@ def translate(incident: Incident, proposal: FixProposal, versions: Mapping[str, 
     )
 
 
+def _require_combinable(steps: Sequence[ProposedStep], *, is_delegated: bool) -> None:
+    """Refuse steps that one writer cannot carry out together."""
+    if any(step.parameters and step.action is None for step in steps):
+        raise Refusal("BadParameter", "only an action takes parameters; remove them from patches and reverts")
+    if is_delegated and not all(step.revert for step in steps):
+        raise Refusal(
+            "MixedWriters",
+            "the approver writes this revert, so the fix can have only reverts; remove the other steps. The approver's"
+            " command also restarts the workloads that have loaded a reverted ConfigMap",
+        )
+    if len(steps) > 1 and any(
+        step.action and is_custom_action(step.action, runs_template="template" in step.parameters) for step in steps
+    ):
+        raise Refusal("StepOrder", "a custom fix must be the only step; propose the other steps separately")
+
+
 def _require_config_first(targets: Sequence[TargetRef]) -> None:
     """Refuse steps with which a ConfigMap's new data, or its undo, would not reach the replaced pods."""
     order = [target.kind for target in targets]
@@ -106,35 +154,27 @@ def _require_config_first(targets: Sequence[TargetRef]) -> None:
         raise Refusal("StepOrder", message)
 
 
-def _translate_step(step: ProposedStep, name: str, versions: Sequence[Version]) -> RunbookStep:
-    if step.parameters and step.action is None:
-        raise Refusal("BadParameter", f"step {name}: only an action takes parameters; remove them")
+def _translate_step(step: ProposedStep, name: str, revert: ProposedRevert | None) -> RunbookStep:
     if step.patch is not None:
         parameters = {"type": step.patch_type.value}
         return RunbookStep(name=name, action=ActionName.PATCH_OBJECT, parameters=parameters, patch=step.patch)
-    if step.revert is not None:
-        return RunbookStep(name=name, action=ActionName.REVERT_CHANGE, parameters=_locate_change(step, versions))
+    if revert is not None:
+        return revert.to_executor_step(name)
     if step.action is None or step.action not in PROPOSABLE_ACTIONS:
         known = ", ".join(sorted(PROPOSABLE_ACTIONS))
         raise Refusal("ActionNotProposable", f"{step.action} cannot be proposed; use a patch, a revert or {known}")
     if key := next((key for key, value in step.parameters.items() if has_marker(value) or redact(value) != value), ""):
         message = f"step {name}: parameter {key} contains a credential or a redaction marker; use a Secret instead"
         raise Refusal("LooksLikeSecret", message)
-    for refusal in iter_parameter_refusals(step.action, CATALOGUE[step.action].takes, step.parameters):
+    action = CATALOGUE[step.action]
+    takes = action.takes
+    if step.action is ActionName.RUN_JOB:  # Only a template: its owner has offered it, and bounded its variables.
+        takes = Parameters(("template",), optional=tuple(filter(re.compile(VARIABLE_NAME).fullmatch, step.parameters)))
+    for refusal in iter_parameter_refusals(step.action, takes, step.parameters):
         raise refusal
+    if step.action is ActionName.SET_FIELD:
+        action.check_literals(step.parameters, step.parameters)
     return RunbookStep(name=name, action=step.action, parameters=step.parameters)
-
-
-def _locate_change(step: ProposedStep, versions: Sequence[Version]) -> dict[str, str]:
-    """Return the parameters of RevertChange for a change's ID."""
-    subject = f"change {step.revert} of {step.target.kind}/{step.target.name}"
-    change = next((edit for edit in list_edits(versions) if edit.id == step.revert), None)
-    if change is None:
-        message = f"the change journals lack {subject}, or disagree about it; see kubectl incident changes"
-        raise Refusal("NothingRemembered", message)
-    if change.obstacle:
-        raise Refusal("NothingRemembered", f"{subject} cannot be reverted: {change.obstacle}")
-    return {VERSIONS: str(Span.between(change.before, change.version))}
 
 
 def _translate_checks(proposal: FixProposal) -> list[PromQLCheck]:

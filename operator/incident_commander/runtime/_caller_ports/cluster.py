@@ -6,11 +6,13 @@ import asyncio
 import re
 from typing import Any
 
+from incident_commander.actions._restore.table import EXECUTOR_KINDS
 from incident_commander.api import kinds
 from incident_commander.api._change_query import CHANGE_QUERY
 from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposalSpec
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import DNS_LABEL
+from incident_commander.api.plan import ActionName
 from incident_commander.errors import Forbidden, Invalid
 from incident_commander.evidence.kube import fields
 from incident_commander.gateway.authentication import User
@@ -92,9 +94,10 @@ class CallerCluster(AskerCluster):
         """Repeat for the author the checks that admission makes for the requesting user, which is the server."""
         await self._require("get", kinds.INCIDENT, namespace)
         for step in spec.steps:
-            await self._require(
-                "get", kinds.find_kind_by_name(step.target.kind) or _ANY_KIND, namespace, step.target.name
-            )
+            kind = kinds.find_kind_by_name(step.target.kind)
+            is_hidden = step.action is ActionName.SET_FIELD or (step.revert and step.target.kind not in EXECUTOR_KINDS)
+            if not is_hidden:  # The operator shows nothing of these objects that their owners have not offered.
+                await self._require("get", kind or _ANY_KIND, namespace, step.target.name)
 
     async def _require(
         self, verb: str, kind: Kind, namespace: str | None, name: str = "", subresource: str = ""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Sequence
 
 from incident_agents._proposed.planner import FixPlanner, Links, add_approval_reasons
 from incident_agents._rulebook import Rulebook
@@ -13,6 +14,7 @@ from incident_agents.preflight import RulebookReader
 from incident_agents.verification.agent import VerificationAgent
 from incident_commander.actions._deployers.leftovers import describe_step_leftovers
 from incident_commander.actions.action import Situation
+from incident_commander.api._delegation import RecordedRevert
 from incident_commander.api._fix_proposal import FixProposal
 from incident_commander.api._fix_proposal.preview import FixPreview, PreviewedStep, PreviewRefusal
 from incident_commander.api.blast_radius import BlastRadius
@@ -30,6 +32,7 @@ from incident_commander.guards.chain import BEFORE_APPROVAL
 from incident_commander.history.words.plans import describe_verification
 from incident_commander.planning._approval.permissions import list_required_permissions
 from incident_commander.planning._fix_proposals.relevance import list_config_readers
+from incident_commander.planning._fix_proposals.reverts import is_shared_object
 from incident_commander.planning.policy import allows_safe_fixes
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics
 from incident_commander.settings import Settings
@@ -60,7 +63,13 @@ class Previewer:
         )
         # The evidence of a voter that reads no logs: the author may have no access to them.
         source = build_evidence_source(
-            Role.COMMUNICATION, cluster, metrics, clock, operator_namespace=namespace, disabled_actions=disabled
+            Role.COMMUNICATION,
+            cluster,
+            metrics,
+            clock,
+            operator_namespace=namespace,
+            disabled_actions=disabled,
+            history=history,
         )
         self._verifier = VerificationAgent(cluster, metrics, rules, history)
         self._planner = FixPlanner(cluster, rules, source, self._verifier.probe_checks)
@@ -77,26 +86,40 @@ class Previewer:
         links, ballot = await asyncio.gather(
             self._planner.preview_links(incident, plan, rulebook), self._verifier.vote(Case(now, incident), plan)
         )
-        return _build_preview(chosen, plan, rulebook, ballot, explain_wait(proposal, peers, chosen, now), links)
+        unlinked = (await self._planner.check_changes(incident, plan, now))[0] if plan.is_delegated else []
+        wait = explain_wait(proposal, peers, chosen, now)
+        return _build_preview(chosen, plan, rulebook, ballot, wait, links, unlinked)
 
 
 def _build_preview(
-    incident: Incident, plan: Plan, rulebook: Rulebook, ballot: Ballot, wait: str, links: Links
+    incident: Incident,
+    plan: Plan,
+    rulebook: Rulebook,
+    ballot: Ballot,
+    wait: str,
+    links: Links,
+    unlinked: Sequence[RecordedRevert],
 ) -> FixPreview:
+    shared = [revert for revert in unlinked if is_shared_object(revert.object, incident.metadata.namespace)]
+    links = links | {str(revert.object): None for revert in unlinked if revert not in shared}
     denials, is_refused = rulebook.objections(plan), ballot.decision is not Decision.APPROVE
     notes = [f"the fix would wait: {reason}" for reason in (wait, *(denial.message for denial in denials)) if reason]
     notes += [
-        f"expect a refusal (ActsElsewhere): nothing links {ref} to {plan.object}, unless a log on the failing path "
-        "names it, which a preview cannot read; otherwise propose it without this Incident"
-        for ref, link in links.items()
-        if link is None
+        f"expect a refusal (ActsElsewhere) unless the failing workloads log errors that {revert.description} causes, "
+        "such as failed DNS lookups or denied requests; a preview cannot read logs"
+        for revert in shared
     ]
+    if plan.is_delegated:
+        notes.append(
+            "kubectl incident approve shows the exact difference, and writes it with the approver's credentials"
+        )
     if plan.delivery is not None:
         notes.append(f"delivered through Git ({plan.delivery}), if the edit can be proven in the repository")
     restarted = {str(step.target) for step in plan.steps if step.changes_pod_template}
     if readers := [r for r in list_config_readers(plan, rulebook.situations) if reference(r.workload) not in restarted]:
         notes.append(f"the fix may end as Unverified: {describe_untested_readers(readers)}")
-    if incident.spec.alerts and plan.approval_reason and allows_safe_fixes(rulebook.policy):
+    is_comparable = not any(step.delegation or step.is_custom_fix for step in plan.steps)
+    if incident.spec.alerts and plan.approval_reason and is_comparable and allows_safe_fixes(rulebook.policy):
         notes.append("the fix needs no approval if it equals a plan that the operator would apply by itself")
     verification = plan.verification
     if not incident.spec.alerts:
@@ -113,7 +136,7 @@ def _build_preview(
         ],
         approval=_describe_approval(add_approval_reasons(plan, links), rulebook.mode),
         notes=[] if is_refused else notes,
-        is_refusal_likely=not is_refused and None in links.values(),
+        is_refusal_likely=not is_refused and bool(shared),
     )
 
 
@@ -123,11 +146,19 @@ def _build_step(step: Step, situation: Situation, *, is_refused: bool) -> Previe
         target=str(step.target),
         summary=step.summary,
         diff="".join(f"{mark:1} {text}\n" for hunk in build_whole_diff(step, live=live) for mark, text in hunk),
-        undo="the object's fields are restored, but not data that the application changed"
-        if step.undo.possible
-        else f"not possible: {step.undo.reason}",
+        undo=_describe_undo(step),
         leftovers=None if is_refused else describe_step_leftovers(step, situation) or None,
     )
+
+
+def _describe_undo(step: Step) -> str:
+    if not step.undo.possible:
+        return f"not possible: {step.undo.reason}"
+    if step.has_manual_undo:
+        return "never automatic; a user runs kubectl incident undo"
+    if step.job:
+        return "the template's undo command runs"
+    return "the object's fields are restored, but not data that the application changed"
 
 
 def _confine_radius(radius: BlastRadius, namespace: str | None) -> BlastRadius:
