@@ -64,7 +64,8 @@ def _iter_links(
     if kinds.find_kind(ref.api_version, ref.kind) is None:  # A policy engine's refusal names its custom resource.
         name = re.compile(rf"(?<![\w.-]){re.escape(ref.name)}(?![\w-])")
         workloads = (workload for workload in case.workloads if workload.ref in failing)
-        yield any(name.search(refusal.message) for w in workloads for refusal in list_refusals(case, w))
+        messages = (refusal.message for workload in workloads for refusal in list_refusals(case, workload))
+        yield any(name.search(message.partition(" denied ")[2]) for message in messages)
     yield from (any(iter_links(case, Change((edit,)), failing, findings)) for edit in edits)
     for suspect in list_suspects(case, findings) if edits else ():
         yield bool(suspect.link) and all(_is_reverted_by(edit, revert) for edit in suspect.change.edits)

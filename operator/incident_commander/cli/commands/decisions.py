@@ -137,14 +137,14 @@ def undo(
     previous values, unless another client has since changed the object. If an approver wrote the fix, this command
     writes the undo with your credentials.
     """
-    from incident_commander.cli._delegated.undo import undo
+    from incident_commander.cli._delegated.undo import undo as undo_fix
     from incident_commander.cli.work.undo import lift_fix
 
     if lift and partial:
         raise typer.BadParameter("a lift ends the whole fix; omit --lift or --partial", param_hint="--partial")
     if lift:
         return lambda desk: lift_fix(desk, name, digest=digest, reason=reason, yes=yes)
-    return lambda desk: undo(desk, name, operator_namespace, digest=digest, reason=reason, yes=yes, partly=partial)
+    return lambda desk: undo_fix(desk, name, operator_namespace, digest=digest, reason=reason, yes=yes, partly=partial)
 
 
 @command(
