@@ -154,6 +154,8 @@ class Investigation(Model):
     """Digest of the plan that awaited approval, if this is a second opinion on it."""
     held_fix: Text | None = None
     """The changes that a second opinion would make instead. They were previewed, but not submitted."""
+    failure_digest: ShortText | None = None
+    """Identifies the investigated failure, so that further alerts about it start no other investigation."""
 
 
 class Transcript(Model):
@@ -172,6 +174,8 @@ class Transcript(Model):
     """How the transcript was produced, if it is played back instead of investigated."""
     engine_objects: list[str] | None = None
     """The object of the engine's cause, and the one that it advises changing."""
+    has_recovered: bool | None = None
+    """True if no model was called, because the evidence shows that the failure has ended."""
 
 
 class AskRequest(Model):

@@ -19,9 +19,13 @@ from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.investigation import DEFAULT_QUESTION, MAX_TRANSCRIPT_LENGTH
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
+from incident_commander.coordinator._failure.investigated import (
+    compute_failure_digest,
+    has_failure_ended,
+    is_investigated,
+)
 from incident_commander.coordinator._fix_proposals.investigator import (
     is_attempt_due,
-    is_investigated,
     is_left_unfixed,
     list_incident_fixes,
     name_investigator,
@@ -38,6 +42,7 @@ from incident_commander.ports import Clock, Cluster
 from incident_commander.ports._status import write_incident_status
 from incident_commander.ports.investigator import Investigator
 
+_RECURRENCE_POLL_SECONDS = 60.0
 _log = structlog.get_logger(__name__)
 
 
@@ -97,29 +102,33 @@ class Investigations:
         return None
 
     async def _advance(self, incident: Incident) -> float | None:
+        if has_failure_ended(incident):
+            return _RECURRENCE_POLL_SECONDS if incident.status.phase is not Phase.RESOLVED else None
         if self._reviewer and (plan := incident.status.plan) and needs_second_opinion(incident):
-            await self._investigate(incident, self._reviewer, plan.digest)
-            return None
+            return await self._investigate(incident, self._reviewer, plan_digest=plan.digest)
         if self._proposer and is_left_unfixed(incident):
             fixes = await list_incident_fixes(self._cluster, incident)
             if any(fix.status.verdict is None for fix in fixes):
                 return BUSY_SECONDS
             max_attempts = await read_max_attempts(self._cluster, incident, self._author)
             if is_attempt_due(incident, fixes, self._author, max_attempts):
-                await self._investigate(incident, self._proposer)
-                return BUSY_SECONDS  # A fix can be refused without any change to the Incident.
-        if needs_investigation(incident):
-            await self._investigate(incident, self._investigator)
-        return None
+                # A fix can be refused without any change to the Incident.
+                return await self._investigate(incident, self._proposer) or BUSY_SECONDS
+        return await self._investigate(incident, self._investigator) if needs_investigation(incident) else None
 
-    async def _investigate(self, incident: Incident, investigator: Investigator, digest: str | None = None) -> None:
+    async def _investigate(self, incident: Incident, investigator: Investigator, **details: str) -> float | None:
+        """Store an investigation with ``details``. Return a requeue delay if the failure has ended for now."""
         transcript = await investigator.ask(incident, DEFAULT_QUESTION, None, lambda _: None)
+        if transcript.has_recovered:
+            return _RECURRENCE_POLL_SECONDS
         transcript = redact_for_audience(transcript, incident)
         text = transcript.model_dump_json(by_alias=True)
         attached = {"transcript": text} if len(text) <= MAX_TRANSCRIPT_LENGTH else {}
-        update = {"investigation": transcript.investigation.model_copy(update={**attached, "plan_digest": digest})}
+        details |= {**attached, "failure_digest": compute_failure_digest(incident)}
+        update = {"investigation": transcript.investigation.model_copy(update=details)}
         patch = status_patch(incident.status, incident.status.model_copy(update=update))
         stored = await write_incident_status(self._cluster, incident, patch or {})
         if not fields.mapping(stored, "status", "investigation"):
             self._can_store = False
             _log.error("Disabling investigations because the API server does not store them; upgrade the CRDs")
+        return None

@@ -11,11 +11,12 @@ import structlog
 from aiohttp import web
 from pydantic import ValidationError
 
+from incident_agents.investigation._recovery import has_recovered
 from incident_agents.investigation.checks import abridge
 from incident_agents.investigation.scope import Scope, Sources, open_live_scope
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
-from incident_commander.api.investigation import DEFAULT_QUESTION, AskRequest, Transcript
+from incident_commander.api.investigation import DEFAULT_QUESTION, AskRequest, Investigation, Transcript
 from incident_commander.coordinator._fix_proposals.investigator import list_incident_fixes, name_investigator
 from incident_commander.decisions._fix_proposals.investigator import InvestigatorFixSession
 from incident_commander.errors import ClusterError, NotAnswered
@@ -66,6 +67,22 @@ def add_investigator(process: Process) -> None:
             await server.stop()
 
     process.serve(serve)
+
+
+def _report_recovery(scope: Scope, question: str) -> Transcript:
+    investigation = Investigation(
+        question=question,
+        at=scope.end,
+        engine=scope.workup.verdict.value,
+        model="",
+        claims=[],
+        dropped=[],
+        steps=[],
+        partial="the failure has ended",
+        cost="0",
+        tokens=0,
+    )
+    return Transcript(investigation=investigation, results={}, explains={}, has_recovered=True)
 
 
 class InvestigatorService:
@@ -137,6 +154,9 @@ class InvestigatorService:
             )
             scope = await open_live_scope(sources, self._clock, request.namespace, incident)
             try:
+                if request.user is None and has_recovered(scope):
+                    _log.info("Not investigating a failure that has ended", incident=incident.key)
+                    return _report_recovery(scope, request.question)
                 may_propose = self._proposes and (request.may_propose or request.is_second_opinion)
                 fixes = await self._open_fix_session(incident, scope, request) if may_propose else None
                 result = await run_investigation(

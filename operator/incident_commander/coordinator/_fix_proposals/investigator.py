@@ -9,6 +9,7 @@ from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal, FixV
 from incident_commander.api.incident import Incident, Outcome
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
+from incident_commander.coordinator._failure.investigated import is_investigated
 from incident_commander.coordinator._fix_proposals.second_opinion import is_held_fix_released
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
@@ -57,12 +58,6 @@ async def read_max_attempts(cluster: Cluster, incident: Incident, author: str) -
     if policy and is_held_fix_released(incident) and author in (policy.spec.auto_proposers or ()):
         return 0  # After a rejection, nothing may be applied without approval.
     return policy.spec.limits.max_attempts if policy and policy.spec.mode is not Mode.OBSERVE else 0
-
-
-def is_investigated(incident: Incident) -> bool:
-    """Return True if the current failure has an investigation other than a second opinion on a plan."""
-    latest = incident.status.investigation
-    return latest is not None and not latest.plan_digest and latest.at >= (incident.status.started_at or latest.at)
 
 
 def is_attempt_due(incident: Incident, fixes: Sequence[FixProposal], author: str, max_attempts: int) -> bool:
