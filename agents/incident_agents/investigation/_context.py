@@ -13,8 +13,12 @@ from incident_agents.investigation._backends import list_backends
 from incident_agents.investigation._error_fits import index_fits
 from incident_agents.investigation.scope import Scope
 from incident_agents.investigation.tools.analysis import find_symptoms
+from incident_commander.api._certainty import read_certainty
+from incident_commander.api.statement import Certainty
 from incident_commander.evidence.kube import fields, mounts
 from incident_commander.history.words.story import began_at
+
+_SUSPECTED = (Certainty.CONFIRMED, Certainty.SUSPECTED)
 
 
 def build_context(scope: Scope, refs: Collection[str]) -> Context:
@@ -29,10 +33,11 @@ def build_context(scope: Scope, refs: Collection[str]) -> Context:
     )
 
 
-def list_engine_objects(scope: Scope) -> list[str]:
+def list_engine_objects(scope: Scope, *, exact: bool = False) -> list[str]:
     """Return the object of the engine's cause and the one that it advises changing; none if it found no cause.
 
-    If the engine names a workload but no setting, the ConfigMaps and Secrets that it reads are part of that workload.
+    If the engine names a workload but no setting, the ConfigMaps and Secrets that it reads are part of that workload,
+    unless ``exact`` is set.
     """
     workup = scope.workup
     if workup.verdict is not Verdict.CAUSE_FOUND:
@@ -40,7 +45,7 @@ def list_engine_objects(scope: Scope) -> list[str]:
     top = workup.diagnosis.hypotheses[0]
     setting = to_change(scope.case, top, next_step(top, workup.findings[0] if workup.findings else None))
     refs = [str(ref) for ref in (top.object or scope.case.evidence.target, setting.object if setting else None) if ref]
-    if setting is None:
+    if setting is None and not exact:
         refs += [
             f"{kind.kind}/{workload.namespace}/{name}"
             for workload in scope.case.workloads
@@ -48,6 +53,15 @@ def list_engine_objects(scope: Scope) -> list[str]:
             for kind, name in mounts.read_by(mounts.pod_spec(workload.object))
         ]
     return scope.scrubber.scrub(refs)
+
+
+def list_suspects(scope: Scope) -> list[str]:
+    """Return the objects that the rules suspect now or did in the Incident. A remark is not a suspicion."""
+    hypotheses = [*scope.workup.diagnosis.hypotheses, *(scope.incident.status.hypotheses if scope.incident else ())]
+    suspects = [h.object or scope.case.evidence.target for h in hypotheses if read_certainty(h) in _SUSPECTED]
+    suspects += [hypothesis.brief.suspect for hypothesis in hypotheses if hypothesis.brief]
+    refs = dict.fromkeys([*(str(suspect) for suspect in suspects if suspect), *list_engine_objects(scope, exact=True)])
+    return [ref for ref in refs if "/" in ref and scope.scrubber.scrub(ref) == ref]
 
 
 def _list_onsets(scope: Scope) -> list[datetime]:

@@ -6,7 +6,7 @@ Sentences are made inert, and dropped if they instruct the reader. Whether they 
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 
@@ -17,6 +17,7 @@ from incident_agents.investigation._citations import find_cited_rows
 from incident_agents.investigation._rendering import render_row
 from incident_agents.investigation._screening import disarm as disarm
 from incident_agents.investigation._screening import find_instruction
+from incident_agents.investigation._shared_links import is_shared_ref
 from incident_agents.investigation.prompt import Answer, Cause, Claim
 from incident_commander.api.investigation import MAX_CLAIMS, CheckedClaim, ProposedCause, RowState, TextType, Transcript
 from incident_commander.api.statement import Citation, CitationKind
@@ -27,6 +28,8 @@ SYMPTOMS_ID = "R0"
 WITHHELD = "(withheld: resembles a command)"
 """Stands for a command in investigations that earlier releases stored."""
 _INSTRUCTS = "gives an instruction"
+_WITHHELD_SENTENCE = "(The model's sentence is withheld because it gives an instruction.)"
+_UNLINKED = "has no known connection to the symptom"
 _DRAFT_HEADER = "# The meaning is a language model's interpretation and was not checked.\n"
 
 
@@ -38,6 +41,7 @@ class Checked:
     originals: list[Claim] = field(default_factory=list)
     rows: list[Row] = field(default_factory=list)
     cause: ProposedCause | None = None
+    original_cause: Cause | None = None
     dropped: list[str] = field(default_factory=list)
     feedback: list[str] = field(default_factory=list)
     context: Context = field(default_factory=lambda: Context(()))
@@ -55,8 +59,12 @@ def check_answer(
     results: Mapping[str, Sequence[Row]],
     explains: Mapping[str, Sequence[str]],
     context: Context | None = None,
+    suspects: Collection[str] = (),
 ) -> Checked:
-    """Keep the claims that cite existing rows, and the cause if one of those shows it as abnormal or changed."""
+    """Keep the claims that cite existing rows, and the cause if one of those shows it as abnormal or changed.
+
+    A cause that is one of the rules' ``suspects`` is always kept.
+    """
     checked = Checked(context=context or Context(explains))
     for number, claim in enumerate(answer.claims[:MAX_CLAIMS], 1):
         rows = find_cited_rows(claim, results)
@@ -70,11 +78,14 @@ def check_answer(
             checked.claims.append(_render_claim(claim, rows, checked.context))
     if len(answer.claims) > MAX_CLAIMS:
         checked.drop("further claims", f"exceed the limit of {MAX_CLAIMS}")
-    if answer.cause and (words := find_instruction(answer.cause.sentence)):
-        checked.drop("the cause", _INSTRUCTS, words)
-    elif answer.cause and (reason := _accept_cause(checked, answer.cause, results.get(SYMPTOMS_ID, ()), explains)):
-        checked.drop("the cause", reason)
+    if answer.cause:
+        _check_cause(checked, answer.cause, results.get(SYMPTOMS_ID, ()), explains, suspects)
     return checked
+
+
+def resolve_ref(name: str, refs: Iterable[str]) -> str | None:
+    """Return the first reference that a model's ``Kind/name`` or ``Kind/namespace/name`` stands for."""
+    return next((ref for ref in refs if name.lower() in (ref.lower(), re.sub("/.*/", "/", ref.lower()))), None)
 
 
 def replay(transcript: Transcript) -> Transcript:
@@ -100,8 +111,8 @@ def complete_transcript(transcript: Transcript, namespace: str) -> Transcript:
 
 def abridge(transcript: Transcript) -> Transcript:
     """Keep only the accepted part of the answer, and the rows that are needed to check it again."""
-    answer, checked = _check_transcript(transcript)
-    cause = answer.cause if checked.cause else None
+    _, checked = _check_transcript(transcript)
+    cause = checked.original_cause
     update = {
         "answer": Answer(claims=checked.originals, cause=cause).model_dump(),
         "explains": {ref: symptoms for ref, symptoms in transcript.explains.items() if ref in checked.subjects},
@@ -136,7 +147,7 @@ def _check_transcript(transcript: Transcript) -> tuple[Answer, Checked]:
     answer = Answer.model_validate(transcript.answer or {"claims": []})
     affected = (str(row.get("object", "")) for row in transcript.results.get(SYMPTOMS_ID, ()))
     context = Context([*transcript.explains, *affected], transcript.investigation.at)
-    return answer, check_answer(answer, transcript.results, transcript.explains, context)
+    return answer, check_answer(answer, transcript.results, transcript.explains, context, transcript.suspects or ())
 
 
 def _render_claim(claim: Claim, rows: Sequence[Row], context: Context) -> CheckedClaim:
@@ -151,32 +162,55 @@ def _render_claim(claim: Claim, rows: Sequence[Row], context: Context) -> Checke
     )
 
 
-def _accept_cause(
-    checked: Checked, cause: Cause, symptoms: Sequence[Row], explains: Mapping[str, Sequence[str]]
-) -> str:
-    """Add the cause to ``checked``, or return why it is dropped."""
-    wanted = cause.object.lower()
-    ref = next((ref for ref in explains if wanted in (ref.lower(), re.sub("/.*/", "/", ref.lower()))), None)
-    symptom = next((row for row in symptoms if row.get("symptom") == cause.symptom), None)
+def _check_cause(
+    checked: Checked,
+    cause: Cause,
+    symptoms: Sequence[Row],
+    explains: Mapping[str, Sequence[str]],
+    suspects: Collection[str],
+) -> None:
+    """Add the cause to ``checked``, with a caution about what is unconfirmed, or record why it is dropped."""
+    refs = [*explains, *suspects]
+    ref = resolve_ref(cause.object, refs)
+    is_suspected = ref is not None and any(owner in suspects for owner in list_with_owners(ref, refs))
+    if words := find_instruction(cause.sentence):
+        checked.drop("the cause's sentence" if is_suspected else "the cause", _INSTRUCTS, words)
+        if not is_suspected:
+            return
+        cause = cause.model_copy(update={"sentence": _WITHHELD_SENTENCE})
     if ref is None:
-        return "is not an existing object in scope"
-    if symptom is None:
-        return "explains no present symptom"
-    assessments = (assess_row(row, checked.context) for row in checked.rows)
-    support = [a for a in assessments if a.state is not RowState.NEUTRAL and ref in a.objects]
+        checked.drop("the cause", "is not an existing object of the namespace, or a shared one that its workloads use")
+        return
+    symptom = next((row for row in symptoms if row.get("symptom") == cause.symptom), {})
     affected = set(assess_row(symptom, checked.context).objects)
-    if cause.symptom not in explains[ref] and all(affected.isdisjoint(a.objects) for a in support):
-        return "has no known connection to the symptom"
-    if not support:
-        return f"has no cited row that shows {disarm(ref)[:150]} as abnormal or changed"
-    checked.subjects = {*list_with_owners(ref, explains), *affected}
+    doubts = _find_doubts(checked, ref, symptom, is_connected=cause.symptom in explains.get(ref, ()))
+    if not is_suspected and (reason := next((doubt for doubt, is_fatal in doubts.items() if is_fatal), None)):
+        checked.drop("the cause", reason)
+        return
+    checked.subjects, checked.original_cause = {*list_with_owners(ref, refs), *affected}, cause
     checked.cause = ProposedCause(
         object=ref,
         text=disarm(cause.sentence),
         text_type=TextType.MODEL_INTERPRETATION,
         symptom=disarm(str(symptom.get("description", ""))),
+        caution=f"The cause {', and '.join(doubts)}."[:256] if doubts else None,
     )
-    return ""
+
+
+def _find_doubts(checked: Checked, ref: str, symptom: Row, *, is_connected: bool) -> dict[str, bool]:
+    """Return each check that a cause fails, and whether that is enough to drop it."""
+    assessments = (assess_row(row, checked.context) for row in checked.rows)
+    support = [a for a in assessments if a.state is not RowState.NEUTRAL and ref in a.objects]
+    affected, doubts = set(assess_row(symptom, checked.context).objects), {}
+    if not symptom:
+        doubts["explains no present symptom"] = True
+    elif not is_connected and all(affected.isdisjoint(a.objects) for a in support):
+        doubts[_UNLINKED] = is_shared_ref(ref, str(symptom.get("object", "")))
+    if not support:
+        # A problem that only a user has noticed may have no error and no recent change.
+        is_excused = bool(symptom.get("reported") and checked.claims)
+        doubts[f"has no cited row that shows {disarm(ref)[:150]} as abnormal or changed"] = not is_excused
+    return doubts
 
 
 def _describe_disagreement(ref: str, transcript: Transcript) -> str | None:

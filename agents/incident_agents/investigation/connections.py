@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 
 from incident_agents.diagnosis._attribution.outages import build_request_graph
+from incident_agents.investigation._shared_links import iter_shared_links
 from incident_agents.investigation.scope import Scope
 from incident_agents.investigation.tools._support.changes import list_entries
 from incident_agents.investigation.tools.analysis import find_symptoms
@@ -24,7 +25,7 @@ def connect_to_symptoms(scope: Scope) -> dict[str, list[str]]:
 
     Edges apply in both directions, because a client can overload a shared dependency. Sharing a node or a
     ServiceAccount is not a connection. An alert that names no object is connected to everything, and so is a deleted
-    object, whose edges are gone.
+    object, whose edges are gone. A shared object is connected only through the workloads that depend on it.
     """
     evidence = scope.case.evidence
     neighbours: dict[str, set[str]] = defaultdict(set)
@@ -54,7 +55,11 @@ def connect_to_symptoms(scope: Scope) -> dict[str, list[str]]:
             ref = f"{kind.kind}/{workload.namespace}/{name}"
             neighbours[workload.ref].add(ref)
             uncollected.add(ref)
-    known = dict.fromkeys([*objects, *sorted(uncollected)])
+    shared = set()
+    for dependent, ref in iter_shared_links(scope):
+        neighbours[dependent].add(ref)
+        shared.add(ref)
+    known = dict.fromkeys([*objects, *sorted(uncollected), *sorted(shared)])
     reach = {
         row.symptom: find_reachable(row.object, neighbours.__getitem__) | {row.object} if row.object else known.keys()
         for row in find_symptoms(scope)

@@ -15,7 +15,7 @@ from pydantic import ValidationError
 from incident_agents.diagnosis.verdict import Verdict
 from incident_agents.investigation._assessment import assess_row
 from incident_agents.investigation._briefing import build_briefing
-from incident_agents.investigation._context import build_context, list_engine_objects
+from incident_agents.investigation._context import build_context, list_engine_objects, list_suspects
 from incident_agents.investigation._refresh import refresh_scope
 from incident_agents.investigation.checks import SYMPTOMS_ID, check_answer, complete_transcript, disarm
 from incident_agents.investigation.connections import connect_to_symptoms
@@ -149,7 +149,7 @@ class _Conversation:
         self._models, self._allowance = models, allowance
         self._started = allowance.now()
         self._explains = connect_to_symptoms(scope)
-        self._context = build_context(scope, self._explains)
+        self._context, self._suspects = build_context(scope, self._explains), list_suspects(scope)
         self._steps: list[ToolStep] = []
         self._results: dict[str, list[dict[str, Any]]] = {}
         self._seen: dict[str, str] = {}
@@ -302,7 +302,7 @@ class _Conversation:
     def _take_answer(self, answer: Answer) -> str:
         """Check an answer. The model gets one chance to correct what was dropped."""
         answer = self._scope.scrubber.scrub(map_text(answer, clean_line))
-        checked = check_answer(answer, self._results, self._explains)
+        checked = check_answer(answer, self._results, self._explains, suspects=self._suspects)
         if checked.claims or not self._has_claims:
             self._answer, self._has_claims = answer, bool(checked.claims)
         self._answers += 1
@@ -332,6 +332,7 @@ class _Conversation:
             explains=self._explains,
             answer=self._answer.model_dump() if self._answer else None,
             engine_objects=list_engine_objects(scope),
+            suspects=self._suspects,
         )
         return complete_transcript(transcript, scope.namespace)
 

@@ -39,6 +39,7 @@ export function Answer({ investigation }: { investigation: Schemas["Investigatio
           "Engine's verdict": engine,
           "Model's cause": cause?.object ?? (claims.length > 0 ? "No cause established." : "No answer with evidence."),
           Interpretation: cause && <em>{cause.text}</em>,
+          Caution: cause?.caution,
           Symptom: cause?.symptom,
           "Model's fix": investigation.fixProposal,
           "Model's fix (not submitted)": investigation.heldFix,

@@ -102,12 +102,14 @@ class ProposedCause(Model):
     """The model's interpretation of the cause."""
 
     object: Text
-    """An object that is connected to the symptom, and that a cited row shows as abnormal or changed."""
+    """An object that is connected to the symptom and cited as abnormal or changed, unless there is a caution."""
     text: Text
     """The model's interpretation. It is not checked against the rows."""
     text_type: TextType | None = None
     symptom: Text
     """The present symptom that it explains."""
+    caution: ShortText | None = None
+    """What the checks could not confirm about it."""
 
 
 class FixAdvice(Model):
@@ -174,6 +176,8 @@ class Transcript(Model):
     """How the transcript was produced, if it is played back instead of investigated."""
     engine_objects: list[str] | None = None
     """The object of the engine's cause, and the one that it advises changing."""
+    suspects: list[str] | None = None
+    """The objects that the rules suspect, which are always accepted as the cause."""
     has_recovered: bool | None = None
     """True if no model was called, because the evidence shows that the failure has ended."""
 

@@ -53,10 +53,11 @@ async def test_a_lie_is_dropped(lie, reason):
         ({"object": "Pod/bank/web-vault"}, [TRUE], "existing object"),
         ({"symptom": "S9"}, [TRUE], "present symptom"),
         ({}, [], "abnormal or changed"),
-        ({"object": "ConfigMap/ledger"}, [claim("It exists.", "R2", "name: ledger")], "connection"),
+        ({"object": "ConfigMap/ledger"}, [claim("It exists.", "R2", "name: ledger")], "abnormal or changed"),
     ],
 )
-async def test_a_cause_needs_an_object_a_symptom_and_evidence(change, claims, reason):
+async def test_a_cause_needs_an_object_a_symptom_and_evidence(change, claims, reason, monkeypatch):
+    monkeypatch.setattr("incident_agents.investigation.loop.list_suspects", lambda _: [])
     model = ScriptedModel(
         READ, ("get_objects", {"kind": "cm"}), ("answer", {"claims": claims, "cause": CAUSE | change})
     )

@@ -15,10 +15,12 @@ from incident_commander.api.statement import Severity
 from incident_commander.coordinator.investigations import Investigations
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.runtime import investigator
+from tests.unit.investigation import test_service
 from tests.unit.investigation.harness import CLOCK, NOW
 from tests.unit.investigation.test_findings import open_with
-from tests.unit.investigation.test_service import build_incident, system  # noqa: F401
+from tests.unit.investigation.test_service import build_incident
 
+system = test_service.system
 LATER = NOW + timedelta(seconds=31)
 
 

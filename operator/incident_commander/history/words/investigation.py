@@ -23,7 +23,8 @@ def describe_investigation(investigation: Investigation) -> list[tuple[str, str]
     if investigation.disagreement:
         lines.append(("Disagreement", investigation.disagreement))
     if cause is not None:
-        lines += [("Model's cause", cause.object), ("Interpretation", cause.text), ("Symptom", cause.symptom)]
+        lines += [("Model's cause", cause.object), ("Interpretation", cause.text)]
+        lines += [(label, text) for label, text in (("Caution", cause.caution), ("Symptom", cause.symptom)) if text]
     else:
         lines.append(("Model's cause", "No cause established." if investigation.claims else "No answer with evidence."))
     if investigation.fix_proposal:

@@ -22,6 +22,8 @@ def describe_opinion(incident: Incident) -> list[str]:
     else:
         finding = "stopped early and established no cause" if opinion.partial else "established no cause"
     sentences = [f"a language model (unchecked) {finding}"]
+    if cause and cause.caution:
+        sentences.append(cause.caution[0].lower() + cause.caution[1:].rstrip("."))
     if opinion.held_fix:
         sentences += [
             f"its own fix is not submitted: {_quote(opinion.held_fix)}",
