@@ -443,6 +443,8 @@ investigator:
   proposeFixes: false
   # -- Also investigate while a rule's unproven plan awaits approval, and show the approver the result. The plan stays as it is.
   secondOpinion: false
+  # -- Let automatic investigations read the recorded changes of webhooks, RBAC, Namespaces, PriorityClasses and cluster DNS. They are sent to the model, whose text is then withheld from the Incident. Requires changes.enabled.
+  readSharedObjects: false
   # -- Time limit of one investigation. Raise it for a slow local model.
   timeoutSeconds: 210
   # -- Resource requests and limits.

@@ -191,6 +191,8 @@ class Settings:
     """INVESTIGATOR_PROPOSES: Let automatic investigations propose fixes. Set it for coordinator and investigator."""
     investigator_second_opinion: bool = field(default=False, kw_only=True)
     """INVESTIGATOR_SECOND_OPINION: Also investigate while a rule's unproven plan awaits approval."""
+    investigator_reads_shared: bool = field(default=False, kw_only=True)
+    """INVESTIGATOR_READS_SHARED: Let automatic investigations read the recorded changes of shared objects."""
     investigation_seconds: int = field(default=210, kw_only=True)
     """INVESTIGATION_SECONDS: Time limit of one investigation. Raising it also raises the 60 s for each request."""
     audit_sinks_file: Path | None = None
@@ -298,6 +300,7 @@ class Settings:
             investigate_automatically=one_of("INVESTIGATE_AUTOMATICALLY", "true", "false") == "true",
             investigator_proposes=one_of("INVESTIGATOR_PROPOSES", "false", "true") == "true",
             investigator_second_opinion=one_of("INVESTIGATOR_SECOND_OPINION", "false", "true") == "true",
+            investigator_reads_shared=one_of("INVESTIGATOR_READS_SHARED", "false", "true") == "true",
             investigation_seconds=_parse_seconds("INVESTIGATION_SECONDS", text("INVESTIGATION_SECONDS") or "210"),
             changes=one_of("CHANGES", "true", "false") == "true",
             changes_store_emails=one_of("CHANGES_STORE_EMAILS", "false", "true") == "true",

@@ -56,6 +56,14 @@ def test_a_second_opinion_is_opt_in_and_needs_automatic_investigations():
         render(*values, "investigator.secondOpinion=true,investigator.automatic=false")
 
 
+def test_reading_shared_objects_is_opt_in_and_adds_no_permission():
+    values = ["investigator.enabled=true", *(f"languageModels.models.aws.{option}" for option in MODEL.split())]
+    before, after = render(*values), render(*values, "investigator.readSharedObjects=true")
+    setting = "INCIDENT_COMMANDER_INVESTIGATOR_READS_SHARED"
+    assert [read_env(m["Deployment/investigator"])[setting] for m in (before, after)] == ["false", "true"]
+    assert [name for name in after if "Role" in name and after[name] != before.get(name)] == []
+
+
 def test_proposing_needs_the_features_that_it_builds_on():
     with pytest.raises(HelmError, match="proposeFixes requires"):
         render("investigator.proposeFixes=true")

@@ -15,6 +15,7 @@ from pydantic import ValidationError
 from incident_agents.diagnosis.verdict import Verdict
 from incident_agents.investigation._assessment import assess_row
 from incident_agents.investigation._briefing import build_briefing
+from incident_agents.investigation._confidential import WITHHELD_ERROR, restrict_answer, restrict_fix_call
 from incident_agents.investigation._context import build_context, list_engine_objects, list_suspects
 from incident_agents.investigation._refresh import refresh_scope
 from incident_agents.investigation.checks import SYMPTOMS_ID, check_answer, complete_transcript, disarm
@@ -22,7 +23,9 @@ from incident_agents.investigation.connections import connect_to_symptoms
 from incident_agents.investigation.prompt import INVESTIGATE, INVESTIGATE_AND_FIX, Answer
 from incident_agents.investigation.scope import Scope, format_moment
 from incident_agents.investigation.tools import TOOLS
-from incident_agents.investigation.tools.tool import describe_invalid
+from incident_agents.investigation.tools._support.changes import list_entries
+from incident_agents.investigation.tools._support.shared import CONTENT_FIELD, list_shared_entries, read_shared_changes
+from incident_agents.investigation.tools.tool import Tool, describe_invalid
 from incident_commander.api._certainty import (
     describe_certainty,
 )
@@ -36,6 +39,7 @@ from incident_commander.api.investigation import (
     ToolStep,
     Transcript,
 )
+from incident_commander.errors import Forbidden
 from incident_commander.evidence.citing import redact_and_truncate
 from incident_commander.evidence.lines import clean_line
 from incident_commander.evidence.redaction.outbound import map_text
@@ -59,6 +63,7 @@ _REQUESTS_TO_FIX = 3
 """The requests that preview a fix, propose it and answer."""
 _OMITTED_KEYWORDS = ("$defs", "$ref", "title", "default", "maxLength", "maxProperties", "format")
 _BLOCKED = "A content filter withheld this result."
+_SHARED_TOOL = Tool(read_shared_changes)
 
 
 class FixSession(Protocol):
@@ -94,7 +99,8 @@ async def investigate(
         conversation.partial = f"the time limit of {seconds:g} s was reached"
     except AllModelsFailed as error:
         # A provider's error can repeat the request.
-        conversation.partial = disarm(str(error)) or "no model is configured for the task investigate"
+        message = WITHHELD_ERROR if conversation.is_confidential else disarm(str(error))
+        conversation.partial = message or "no model is configured for the task investigate"
     finally:
         conversation.close()
     return conversation.build_transcript()
@@ -103,9 +109,12 @@ async def investigate(
 @cache
 def list_tool_specs() -> tuple[ToolSpec, ...]:
     """Return the tools' specifications, with ``answer`` last."""
-    specs = [(tool.name, tool.description, tool.arguments.model_json_schema()) for tool in TOOLS.values()]
-    specs.append((_ANSWER, "Give the final answer.", build_schema(Answer)))
-    return tuple(_simplify_spec(ToolSpec(*spec)) for spec in specs)
+    answer = ToolSpec(_ANSWER, "Give the final answer.", build_schema(Answer))
+    return tuple(map(_simplify_spec, (*map(_build_spec, TOOLS.values()), answer)))
+
+
+def _build_spec(tool: Tool) -> ToolSpec:
+    return ToolSpec(tool.name, tool.description, tool.arguments.model_json_schema())
 
 
 def _simplify_spec(spec: ToolSpec) -> ToolSpec:
@@ -141,7 +150,12 @@ class _Conversation:
         task = INVESTIGATE_AND_FIX if fixes else INVESTIGATE
         self._task = replace(task, seconds=task.seconds * max(1, seconds / TIMEOUT_SECONDS))
         self._seconds, self._fixes = seconds, fixes
-        self._tools = (*map(_simplify_spec, fixes.specs if fixes else ()), *list_tool_specs())
+        shared = [_SHARED_TOOL] if list_shared_entries(scope) else []
+        self._readers = TOOLS | {tool.name: tool for tool in shared}
+        optional = (*(fixes.specs if fixes else ()), *map(_build_spec, shared))
+        self._tools = (*map(_simplify_spec, optional), *list_tool_specs())
+        self.is_confidential = False
+        """Whether the model has received a shared object's content, so that none of its text may be stored."""
         self._max_steps = MAX_STEPS + (MAX_FIX_STEPS if fixes else 0)
         self._scope, self._question, self._on_step = scope, question, on_step
         self._current = scope
@@ -175,6 +189,7 @@ class _Conversation:
         last_turns = _MAX_ANSWERS
         while last_turns and not self._is_done:
             last_turns -= bool(self.partial)
+            self.is_confidential = self._has_read_shared()
             reply = await self._request(json.dumps(opening, ensure_ascii=False), turns)
             self._model = reply.model
             news = await self._refresh() if any(call.name != _ANSWER for call in reply.calls) else ""
@@ -186,6 +201,9 @@ class _Conversation:
                 self._are_reads_closed |= self._needs_budget_for_fix(usage)
                 results[-1] += self._get_limit_notice()
                 turns.append(Turn(reply, tuple(results)))
+
+    def _has_read_shared(self) -> bool:
+        return any(step.tool == _SHARED_TOOL.name and step.rows for step in self._steps)
 
     async def _refresh(self) -> str:
         """Let the tools see a fix that was applied or undone meanwhile, and return the notice about it, if any."""
@@ -232,10 +250,12 @@ class _Conversation:
         if len(self._steps) > self._max_steps:
             return f"the limit of {self._max_steps} tool calls was reached"
         if self._wasted >= _MAX_WASTED_CALLS:
-            return reply.incomplete or "the model repeated itself or did not use the tools"
+            return (
+                "" if self.is_confidential else reply.incomplete
+            ) or "the model repeated itself or did not use the tools"
         if (self._allowance.now() - self._started).total_seconds() > self._seconds * _ANSWER_AFTER_RATIO:
             return "the time limit was nearly reached"
-        if self._may_propose() and self._steps[-1].tool not in TOOLS:
+        if self._may_propose() and self._steps[-1].tool not in self._readers:
             return ""  # A previewed fix is worth more than the answer. The allowance still bounds every request.
         return "" if self._allowance.covers(usage.forecast(2)) else "the budget was nearly spent"
 
@@ -250,12 +270,21 @@ class _Conversation:
         names = [tool.name for tool in self._tools[:-1]]
         if call.name not in names or call.arguments is None:
             return self._refuse(f"call one of {', '.join(names)} or {_ANSWER}, with a JSON object")
-        if self._fixes and call.name not in TOOLS:
-            status, result = await self._fixes.call(call.name, call.arguments)
-            return self._record_step(call.name, call.arguments, status, result)
+        if self._fixes and call.name not in self._readers:
+            return await self._run_fix_tool(self._fixes, call.name, call.arguments)
+        if self.is_confidential and call.name != _SHARED_TOOL.name:  # A query can make a row repeat its arguments.
+            return self._refuse("no other reads are allowed after a shared object; propose a revert or answer")
         if self._earlier_reads + len(self._seen) > MAX_STEPS or self._are_reads_closed:
             return self._refuse("no more reads are allowed; propose a fix or answer")
         return await self._run_tool(call)
+
+    async def _run_fix_tool(self, fixes: FixSession, name: str, arguments: Mapping[str, Any]) -> str:
+        if self.is_confidential:
+            try:
+                arguments = restrict_fix_call(name, arguments, list_entries(self._current))
+            except Forbidden as error:
+                return self._refuse(str(error))
+        return self._record_step(name, arguments, *await fixes.call(name, arguments))
 
     def _record_step(self, tool: str, arguments: Mapping[str, Any], status: ToolStatus, result: dict[str, Any]) -> str:
         """Report a tool call, and return its result as the model receives it."""
@@ -267,7 +296,7 @@ class _Conversation:
             arguments=shown[:256],
             status=status,
             rows=rows,
-            bytes=len(text.encode(errors="replace")),
+            bytes=None if tool == _SHARED_TOOL.name else len(text.encode(errors="replace")),
             refusal=_describe_refusals(result) if tool == "preview_fix" else None,
         )
         self._steps.append(step)
@@ -290,17 +319,24 @@ class _Conversation:
         if key in self._seen:
             return self._refuse(f"{self._seen[key]} is the result of this call")
         result_id = self._seen[key] = f"R{len(self._steps)}"
-        result = await TOOLS[call.name].call(self._current, result_id, arguments)
+        result = await self._readers[call.name].call(self._current, result_id, arguments)
         if result.status is ToolStatus.FAILED and f"{key} failed" not in self._seen:  # A timeout may not recur.
             self._seen[f"{key} failed"] = self._seen.pop(key)
         rows = [{"id": f"{result_id}.{number}", **row.to_json()} for number, row in enumerate(result.rows, 1)]
         assessed = await asyncio.to_thread(lambda: [(row, assess_row(row, self._context)) for row in rows])
-        self._results[result_id] = [{**row, "assessment": assessment.to_json()} for row, assessment in assessed]
+        private = (CONTENT_FIELD,) if call.name == _SHARED_TOOL.name else ()
+        self._results[result_id] = [
+            {**{field: row[field] for field in row if field not in private}, "assessment": assessment.to_json()}
+            for row, assessment in assessed
+        ]
         marked = [row if a.state is RowState.NEUTRAL else {**row, "state": a.state} for row, a in assessed]
-        return self._record_step(call.name, arguments, result.status, {**result.to_json(), "rows": marked})
+        shown = {} if self.is_confidential else arguments
+        return self._record_step(call.name, shown, result.status, {**result.to_json(), "rows": marked})
 
     def _take_answer(self, answer: Answer) -> str:
         """Check an answer. The model gets one chance to correct what was dropped."""
+        if self.is_confidential:
+            answer = restrict_answer(answer, self._results, [*self._explains, *self._suspects])
         answer = self._scope.scrubber.scrub(map_text(answer, clean_line))
         checked = check_answer(answer, self._results, self._explains, suspects=self._suspects)
         if checked.claims or not self._has_claims:

@@ -49,6 +49,8 @@ class Sources:
     """Whether settings are shown unless they may be credentials, instead of only if they are on the allow-list."""
     caveat: str = ""
     """A gap that applies to every result."""
+    reads_shared: bool = False
+    """Whether an automatic investigation may read the recorded changes of shared objects, in confidence."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -144,7 +146,7 @@ async def open_live_scope(
     )
     scope = replace(await build_scope(sources, evidence, namespace, incident), clock=clock)
     dns = {(v.kind.resource, v.namespace, v.name) for v in evidence.versions if get_key(v) in CLUSTER_DNS}
-    if dns and sources.has_asker:
+    if dns and (sources.has_asker or sources.reads_shared):
         with suppress(ClusterError):
             return replace(scope, dns_versions=await history.read_matching(scope.start, dns.__contains__))
     return scope

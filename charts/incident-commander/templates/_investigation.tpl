@@ -27,6 +27,9 @@ agent-diagnosis all-in-one investigator mcp
 {{- $_ := set $env "INVESTIGATOR_SECOND_OPINION" (dig "secondOpinion" false $values.investigator) -}}
 {{- $_ := set $volumes "investigator" (list (dict "serviceAccountToken" (dict "audience" "incident-commander-investigator" "path" "token"))) -}}
 {{- end -}}
+{{- if eq .component "investigator" -}}
+{{- $_ := set $env "INVESTIGATOR_READS_SHARED" (dig "readSharedObjects" false $values.investigator) -}}
+{{- end -}}
 {{- if has .component (list "console" "investigator") -}}
 {{- /* The console reads only the limits, so it gets no API keys. */ -}}
 {{- $products := eq .component "console" | ternary dict (include "incident-commander.languageModelProducts" .root | fromYaml) -}}

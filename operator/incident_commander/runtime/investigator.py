@@ -44,6 +44,7 @@ def add_investigator(process: Process) -> None:
     """Serve questions beside the probes. Raises ``ConfigurationError``."""
     settings = process.settings
     sources = build_sources(settings, process.cluster("investigator"), process.metrics, process.traces)
+    sources = replace(sources, reads_shared=settings.investigator_reads_shared)
     config = load_investigation_models(settings)
     log_funding_problems(config)
     service = InvestigatorService(

@@ -4,6 +4,9 @@
 {{- if and (.Values.investigator).secondOpinion (not (and .Values.investigator.enabled (dig "automatic" true .Values.investigator))) }}
 {{- fail "investigator.secondOpinion requires investigator.enabled and investigator.automatic" }}
 {{- end }}
+{{- if and (.Values.investigator).readSharedObjects (not (and .Values.investigator.enabled .Values.changes.enabled)) }}
+{{- fail "investigator.readSharedObjects requires investigator.enabled and changes.enabled" }}
+{{- end }}
 {{- if (.Values.investigator).enabled }}
 {{- if not .Values.languageModels.models }}{{ fail "investigator.enabled requires languageModels.models" }}{{ end }}
 # The investigator has its own pod even in all-in-one mode, so that it is never near a signing key.

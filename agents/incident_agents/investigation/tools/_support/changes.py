@@ -24,13 +24,13 @@ _CHANGE_CAUSE = ("metadata", "annotations", "kubernetes.io/change-cause")
 _INSTALLATION_TIME = timedelta(seconds=30)
 
 
-def list_entries(scope: Scope) -> list[ObjectChange]:
+def list_entries(scope: Scope, *, with_shared_content: bool = False) -> list[ObjectChange]:
     """Return the changes of the namespace and its shared dependencies, newest first.
 
-    Only an asker sees the content of shared objects.
+    By default, only an asker sees the content of shared objects.
     """
     evidence = scope.case.evidence
-    readable = (evidence.versions, scope.dns_versions) if scope.sources.has_asker else ()
+    readable = (evidence.versions, scope.dns_versions) if scope.sources.has_asker or with_shared_content else ()
     whole = {(e.id, e.version.at): e for versions in readable for e in list_edits(versions, scope.start)}
     entries = [
         whole.get((entry.id, entry.version.at), entry)
@@ -49,13 +49,18 @@ def find_installation_end(scope: Scope) -> datetime | None:
     return min((at + _INSTALLATION_TIME for at in times if at), default=None)
 
 
+def describe_write(entry: ObjectChange) -> str:
+    """Return the verb with its author."""
+    verb = {"Created": "created", "Deleted": "deleted"}.get(entry.change_type, "edited")
+    return f"{'re-created' if entry.is_recreation else verb} by {entry.version.by or 'an unknown client'}"
+
+
 def describe_entry(scope: Scope, entry: ObjectChange) -> tuple[str, list[str]]:
     """Return the verb with its author and change-cause, and the differences."""
-    verb = {"Created": "created", "Deleted": "deleted"}.get(entry.change_type, "edited")
-    details = [_describe_difference(scope, difference) for difference in entry.differences[:_MAX_DIFFERENCES]]
+    details = [describe_difference(scope, difference) for difference in entry.differences[:_MAX_DIFFERENCES]]
     if omitted := len(entry.differences) - len(details):
         details.append(f"and {omitted} more; see read_manifests with before={entry.id}")
-    summary = f"{'re-created' if entry.is_recreation else verb} by {entry.version.by or 'an unknown client'}"
+    summary = describe_write(entry)
     old, new = (fields.text((v.content if v else None) or {}, *_CHANGE_CAUSE) for v in (entry.before, entry.version))
     # The annotation outlives its change, so it explains only the write that set it.
     if new and new != old and (entry.differences or entry.change_type == "Created"):
@@ -63,7 +68,7 @@ def describe_entry(scope: Scope, entry: ObjectChange) -> tuple[str, list[str]]:
     return summary, details or [*filter(None, [entry.explain_missing_diff()])]
 
 
-def _describe_difference(scope: Scope, difference: Difference) -> str:
+def describe_difference(scope: Scope, difference: Difference) -> str:
     """Show both values. Long ones begin shortly before they differ."""
     if difference.key in RESTART_ANNOTATIONS:
         return str(difference)
