@@ -429,7 +429,7 @@ languageModels:
   tasks: {}
   # -- Language to translate notifications about finished Incidents into, as a tag such as de or pt-BR.
   language: ""
-  # -- Budgets per hour, day and month, as hour: {dollars: 1, tokens: 500000}. reserve: 20 sets aside 20 percent for Critical Incidents. Per-namespace budgets: namespaces: {shop: {day: {dollars: 1}}}, where "*" applies to each unlisted namespace.
+  # -- Budgets per hour, day and month, as hour: {dollars: 5, tokens: 1250000}. reserve: 20 sets aside 20 percent for Critical Incidents. Per-namespace budgets: namespaces: {shop: {day: {dollars: 1}}}, where "*" applies to each unlisted namespace.
   limits: {}
   # -- Guardrail that screens all prompts and responses, as {type: bedrock, region: ...}; see docs/reference/model-providers.md.
   guardrail: {}

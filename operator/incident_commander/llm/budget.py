@@ -88,8 +88,8 @@ class Reached:
 
 DEFAULT = Limits(
     {
-        Period.HOUR: Amount(Decimal(1), 500_000),
-        Period.DAY: Amount(Decimal(5), 2_000_000),
+        Period.HOUR: Amount(Decimal(5), 1_250_000),
+        Period.DAY: Amount(Decimal(10), 4_000_000),
         Period.MONTH: Amount(Decimal(50), 20_000_000),
     },
     reserve=20,

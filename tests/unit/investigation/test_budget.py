@@ -8,7 +8,7 @@ from decimal import Decimal
 import pytest
 from structlog.testing import capture_logs
 
-from incident_commander.api.investigation import ToolStatus
+from incident_commander.api.investigation import MAX_STEPS, ToolStatus
 from incident_commander.llm.budget import DEFAULT, Amount, Limits, Period
 from incident_commander.ports import Price, Reply
 from incident_commander.ports.language_model import ToolCall, ToolSpec
@@ -16,6 +16,8 @@ from incident_commander.runtime._model_checks.funding import find_funding_proble
 from incident_commander.runtime.investigating import run_investigation
 from incident_commander.runtime.language_models import Configuration
 from tests.unit.investigation.harness import ANSWER, READ, open_scope
+
+SMALL = replace(DEFAULT, caps={Period.HOUR: Amount(Decimal(1), 500_000)})
 
 
 class Fixes:
@@ -57,18 +59,30 @@ def configure(model, limits=DEFAULT):
 
 
 @pytest.mark.parametrize(("dollars", "caches", "min_reads"), [(2, False, 8), (4, True, 6), (4, False, 3)])
-async def test_the_default_budget_ends_with_a_proposal_and_an_answer(dollars, caches, min_reads):
+async def test_a_small_budget_ends_with_a_proposal_and_an_answer(dollars, caches, min_reads):
     model = CuriousModel(dollars, caches=caches)
-    transcript = await run_investigation(configure(model), await open_scope(), "Why?", lambda _: None, fixes=Fixes())
+    transcript = await run_investigation(
+        configure(model, SMALL), await open_scope(), "Why?", lambda _: None, fixes=Fixes()
+    )
     result = transcript.investigation
     assert (result.fix_proposal, bool(result.cause)) == ("fix", True)
     assert model.reads >= min_reads
     assert Decimal(result.cost) <= Decimal("0.40")
 
 
+@pytest.mark.parametrize("caches", [True, False])
+async def test_the_default_budget_lets_a_large_model_use_every_read(caches):
+    model = CuriousModel(4, caches=caches)
+    transcript = await run_investigation(configure(model), await open_scope(), "Why?", lambda _: None, fixes=Fixes())
+    result = transcript.investigation
+    assert (len(result.steps), result.fix_proposal, result.partial) == (1 + MAX_STEPS + 2, "fix", "")
+
+
 async def test_the_advised_limit_funds_an_investigation():
     model = CuriousModel(10, caches=True)
-    dollars = re.search(r"limits.hour.dollars to ([0-9.]+)", find_funding_problems(configure(model))["main"][1])[1]
+    dollars = re.search(r"limits.hour.dollars to ([0-9.]+)", find_funding_problems(configure(model, SMALL))["main"][1])[
+        1
+    ]
     config = configure(model, replace(DEFAULT, caps={Period.HOUR: Amount(Decimal(dollars), 500_000)}))
     transcript = await run_investigation(config, await open_scope(), "Why?", lambda _: None, fixes=Fixes())
     assert (find_funding_problems(config), transcript.investigation.fix_proposal) == ({}, "fix")

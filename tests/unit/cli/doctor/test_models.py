@@ -207,6 +207,6 @@ async def test_a_key_that_doctor_cannot_test_is_not_called_healthy() -> None:
 async def test_limits_that_cannot_fund_an_investigation_are_reported() -> None:
     prices = {**PRICE, "inputPrice": "5", "outputPrice": "25"}
     models = {"own": {"type": "openai-compatible", "url": "http://own.models/v1", "model": "large", **prices}}
-    finding = (await said(models))["own (budget)"]
+    finding = (await said(models, limits={"hour": {"dollars": "1"}}))["own (budget)"]
     assert (finding.verdict, "limits.hour.dollars to 1.6" in finding.advice) == (Verdict.WARN, True), finding
     assert "own (budget)" not in await said(models, limits={"hour": {"dollars": "1.6"}})
