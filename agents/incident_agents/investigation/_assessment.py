@@ -99,6 +99,8 @@ def identify_error(source: str, text: str, refs: Collection[str]) -> ErrorKey:
 
 
 def _classify(row: Row, context: Context) -> tuple[RowState, str]:
+    if row.get("reported"):
+        return RowState.NEUTRAL, "reported by a user"
     if "symptom" in row:
         return RowState.ABNORMAL, "present symptom"
     if "healthy" in row:
@@ -140,10 +142,11 @@ def _classify_problem(row: Row, context: Context) -> tuple[RowState, str]:
 def _classify_change(row: Row, context: Context) -> tuple[RowState, str]:
     if not row["change"] or row.get("significant") is False:
         return RowState.NEUTRAL, "no relevant change"
-    if (at := _get_time(row)) is None or not context.onsets:
-        return RowState.CHANGED, "changed"
-    if context.installed_at and at <= context.installed_at + _INSTALLATION_TIME and not row.get("edit"):
+    at = _get_time(row)
+    if at and context.installed_at and at <= context.installed_at + _INSTALLATION_TIME and not row.get("edit"):
         return RowState.NEUTRAL, "part of the initial state"
+    if at is None or not context.onsets:
+        return RowState.CHANGED, "changed"
     if any(-_MAX_CHANGE_LAG <= onset - at <= _MAX_CHANGE_LEAD for onset in context.onsets):
         return RowState.CHANGED, "changed near the onset"
     return RowState.NEUTRAL, f"changed {'after' if at > min(context.onsets) else 'long before'} the onset"

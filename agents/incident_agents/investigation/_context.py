@@ -16,6 +16,7 @@ from incident_agents.investigation.tools.analysis import find_symptoms
 from incident_commander.api._certainty import read_certainty
 from incident_commander.api.statement import Certainty
 from incident_commander.evidence.kube import fields, mounts
+from incident_commander.history._triggered import is_triggered
 from incident_commander.history.words.story import began_at
 
 _SUSPECTED = (Certainty.CONFIRMED, Certainty.SUSPECTED)
@@ -65,7 +66,12 @@ def list_suspects(scope: Scope) -> list[str]:
 
 
 def _list_onsets(scope: Scope) -> list[datetime]:
-    """Return when the Incident began, or else when each alert fired and each pod became unready, or else now."""
+    """Return when the Incident began, or else when each alert fired and each pod became unready, or else now.
+
+    A user may report a problem long after it began, so a triggered Incident has no onset.
+    """
+    if scope.incident and is_triggered(scope.incident):
+        return []
     if scope.incident and (began := began_at(scope.incident)):
         return [began]
     failing = (pod for workload, pod in scope.case.unhealthy_pods if scope.includes(workload.ref))

@@ -25,6 +25,7 @@ _OMITTED_FIELDS = (
     "changeId",
     "ready",
     "age",
+    "reported",
 )
 
 

@@ -201,7 +201,7 @@ def _find_doubts(checked: Checked, ref: str, symptom: Row, *, is_connected: bool
     """Return each check that a cause fails, and whether that is enough to drop it."""
     assessments = (assess_row(row, checked.context) for row in checked.rows)
     support = [a for a in assessments if a.state is not RowState.NEUTRAL and ref in a.objects]
-    affected, doubts = set(assess_row(symptom, checked.context).objects), {}
+    affected, doubts = set(assess_row(symptom, checked.context).objects), dict[str, bool]()
     if not symptom:
         doubts["explains no present symptom"] = True
     elif not is_connected and all(affected.isdisjoint(a.objects) for a in support):

@@ -59,6 +59,7 @@ _MAX_ANSWERS = 2
 _ANSWER = "answer"
 _ANSWER_NOW = "\nNo more tools are available. Call answer with what you have found."
 _FIX_NOW = "\nThe budget allows no more reads. Preview and propose a fix now, or answer."
+_NO_FIX_TOOLS = "none: only an automatic investigation has them, and only if the policy and the Incident allow a fix"
 _REQUESTS_TO_FIX = 3
 """The requests that preview a fix, propose it and answer."""
 _OMITTED_KEYWORDS = ("$defs", "$ref", "title", "default", "maxLength", "maxProperties", "format")
@@ -184,7 +185,7 @@ class _Conversation:
             "engine": _describe_verdict(scope),
             "symptoms": json.loads(symptoms),
             **scope.scrubber.scrub(build_briefing(scope.incident)),
-            **(self._fixes.briefing if self._fixes else {}),
+            **(self._fixes.briefing if self._fixes else {"fixTools": _NO_FIX_TOOLS}),
         }
         last_turns = _MAX_ANSWERS
         while last_turns and not self._is_done:

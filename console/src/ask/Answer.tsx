@@ -43,6 +43,7 @@ export function Answer({ investigation }: { investigation: Schemas["Investigatio
           Symptom: cause?.symptom,
           "Model's fix": investigation.fixProposal,
           "Model's fix (not submitted)": investigation.heldFix,
+          "No fix, because": investigation.noFixReason,
           "Model's advice (unchecked)": investigation.advice?.text,
           "Suggested Runbook": investigation.advice?.runbook,
         }}

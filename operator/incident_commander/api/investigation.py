@@ -156,6 +156,8 @@ class Investigation(Model):
     """Digest of the plan that awaited approval, if this is a second opinion on it."""
     held_fix: Text | None = None
     """The changes that a second opinion would make instead. They were previewed, but not submitted."""
+    no_fix_reason: ShortText | None = None
+    """Why the model had no tools to propose a fix, although the investigator may propose fixes."""
     failure_digest: ShortText | None = None
     """Identifies the investigated failure, so that further alerts about it start no other investigation."""
 

@@ -81,6 +81,7 @@ class Reason(enum.StrEnum):
     NO_HARM = "NoHarm"
     SELF_HEALED = "SelfHealed"
     HEALTHY = "Healthy"
+    INVESTIGATING = "Investigating"
     RISK_PASSED = "RiskPassed"
     FAILURE_CHANGED = "FailureChanged"
     RESUMED = "Resumed"

@@ -34,10 +34,11 @@ from incident_commander.coordinator._resumption.decision import resume_incident
 from incident_commander.coordinator._resumption.interruption import add_interruption
 from incident_commander.coordinator._severity.decision import add_severe_harm
 from incident_commander.coordinator._snapshot.reads import Read
+from incident_commander.coordinator._triggered import follow_healthy_target
 from incident_commander.coordinator.phases import again, claim, diagnosis, execution, gitops, verification, vote
 from incident_commander.coordinator.phases.outcome import has_pending_request
 from incident_commander.coordinator.phases.prediction import await_preventive_approval, follow_forecast
-from incident_commander.coordinator.phases.recovery import describe_healthy_target, has_symptom_cleared
+from incident_commander.coordinator.phases.recovery import has_symptom_cleared
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import TargetState, View
 from incident_commander.guards._recent_verdict import is_verdict_outdated
@@ -191,10 +192,7 @@ def _finish_if_obsolete(view: View, draft: Draft) -> Transition | None:
         return again.wait_for_next_crash(view, draft) or _close_recovered(
             view, draft, "; see the attempts for earlier changes" if acted else "; nothing was changed"
         )
-    if phase is Phase.DIAGNOSING and (summary := describe_healthy_target(view)):
-        message = f"{summary}; no action is needed"
-        return draft.end(Phase.CLOSED, Outcome.SELF_HEALED, Reason.HEALTHY, message, resolved=True).build()
-    return None
+    return follow_healthy_target(view, draft) if phase is Phase.DIAGNOSING else None
 
 
 def _may_report_deletion(view: View) -> bool:

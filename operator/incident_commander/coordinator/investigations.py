@@ -1,7 +1,7 @@
 """Automatic investigation of Incidents whose cause is uncertain, or for which the investigator may propose a fix.
 
-It starts once on-call has the Incident or is asked to approve a plan. It has its own queue, and writes only
-``status.investigation``, so it cannot delay a fix, a page or an approval.
+It starts once on-call has the Incident or is asked to approve a plan, or the rules find no failure in a triggered one.
+It has its own queue, and writes only ``status.investigation``, so it cannot delay a fix, a page or an approval.
 """
 
 from __future__ import annotations
@@ -19,23 +19,26 @@ from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.investigation import DEFAULT_QUESTION, MAX_TRANSCRIPT_LENGTH
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
+from incident_commander.api.reasons import Reason
 from incident_commander.coordinator._failure.investigated import (
     compute_failure_digest,
     has_failure_ended,
     is_investigated,
 )
 from incident_commander.coordinator._fix_proposals.investigator import (
+    explain_no_proposal,
     is_attempt_due,
-    is_left_unfixed,
     list_incident_fixes,
     name_investigator,
     read_max_attempts,
 )
 from incident_commander.coordinator._fix_proposals.second_opinion import needs_second_opinion
+from incident_commander.coordinator._triggered import is_awaiting_investigation
 from incident_commander.coordinator.explanations import BUSY_SECONDS, RETRY_INTERVAL, get_insight_window
 from incident_commander.coordinator.status_patch import status_patch
 from incident_commander.errors import ClusterError, NotAnswered, NotFound
 from incident_commander.evidence.kube import fields
+from incident_commander.history._triggered import is_triggered
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.planning.stakes import STAKES
 from incident_commander.ports import Clock, Cluster
@@ -43,18 +46,26 @@ from incident_commander.ports._status import write_incident_status
 from incident_commander.ports.investigator import Investigator
 
 _RECURRENCE_POLL_SECONDS = 60.0
+_NO_ATTEMPT_LEFT = "the policy's limits.maxAttempts is reached, or an earlier proposed fix was applied or rejected"
+_NO_ACTING_POLICY = "no policy in mode Approve or Auto allows a proposed fix for the target"
 _log = structlog.get_logger(__name__)
 
 
 def needs_investigation(incident: Incident) -> bool:
-    """Return True if the Incident ended unresolved, with a cause that is unknown or too uncertain for a plan."""
+    """Return True if the Incident ended unresolved, with a cause that is unknown or too uncertain for a plan.
+
+    A triggered Incident without a plan is investigated whatever the rules found.
+    """
     status = incident.status
+    if is_awaiting_investigation(incident):
+        return not is_investigated(incident)
     is_handed_over = status.phase is Phase.ESCALATED or status.outcome in (Outcome.RECOMMENDED, Outcome.INCONCLUSIVE)
     if not is_handed_over or not status.hypotheses or is_investigated(incident):
         return False
     top = status.hypotheses[0]
     has_fix = status.plan is not None and any(step.action is not ActionName.ESCALATE for step in status.plan.steps)
-    return top.cause is Cause.UNKNOWN or (not has_fix and top.confidence < max(s.min_confidence for s in STAKES))
+    is_doubted = is_triggered(incident) or top.confidence < max(s.min_confidence for s in STAKES)
+    return top.cause is Cause.UNKNOWN or (not has_fix and is_doubted)
 
 
 class Investigations:
@@ -82,6 +93,11 @@ class Investigations:
         """Return a token that changes when the Incident should be reconciled, or None."""
         if self._reviewer and fields.text(body, "status", "phase") == Phase.AWAITING_APPROVAL:
             return fields.text(body, "status", "plan", "digest")
+        if fields.text(body, "status", "phase") == Phase.DIAGNOSING and not fields.items(body, "spec", "alerts"):
+            is_handed_over = any(
+                e.get("reason") == Reason.INVESTIGATING for e in fields.items(body, "status", "timeline")
+            )
+            return Reason.INVESTIGATING.value if is_handed_over else None
         return get_insight_window(body, self._clock.now()) if fields.text(body, "status", "finishedAt") else None
 
     async def reconcile(self, namespace: str, name: str) -> float | None:
@@ -103,20 +119,28 @@ class Investigations:
 
     async def _advance(self, incident: Incident) -> float | None:
         if has_failure_ended(incident):
-            return _RECURRENCE_POLL_SECONDS if incident.status.phase is not Phase.RESOLVED else None
+            status = incident.status
+            is_final = status.phase in (Phase.RESOLVED, Phase.CLOSED) and status.outcome is not Outcome.RECOMMENDED
+            return None if is_final else _RECURRENCE_POLL_SECONDS
         if self._reviewer and (plan := incident.status.plan) and needs_second_opinion(incident):
             return await self._investigate(incident, self._reviewer, plan_digest=plan.digest)
-        if self._proposer and is_left_unfixed(incident):
+        obstacle = explain_no_proposal(incident) if self._proposer else ""
+        if self._proposer and not obstacle:
             fixes = await list_incident_fixes(self._cluster, incident)
-            if any(fix.status.verdict is None for fix in fixes):
+            # A user's fix is queued behind the first investigation of a triggered Incident.
+            is_first = is_awaiting_investigation(incident) and not is_investigated(incident)
+            if not is_first and any(fix.status.verdict is None for fix in fixes):
                 return BUSY_SECONDS
             max_attempts = await read_max_attempts(self._cluster, incident, self._author)
             if is_attempt_due(incident, fixes, self._author, max_attempts):
                 # A fix can be refused without any change to the Incident.
                 return await self._investigate(incident, self._proposer) or BUSY_SECONDS
-        return await self._investigate(incident, self._investigator) if needs_investigation(incident) else None
+            obstacle = _NO_ATTEMPT_LEFT if max_attempts else _NO_ACTING_POLICY
+        if not needs_investigation(incident):
+            return None
+        return await self._investigate(incident, self._investigator, no_fix_reason=obstacle[:256] or None)
 
-    async def _investigate(self, incident: Incident, investigator: Investigator, **details: str) -> float | None:
+    async def _investigate(self, incident: Incident, investigator: Investigator, **details: str | None) -> float | None:
         """Store an investigation with ``details``. Return a requeue delay if the failure has ended for now."""
         transcript = await investigator.ask(incident, DEFAULT_QUESTION, None, lambda _: None)
         if transcript.has_recovered:

@@ -65,6 +65,8 @@ class CoordinatorSettings:
     """Maximum number of concurrent diagnoses."""
     operator_namespace: str = "incident-commander"
     fix_proposals: bool = False
+    investigation_seconds: int = 0
+    """How long a triggered Incident with a healthy target waits for its investigation; 0 if there is none."""
     detector_off: frozenset[DetectorValue] = frozenset()
 
 

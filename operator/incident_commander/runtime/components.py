@@ -41,6 +41,7 @@ if TYPE_CHECKING:
     from incident_commander.gateway.tls import Certificate
 
 _PREDICTION_REVIEW_SECONDS = 120.0
+_EVIDENCE_SECONDS = 60
 _BACKLOG = 2048
 
 
@@ -74,6 +75,7 @@ def add_coordinator(process: Process) -> None:
         settings=CoordinatorSettings(
             operator_namespace=process.settings.namespace,
             fix_proposals=process.settings.fix_proposals,
+            investigation_seconds=_compute_investigation_wait(process.settings),
             detector_off=frozenset(value for value, is_on in detector.items() if not is_on),
         ),
         telemetry=process.telemetry,
@@ -388,3 +390,9 @@ def add_everything(process: Process) -> None:
     for role, key in keys.items():
         add_agent(process, role, role.value, key, runbooks, source)
     add_gateway(process)
+
+
+def _compute_investigation_wait(settings: Settings) -> int:
+    """Return the seconds for two investigations, because another may be running; 0 if none is automatic."""
+    is_automatic = settings.language_models_file and settings.investigator_url and settings.investigate_automatically
+    return 2 * (settings.investigation_seconds + _EVIDENCE_SECONDS) if is_automatic else 0

@@ -165,9 +165,9 @@ class InvestigatorService:
                 )
             finally:
                 scope.case.close()
-        if fixes and fixes.held:
-            investigation = result.investigation.model_copy(update={"held_fix": fixes.held})
-            result = result.model_copy(update={"investigation": investigation})
+        no_fix_reason = "a question never leads to a proposal" if self._proposes and request.user else None
+        details = {"held_fix": fixes.held if fixes else None, "no_fix_reason": no_fix_reason}
+        result = result.model_copy(update={"investigation": result.investigation.model_copy(update=details)})
         usage = result.investigation.model_dump(include={"cost", "tokens", "fix_proposal", "partial"}, by_alias=False)
         calls = len(result.investigation.steps[1:])
         _log.info("Investigated", incident=incident.key, user=request.user, tool_calls=calls, **usage)

@@ -29,6 +29,7 @@ from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.graph import Relation, build_graph
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.trim import event_time
+from incident_commander.history._triggered import is_triggered
 from incident_commander.history.recorded_memory import search_similar_incidents
 from incident_commander.history.words.seen_before import describe_trial
 
@@ -44,6 +45,8 @@ class SymptomRow(Model):
     symptom: str
     object: str
     description: str
+    reported: bool | None = None
+    """True for a user's report, which is a symptom to explain but no evidence."""
 
 
 class SuspectRow(Model):
@@ -107,7 +110,12 @@ def find_symptoms(scope: Scope) -> list[SymptomRow]:
                 (subject, f"{alert.name} since {format_moment(alert.starts_at)}: {cite_alert(alert).value}")
             )
     numbered = enumerate(dict.fromkeys(symptoms), 1)
-    return [SymptomRow(symptom=f"S{n}", object=ref, description=text) for n, (ref, text) in numbered]
+    rows = [SymptomRow(symptom=f"S{n}", object=ref, description=text) for n, (ref, text) in numbered]
+    if scope.incident and is_triggered(scope.incident):
+        spec, number = scope.incident.spec, f"S{len(rows) + 1}"
+        report = f"a user reports a problem that no alert shows: {spec.description or 'no details'}"
+        rows.append(SymptomRow(symptom=number, object=str(spec.target_ref), description=report, reported=True))
+    return rows
 
 
 async def list_symptoms(scope: Scope) -> Rows[SymptomRow]:

@@ -11,9 +11,11 @@ from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.coordinator._failure.investigated import is_investigated
 from incident_commander.coordinator._fix_proposals.second_opinion import is_held_fix_released
+from incident_commander.coordinator._triggered import is_awaiting_investigation
 from incident_commander.errors import Refusal
 from incident_commander.evidence.kube import fields
 from incident_commander.guards._proposal_incident import read_incident_policy, require_available
+from incident_commander.history._triggered import is_triggered
 from incident_commander.planning.tried import is_unjudged
 from incident_commander.ports import Cluster
 
@@ -39,17 +41,22 @@ async def list_incident_fixes(cluster: Cluster, incident: Incident) -> list[FixP
     ]
 
 
-def is_left_unfixed(incident: Incident) -> bool:
-    """Return True if the rules have no further fix for an ongoing failure, and no user has intervened."""
+def explain_no_proposal(incident: Incident) -> str:
+    """Return why no fix may be proposed; empty if the rules have no further fix and no user has intervened."""
     status = incident.status
     try:
         require_available(incident)
-    except Refusal:
-        return False
-    has_fix = status.outcome is Outcome.RECOMMENDED and status.plan is not None and not status.plan.only_asks
+    except Refusal as refusal:
+        return "a user has claimed the Incident" if incident.spec.claim else str(refusal).partition(";")[0]
+    if not (status.phase.terminal or is_awaiting_investigation(incident)):
+        return "the operator is still working on the Incident"
+    if not (incident.spec.alerts or is_triggered(incident)):
+        return "neither an alert nor a user has reported a failure"
+    if status.outcome is Outcome.RECOMMENDED and status.plan is not None and not status.plan.only_asks:
+        return "the rules have recommended a fix"
     decisions = sum(entry.reason in _USER_DECISIONS for entry in status.timeline)
     has_decision = incident.spec.undo is not None or decisions > (1 if is_held_fix_released(incident) else 0)
-    return status.phase.terminal and bool(incident.spec.alerts) and not (has_fix or has_decision)
+    return "a fix was rejected, undone by a user or not approved, or the Incident was claimed" if has_decision else ""
 
 
 async def read_max_attempts(cluster: Cluster, incident: Incident, author: str) -> int:

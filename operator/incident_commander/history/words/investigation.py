@@ -31,6 +31,8 @@ def describe_investigation(investigation: Investigation) -> list[tuple[str, str]
         lines.append(("Model's fix", f"FixProposal {investigation.fix_proposal}"))
     if investigation.held_fix:
         lines.append(("Model's fix", f"(not submitted) {investigation.held_fix}"))
+    if investigation.no_fix_reason:
+        lines.append(("Model's fix", f"None could be proposed, because {investigation.no_fix_reason}."))
     if advice := investigation.advice:
         lines.append(("Model's advice", f"(unchecked) {advice.text}"))
         lines += [("", f"Suggested Runbook: {advice.runbook}")] if advice.runbook else []
