@@ -13,7 +13,7 @@ from pydantic import Field
 from incident_agents.diagnosis.case import group_by
 from incident_agents.investigation._assessment import ErrorKey, identify_error, list_with_owners
 from incident_agents.investigation._error_fits import index_fits
-from incident_agents.investigation._log_records import mark_fatal_details, number_records
+from incident_agents.investigation._log_records import join_statements, mark_fatal_details, number_records
 from incident_agents.investigation.scope import Line, Scope, format_moment
 from incident_agents.investigation.tools.tool import Moment, Rows, Search
 from incident_commander.api import kinds
@@ -152,7 +152,7 @@ def _list_templates(
     newest = max((line.at for line in lines if line.at), default=None)
     logs = group_by(lines, lambda line: line.source)
     for sources in group_by(logs, lambda source: _identify_container(source, refs)).values():
-        rows, matches = [], (match for source in sources for match in _iter_matches(logs[source]))
+        rows, matches = [], (match for source in sources for match in _iter_matches(join_statements(logs[source])))
         for same in group_by(matches, _identify_template).values():
             row, (template, _, last, position) = _merge_replicas(same, len(sources))
             ready_at = started.get(last.source)

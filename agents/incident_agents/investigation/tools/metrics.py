@@ -36,6 +36,8 @@ _NOISE = frozenset({METRIC_NAME, "namespace", "endpoint", "id", "uid", "image", 
 _INTERNAL_QUERIES = frozenset({"request_sources", "request_counts", "request_measures", "sample_age", "sources_up"})
 """Queries that discover or check other series."""
 _FIRST_PAGE_ROWS = 12
+_MAX_SEARCHED_METRICS, _SEARCHED_RANGE = 5, timedelta(hours=1)
+_NAME_PART = re.compile(r"[A-Za-z0-9_:]+")
 _LITERALS = re.compile(r""""(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`|#[^\r\n]*""")
 _ESCAPES_SCOPE = re.compile(r"@|(?<![a-z_:])offset(?![a-z_:])|\blabel_\w+\s*\(", re.IGNORECASE)
 """Modifiers that read other times, and functions that could cut a secret label into unrecognisable pieces."""
@@ -58,7 +60,8 @@ class SeriesRow(Model):
 async def list_metrics(scope: Scope, contains: Search = "") -> Rows[SeriesRow]:
     """List the series that the diagnosis collected, those that changed first. Counters are shown as rates.
 
-    They cover requests, errors, latency, CPU, memory, queues, databases and nodes. `contains` matches names and labels.
+    They cover requests, errors, latency, CPU, memory, queues, databases and nodes. `contains` matches names and labels,
+    and also finds any other metric of the namespace by its name.
     """
     evidence = scope.case.evidence
     collected = {**{name: result.series for name, result in evidence.metrics.items()}, **evidence.series}
@@ -68,17 +71,42 @@ async def list_metrics(scope: Scope, contains: Search = "") -> Rows[SeriesRow]:
             if is_in_namespace(series, scope.namespace):
                 name = series.labels.get(METRIC_NAME, saved_name)
                 names.add(name)
-                title, points = (
-                    _format_series(name, series),
-                    [p for p in series.points if p[0] >= scope.start.timestamp()],
-                )
-                is_counter = METRIC_NAME in series.labels and name.endswith(("_total", "_count", "_sum", "_bucket"))
-                candidates.append((f"rate of {title}", compute_rates(points)) if is_counter else (title, points))
+                candidates.append(_build_candidate(scope, name, series, ("_total", "_count", "_sum", "_bucket")))
     titles = scope.scrubber.scrub([title for title, _ in candidates])
     matches = [entry for entry, title in zip(candidates, titles, strict=True) if contains.lower() in title.lower()]
     note = f"metrics: {', '.join(sorted(names))}" if names and not (contains and matches) else ""
-    result = _summarise(scope, matches, note, [] if names else list_source_gaps(scope, "metrics", "query "))
-    return result if contains else replace(result, first_page_rows=_FIRST_PAGE_ROWS)
+    gaps = [] if names else list_source_gaps(scope, "metrics", "query ")
+    if not contains:
+        return replace(_summarise(scope, matches, note, gaps), first_page_rows=_FIRST_PAGE_ROWS)
+    others, unread = await _search_uncollected(scope, contains, {title.partition("{")[0] for title, _ in matches})
+    return _summarise(scope, [*matches, *others], "" if others else note, [*gaps, *unread])
+
+
+async def _search_uncollected(scope: Scope, text: str, shown: set[str]) -> tuple[list[tuple[str, Points]], list[str]]:
+    """Return the series of the namespace's other metrics whose name contains the text, and any gaps."""
+    metrics, matcher = scope.sources.metrics, f'namespace="{scope.namespace}"'
+    if metrics is None or not _NAME_PART.fullmatch(text):
+        return [], []
+    try:
+        promql = f'count by ({METRIC_NAME}) ({{{METRIC_NAME}=~"(?i).*{text}.*", {matcher}}})'
+        counts = await metrics.query(queries.expression("investigation", promql), scope.end)
+        names = {series.labels.get(METRIC_NAME, "") for series in counts} - {""}
+        wanted = sorted((n for n in names if shown.isdisjoint((n, f"rate of {n}"))), key=lambda n: (len(n), n))
+        read, unread = wanted[:_MAX_SEARCHED_METRICS], wanted[_MAX_SEARCHED_METRICS:]
+        selector = queries.expression("investigation", f'{{{METRIC_NAME}=~"{"|".join(read)}", {matcher}}}')
+        results = await metrics.query_range(selector, scope.end - _SEARCHED_RANGE, scope.end, 60) if read else []
+    except MetricsUnavailable as error:
+        return [], [f"only the collected series were searched: {error}"]
+    gaps = [f"query_metrics reads the other matching metrics: {', '.join(unread)}"] if unread else []
+    # Exporters also give the suffixes _count and _sum to gauges.
+    return [_build_candidate(scope, s.labels.get(METRIC_NAME, ""), s, ("_total", "_bucket")) for s in results], gaps
+
+
+def _build_candidate(scope: Scope, name: str, series: Series, counters: tuple[str, ...]) -> tuple[str, Points]:
+    """Return a series' title and points. A metric with one of the suffixes in ``counters`` becomes a rate."""
+    title, points = _format_series(name, series), [p for p in series.points if p[0] >= scope.start.timestamp()]
+    is_counter = METRIC_NAME in series.labels and name.endswith(counters)
+    return (f"rate of {title}", compute_rates(points)) if is_counter else (title, points)
 
 
 async def query_metrics(

@@ -23,7 +23,7 @@ from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import Model
 from incident_commander.api.names import GROUP
-from incident_commander.errors import Forbidden, InvalidPayload
+from incident_commander.errors import ClusterError, Forbidden, InvalidPayload
 from incident_commander.evidence.bookkeeping import is_own
 from incident_commander.evidence.citing import cite_event
 from incident_commander.evidence.collect.gaps import Gap
@@ -45,6 +45,7 @@ _NOISE = frozenset(
 _RBAC_KINDS = (kinds.ROLE, kinds.ROLE_BINDING, kinds.CLUSTER_ROLE, kinds.CLUSTER_ROLE_BINDING)
 _ASKER_KINDS = (*_RBAC_KINDS, kinds.NAMESPACE, kinds.VALIDATING_WEBHOOK, kinds.MUTATING_WEBHOOK, kinds.API_SERVICE)
 """Kinds that an Incident's readers may not be allowed to see."""
+_UNSEARCHED_KINDS = (*_ASKER_KINDS, kinds.SECRET, kinds.EVENT, kinds.POD, kinds.REPLICA_SET, kinds.CONTROLLER_REVISION)
 _FIRST_PAGE_ROUTINE_EVENTS = 5
 _SHORT_NAMES = {
     "cj": "cronjob",
@@ -106,7 +107,7 @@ async def list_workloads(scope: Scope, name: Name = "") -> Rows[WorkloadRow]:
     workloads = [w for w in scope.case.workloads if scope.includes(w.ref) and has_name(w.ref, name)]
     rates = await measure_error_rates(scope, [pod for workload in workloads for pod in workload.pods])
     failing = {pod for pod, rate in rates.items() if rate.is_failing}
-    symptoms = {row.object: row.description for row in find_symptoms(scope)}
+    symptoms = {row.object: row.description for row in find_symptoms(scope) if not row.reported}
     outages = find_request_failures(scope)
     called = {ref for backend in list_backends(scope) if backend.callers for ref in backend.refs}
     for workload in workloads:
@@ -174,13 +175,40 @@ async def get_objects(
     name: Name = "",
     contains: Search = "",
 ) -> Rows[FieldRow]:
-    """Search the fields and status of objects. Without a kind, list which exist. For a whole spec, use read_manifests.
+    """Search the fields and status of objects. For a whole spec, use read_manifests.
 
-    `contains` filters by field path or value. Secrets cannot be read, and settings that may be secret are masked.
+    `contains` filters by field path or value. Without a kind, it searches the namespace's objects other than pods;
+    without either, list which exist. Secrets cannot be read, and settings that may be secret are masked.
     """
     if not kind:
-        return _list_inventory(scope, name)
-    resolved, cluster = await resolve_kind(scope, kind), scope.sources.cluster
+        return await _search_namespace(scope, name, contains) if contains else _list_inventory(scope, name)
+    return await _search_kind(scope, await resolve_kind(scope, kind), name, contains)
+
+
+async def _search_namespace(scope: Scope, name: str, contains: str) -> Rows[FieldRow]:
+    """Search each kind with objects in the namespace, except those that only repeat a workload or its status."""
+    rows, gaps = list[FieldRow](), list[str]()
+    for kind in dict.fromkeys([kinds.CONFIG_MAP, *_list_local_kinds(scope)]):
+        try:
+            result = await _search_kind(scope, kind, name, contains)
+        except ClusterError as error:
+            gaps.append(Gap(str(error), [kind.resource], is_forbidden=isinstance(error, Forbidden)))
+        else:
+            rows += result.rows
+            gaps += [f"{kind.resource}: {gap}" for gap in result.gaps]
+    return Rows(rows, "pods, ReplicaSets, RBAC and cluster-scoped objects need a kind", gaps, is_sample=True)
+
+
+def _list_local_kinds(scope: Scope) -> Iterator[Kind]:
+    for objects in scope.case.evidence.objects.values():
+        obj = next((obj for obj in objects if fields.namespace(obj) == scope.namespace), None)
+        kind = kinds.find_kind(fields.text(obj, "apiVersion"), fields.text(obj, "kind")) if obj else None
+        if kind is not None and kind not in _UNSEARCHED_KINDS and kind.group != GROUP:
+            yield kind
+
+
+async def _search_kind(scope: Scope, resolved: Kind, name: str, contains: str) -> Rows[FieldRow]:
+    cluster = scope.sources.cluster
     if resolved == kinds.NAMESPACE:
         listed = [await cluster.get(resolved, None, scope.namespace)]
     else:
