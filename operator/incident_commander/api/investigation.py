@@ -102,12 +102,14 @@ class ProposedCause(Model):
     """The model's interpretation of the cause."""
 
     object: Text
-    """An object that is connected to the symptom, and that a cited row shows as abnormal or changed."""
+    """An object that is connected to the symptom and cited as abnormal or changed, unless there is a caution."""
     text: Text
     """The model's interpretation. It is not checked against the rows."""
     text_type: TextType | None = None
     symptom: Text
     """The present symptom that it explains."""
+    caution: ShortText | None = None
+    """What the checks could not confirm about it."""
 
 
 class FixAdvice(Model):
@@ -154,6 +156,10 @@ class Investigation(Model):
     """Digest of the plan that awaited approval, if this is a second opinion on it."""
     held_fix: Text | None = None
     """The changes that a second opinion would make instead. They were previewed, but not submitted."""
+    no_fix_reason: ShortText | None = None
+    """Why the model had no tools to propose a fix, although the investigator may propose fixes."""
+    failure_digest: ShortText | None = None
+    """Identifies the investigated failure, so that further alerts about it start no other investigation."""
 
 
 class Transcript(Model):
@@ -172,6 +178,10 @@ class Transcript(Model):
     """How the transcript was produced, if it is played back instead of investigated."""
     engine_objects: list[str] | None = None
     """The object of the engine's cause, and the one that it advises changing."""
+    suspects: list[str] | None = None
+    """The objects that the rules suspect, which are always accepted as the cause."""
+    has_recovered: bool | None = None
+    """True if no model was called, because the evidence shows that the failure has ended."""
 
 
 class AskRequest(Model):

@@ -23,13 +23,16 @@ def describe_investigation(investigation: Investigation) -> list[tuple[str, str]
     if investigation.disagreement:
         lines.append(("Disagreement", investigation.disagreement))
     if cause is not None:
-        lines += [("Model's cause", cause.object), ("Interpretation", cause.text), ("Symptom", cause.symptom)]
+        lines += [("Model's cause", cause.object), ("Interpretation", cause.text)]
+        lines += [(label, text) for label, text in (("Caution", cause.caution), ("Symptom", cause.symptom)) if text]
     else:
         lines.append(("Model's cause", "No cause established." if investigation.claims else "No answer with evidence."))
     if investigation.fix_proposal:
         lines.append(("Model's fix", f"FixProposal {investigation.fix_proposal}"))
     if investigation.held_fix:
         lines.append(("Model's fix", f"(not submitted) {investigation.held_fix}"))
+    if investigation.no_fix_reason:
+        lines.append(("Model's fix", f"None could be proposed, because {investigation.no_fix_reason}."))
     if advice := investigation.advice:
         lines.append(("Model's advice", f"(unchecked) {advice.text}"))
         lines += [("", f"Suggested Runbook: {advice.runbook}")] if advice.runbook else []
