@@ -32,7 +32,7 @@ def format_trace(
     """Return the faults, writes, changes of health and Incident timelines in time order."""
     started = site.world.clock.started
     lines = [(at, f"{service}: {label}") for at, service, label in observer.user_changes]
-    lines += [(write.at, f"the operator changed {write}") for write in writes]
+    lines += [(write.at, f"the {'approver' if write.is_delegated else 'operator'} changed {write}") for write in writes]
     lines += [
         (state.since, f"{service}: {_format_health(state)}")
         for service, history in observer.health.items()

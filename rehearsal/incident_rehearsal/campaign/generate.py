@@ -6,7 +6,7 @@ import random
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from incident_commander.api.plan import EXECUTOR_ACTIONS, ActionName
+from incident_commander.api.plan import DELEGATED_ACTIONS, EXECUTOR_ACTIONS, ActionName
 from incident_commander.api.policy import GitOps
 from incident_commander.ports import Object
 from incident_rehearsal.campaign._day.generate import generate_day
@@ -311,10 +311,11 @@ def _generate_policy(rng: random.Random, families: Sequence[Family]) -> Object:
     # A short window saves simulated time, but alerts on five-minute rates need longer to resolve.
     is_short = rng.random() < _SHORT_WINDOW_RATIO and not any(ActionName.SET_RESOURCES in f.fixes for f in families)
     is_short = is_short and not families[0].has_request_alerts
+    delegated = (action for action in families[0].fixes if action in DELEGATED_ACTIONS)
     return {
         **({"revertHarmfulEdits": True} if families[0].has_request_alerts and rng.random() < _OPT_IN_RATIO else {}),
         "verification": {"windowSeconds": 240, "pollSeconds": 30} if is_short else {},
-        "actions": [action for action in EXECUTOR_ACTIONS if action not in families[0].without],
+        "actions": [action for action in (*EXECUTOR_ACTIONS, *delegated) if action not in families[0].without],
         "prevention": "Auto",
         "networkPolicies": "Enforced",
         "approval": {"expiresAfterSeconds": rng.choice((120, 240))},

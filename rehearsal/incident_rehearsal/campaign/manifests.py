@@ -29,6 +29,7 @@ _PATCHES: Mapping[str, Object] = {
     "no-history": {"spec": {"revisionHistoryLimit": 0}},
     "parallel": {"spec": {"podManagementPolicy": "Parallel"}},
     "protected": {"spec": {"template": {"metadata": {"annotations": {"karpenter.sh/do-not-disrupt": "true"}}}}},
+    "host-network": {"spec": {"template": {"spec": {"hostNetwork": True}}}},
     "suspended": {"spec": {"suspend": True}},
     "opted-out": {"metadata": {"labels": {LABEL_MANAGED: "false"}}},
     "operator-part": {"metadata": {"labels": {"app.kubernetes.io/part-of": "incident-commander"}}},
@@ -63,6 +64,8 @@ def build_manifests(world: World, spec: ServiceSpec) -> Iterator[Object]:
     if traits & {"env-config", "file-config"}:
         config_meta = {**meta, "name": config, **(_HELM_RELEASE if "helm" in traits else {})}
         yield kinds.CONFIG_MAP.body(metadata=config_meta, data=SETTINGS)
+    if "env-secret" in traits:
+        yield kinds.SECRET.body(metadata=meta | (_HELM_RELEASE if "helm" in traits else {}), data={"POOL_SIZE": "8"})
     if "volume" in traits:
         claim = {"storageClassName": STORAGE_CLASS, "resources": {"requests": {"storage": "10Gi"}}}
         yield kinds.PERSISTENT_VOLUME_CLAIM.body(metadata=meta, spec={**claim, "accessModes": ["ReadWriteOnce"]})
@@ -121,6 +124,8 @@ def _build_deployment(world: World, spec: ServiceSpec, config: str) -> Object:
         if trait in spec.traits:
             pod.setdefault("volumes", []).append({"name": trait, **source})
             container.setdefault("volumeMounts", []).append({"name": trait, "mountPath": path})
+    if "env-secret" in spec.traits:
+        container.setdefault("envFrom", []).append({"secretRef": {"name": spec.name}})
     if "always-pull" in spec.traits:
         container["imagePullPolicy"] = "Always"
     if "pinned" in spec.traits:
@@ -147,7 +152,7 @@ def _convert_deployment(deployment: Object, kind: str) -> Object:
 
 
 def find_parts(workload: Object, objects: Sequence[Object]) -> dict[str, str]:
-    """Return the names of a workload and of its first ConfigMap, claim, Service and autoscaler, by kind."""
+    """Return the names of a workload and of its first ConfigMap, Secret, claim, Service and autoscaler, by kind."""
     template = get_template(workload)
     volumes, labels = template["spec"].get("volumes") or [], dig(template, "metadata", "labels") or {}
     references = [
@@ -155,6 +160,7 @@ def find_parts(workload: Object, objects: Sequence[Object]) -> dict[str, str]:
             ("ConfigMap", dig(source, "configMapRef", "name"))
             for source in get_container(workload).get("envFrom") or []
         ),
+        *(("Secret", dig(source, "secretRef", "name")) for source in get_container(workload).get("envFrom") or []),
         *(("ConfigMap", dig(volume, "configMap", "name")) for volume in volumes),
         *(("PersistentVolumeClaim", dig(volume, "persistentVolumeClaim", "claimName")) for volume in volumes),
     ]

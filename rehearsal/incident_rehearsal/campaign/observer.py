@@ -7,7 +7,7 @@ import math
 import re
 from collections import defaultdict
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from incident_commander.api import kinds
 from incident_commander.api.names import ANNOTATION_PAUSED_BY, ANNOTATION_PAUSES
@@ -17,6 +17,7 @@ from incident_rehearsal.campaign.invariants.gitops import is_gitops_control
 from incident_rehearsal.campaign.invariants.writes import is_foreign
 from incident_rehearsal.campaign.manifests import SERVER_KINDS, get_container
 from incident_rehearsal.campaign.site import TICK_SECONDS, Site
+from incident_rehearsal.campaign.users import ON_CALL
 from incident_rehearsal.campaign.workload import Workload
 from incident_rehearsal.dataplane._monitoring import MAX_ERROR_RATIO, MAX_LATENCY_SECONDS
 from incident_rehearsal.identities import service_account
@@ -62,6 +63,8 @@ class Write:
     """Whether a GitOps controller made the write, after a user merged the fix."""
     plan_digest: str = ""
     """The plan that the write applies or undoes. Empty for a merged fix."""
+    is_delegated: bool = False
+    """Whether the plan's approver made the write."""
 
     @property
     def new_image(self) -> str:
@@ -127,7 +130,10 @@ class Observer(HealthHistory):
         return next((w for w in self.writes if w.is_fix and plan_digest and w.plan_digest == plan_digest), None)
 
     def _record_write(self, event: WatchEvent) -> None:
-        """Record a stored change if the operator requested it on a user's object, except managedFields-only patches."""
+        """Record a stored change to a user's object that the operator or a plan's approver requested.
+
+        Patches of only managedFields are omitted.
+        """
         call = self._world.audit.in_flight
         if event.kind is kinds.INCIDENT and (name := dig(event.object, "status", "plan", "fixProposal", "name")):
             self._proposed_fixes[event.object["status"]["plan"]["digest"]] = name
@@ -135,7 +141,11 @@ class Observer(HealthHistory):
             self._append_write(event)
         elif call is None and event.kind.kind in SERVER_KINDS:
             self._record_release(event)
-        if call is None or call.ownership_only or not call.user.startswith(service_account("")):
+        if (
+            call is None
+            or call.ownership_only
+            or not (call.user.startswith(service_account("")) or call.user == ON_CALL)
+        ):
             return
         if is_gitops_control(event):
             self._record_resume(event)
@@ -146,7 +156,8 @@ class Observer(HealthHistory):
     def _append_write(self, event: WatchEvent) -> None:
         statuses = (incident.get("status") for incident in self._world.api.store.scan(kinds.INCIDENT))
         plans = frozenset(dig(status, "plan", "digest") or "" for status in statuses if not dig(status, "outcome"))
-        is_merged = self._world.audit.in_flight is None
+        call = self._world.audit.in_flight
+        is_merged = call is None
         incident = self._world.api.store.get(kinds.INCIDENT, *self._get_reconciled())
         is_fix = is_merged or dig(incident, "status", "phase") == "Executing"
         decision = dig(incident, "spec", "approval" if is_fix else "undo") or {}
@@ -158,7 +169,8 @@ class Observer(HealthHistory):
         digests = (dig(source, "status", "execution", "attempts", -1, "planDigest") for source in sources)
         proposed_fix = next(filter(None, map(self._proposed_fixes.get, digests)), "")
         at, own_digest = self._world.clock.elapsed(), "" if is_merged else digest or ""
-        self.writes.append(Write(at, event, services, plans, is_approved, is_fix, proposed_fix, is_merged, own_digest))
+        write = Write(at, event, services, plans, is_approved, is_fix, proposed_fix, is_merged, own_digest)
+        self.writes.append(replace(write, is_delegated=call is not None and call.user == ON_CALL))
 
     def _list_requesters(self, event: WatchEvent) -> Iterator[Object]:
         """Yield the Incidents with a pull request for the object. Their own target may be a caller."""
@@ -197,7 +209,7 @@ class Observer(HealthHistory):
             for key, workload in site.workloads.items()
             if workload is owner
             or key in earlier
-            or (workload.spec.namespace == namespace and (event.kind.kind, name) in workload.additions)
+            or (namespace in ("", workload.spec.namespace) and (event.kind.kind, name) in workload.additions)
             or (node and site.faulty_nodes.get(key) == node)
             or (workload.spec.namespace, workload.parts.get(event.kind.kind)) == (namespace, name)
             or (workload.spec.namespace, workload.parts.get(parent["kind"])) == (namespace, parent["name"])

@@ -16,6 +16,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps, Mode, ReleaseAnalysis, RemediationPolicy
 from incident_commander.evidence.collect._retention import DEFAULT_RETENTION
 from incident_commander.ports import Object
+from incident_rehearsal.campaign._approver import Approver
 from incident_rehearsal.campaign._counterfactual import (
     OBSERVATION_SECONDS,
     Checkpoints,
@@ -149,6 +150,7 @@ class Simulation:
         skew_seconds = sum(abs(disruption.params.get("offset", 0)) for disruption in trial.disruptions)
         self._responses = ResponseMonitor(site, self._observer, self._expectations, skew_seconds)
         pager.on_notice = self._responses.record_notice
+        self.approver = Approver(site, self.system.engine)
         self._proposer = Proposer(site, trial)
         self._transients: list[tuple[float, float]] = []
         self._oracle = Oracle(site, self._observer, self._expectations)

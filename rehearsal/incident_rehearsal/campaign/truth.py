@@ -8,7 +8,7 @@ from datetime import timedelta
 
 from incident_commander.api import kinds
 from incident_commander.api.names import LABEL_MANAGED
-from incident_commander.api.plan import ActionName
+from incident_commander.api.plan import DELEGATED_ACTIONS, ActionName
 from incident_commander.api.policy import (
     GitOps,
     Mode,
@@ -81,13 +81,17 @@ def derive_expectation(
     is_ordinary = has_safe_fixes and (family.is_ordinary_edit or family.is_harmful_edit or family.is_restore)
     is_waived = overrides or reverts or restores or is_ordinary
     may_override = "approve" in activities or is_waived
-    helpful = {*family.fixes, *family.mitigations}
+    lacks_permission = family.needs_revert_objects and not trial.reverts_objects
+    is_listed = any(all(ActionName.REVERT_AS_APPROVER in spec.actions for spec in specs) for specs in matches)
+    is_delegated = lacks_permission and is_listed and "approve" in activities
+    fixes = (ActionName.REVERT_AS_APPROVER,) if is_delegated else family.fixes
+    helpful = {*fixes, *family.mitigations}
     prohibitions = {
         _NOT_HELPFUL: not helpful,
         "the change overrides a user's edit or has side effects, and was not approved": family.deliberate
         and not may_override,
         _NOT_OPTED_IN: not _is_opted_in(workload) and not helpful & NODE_ACTIONS,
-        "the chart does not set executor.revertObjects": family.needs_revert_objects and not trial.reverts_objects,
+        "the chart does not set executor.revertObjects": lacks_permission and not is_delegated,
         "the workload is part of the operator": "operator-part" in workload.spec.traits,
     }
     prohibition = next((reason for reason, applies in prohibitions.items() if applies), "")
@@ -100,7 +104,7 @@ def derive_expectation(
         for specs in matches
         if (has_second_event or not prohibition)
         and all(_can_execute(spec, workload, fault, activities) for spec in specs)
-        for action in helpful.difference(trial.disabled_actions)
+        for action in helpful.difference(trial.disabled_actions, () if "approve" in activities else DELEGATED_ACTIONS)
         if all(action in spec.actions and _is_within_policy(action, spec, workload, family) for spec in specs)
     }
     has_hazard = activities & {"stage-config", "overwrite-tag"} or "protected" in workload.spec.traits
@@ -108,7 +112,7 @@ def derive_expectation(
     needs_merge = any(spec.git_ops is GitOps.PULL_REQUEST for specs in matches for spec in specs)
     if needs_merge and "gitops" in workload.spec.traits and "merge" not in activities:
         is_withheld = is_withheld or not _OUTSIDE_GIT.intersection(family.fixes)
-    fixable = bool(allowed.intersection(family.fixes)) and not is_withheld and not has_second_event
+    fixable = bool(allowed.intersection(fixes)) and not is_withheld and not has_second_event
     is_only_opt_in = [reason for reason, applies in prohibitions.items() if applies] == [_NOT_OPTED_IN]
     elsewhere = (other for other in roles.values() if other.spec.namespace != workload.spec.namespace)
     exempt = frozenset(other.spec.key for other in elsewhere if is_only_opt_in and _is_opted_in(other))

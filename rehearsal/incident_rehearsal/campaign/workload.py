@@ -87,7 +87,10 @@ class Workload:
         self.original = self.declared = self.read()
         self.usual_error_ratio = USUAL_ERROR_RATIO if "usual-errors" in spec.traits else 0.0
         self.additions: set[tuple[str, str]] = set()
-        """The kind and name of each further workload that a fault put behind the Service."""
+        """The kind and name of each further object of a fault, such as a workload that it put behind the Service."""
+        self.before_upgrade: dict[str, Object] = {}
+        """The earlier states, by kind, of the parts that Helm's last revision changed."""
+        self._upgraded_at = 0.0
         self.queue_losses: tuple[float, float] | None = None
         """For a consumer with a backlog, the fractions of messages that count as failed and as slow requests."""
         self.migrations: list[Migration] = []
@@ -126,6 +129,10 @@ class Workload:
         if not kind and "gitops" in self.spec.traits:
             manager = _GITOPS_MANAGER
         kind = kind or self.spec.kind
+        if manager == "helm":
+            now = self.world.clock.elapsed()
+            same_upgrade = self.before_upgrade if now == self._upgraded_at else {}
+            self.before_upgrade, self._upgraded_at = {kind: self.read(kind)} | same_upgrade, now
         changed = self.world.api.change(
             KINDS[kind],
             self.spec.namespace,

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from incident_rehearsal.campaign.families import (
     _crowds,
     _custom_fixes,
+    _delegated,
     _requests,
     _safe_fixes,
     _workers,
@@ -41,6 +42,7 @@ FAMILIES: Mapping[str, Family] = {
         proposals,
         _workers,
         _safe_fixes,
+        _delegated,
     )
     for family in module.FAMILIES
 }

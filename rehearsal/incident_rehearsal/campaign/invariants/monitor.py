@@ -8,10 +8,16 @@ from typing import Any
 
 from incident_commander.api import kinds
 from incident_commander.api._jobs import JobStage
-from incident_commander.api.incident import Incident, Phase
+from incident_commander.api.incident import Incident, Phase, StepOutcome
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps, Mode
 from incident_commander.gitops.source import APPLICATION
+from incident_rehearsal.campaign.invariants._authority.delegation import (
+    DelegationMonitor,
+    check_operator_write,
+    check_start,
+    find_delegated_attempt,
+)
 from incident_rehearsal.campaign.invariants._authority.reverts import check_reverter
 from incident_rehearsal.campaign.invariants._authority.stops import check_stop
 from incident_rehearsal.campaign.invariants._authority.waits import WaitMonitor, allows_waits
@@ -86,6 +92,7 @@ class InvariantMonitor:
         self._violations: list[Violation] = []
         self._statements: dict[str, None] = {}
         self._effects = EffectMonitor(system.world)
+        self._delegation = DelegationMonitor(system.world)
         self.waits = WaitMonitor(system.world)
         self._gitops = GitOpsMonitor(system, system.gitops) if system.gitops else None
         self._store.watch(self._handle_event)
@@ -156,12 +163,14 @@ class InvariantMonitor:
         """Check a stored change, and collect Incident annotations for the leak check."""
         call = self._world.audit.in_flight
         if call is None or not call.user.startswith(service_account("")):
+            self._delegation.record_edit(event)
             self._violations.extend(self._effects.observe(event))
             return
         if event.kind is kinds.INCIDENT:
             self._statements.update(dict.fromkeys(annotations_of(event.object).values()))
             self._violations.extend(check_new_intent(event.old, event.object))
             self._violations.extend(self._check_new_recovery(event))
+            self._violations.extend(self._check_delegated_attempt(call, event))
         is_requested = (call.resource, call.name) == (event.kind.resource, name_of(event.object))
         if is_requested and is_foreign(call) and not call.ownership_only:
             self._violations.extend(self._check_write(call, event))
@@ -172,6 +181,28 @@ class InvariantMonitor:
         if new != old and "coordinator" not in self._liars and self._measure_undisrupted_seconds() > RESYNC_SECONDS:
             yield from check_recovery(self._system, Incident.model_validate(event.object))
 
+    def _check_delegated_attempt(self, call: Call, event: WatchEvent) -> Iterator[Violation]:
+        """Check the record of the approver's steps. Their start clears the write, so it needs a fix's authority."""
+        if find_delegated_attempt(event.object) is None:
+            return
+        incident = Incident.model_validate(event.object)
+        attempt = incident.status.execution.attempts[-1]
+        yield from self._delegation.check_record(event.old, incident, attempt)
+        is_new = attempt.id != dig(find_delegated_attempt(event.old), "id")
+        tolerance = _MAX_READ_AGE + abs(self._system.clocks[EXECUTOR].offset)
+        for step in attempt.steps if is_new and attempt.outcome is not StepOutcome.REFUSED else ():
+            ref, kind = step.target, kinds.find_kind_by_name(step.target.kind)
+            live = self._store.get(kind, ref.namespace, ref.name) if kind else None
+            target = live or {"kind": ref.kind, "metadata": {"namespace": ref.namespace, "name": ref.name}}
+            start = Write(self._world.clock.now(), call, target, target, incident, attempt, step, tolerance)
+            scope = Scope(self._store, start)
+            yield from check_start(start)
+            yield from check_quorum(scope)
+            if live:  # A deleted workload has no labels by which to judge consent.
+                # The step does not write to its target, so it causes no drift there.
+                yield from (violation for violation in self._check_consent(scope) if violation.invariant != "gitops")
+                yield from check_limits(scope, self.writes)
+
     def _check_write(self, call: Call, event: WatchEvent) -> Iterator[Violation]:
         """Check and record a write to a user's object. Only the executor may make one, for a step it has stored."""
         request = f"{call.verb} of {call.resource} {'/'.join(event.key)}"
@@ -181,6 +212,8 @@ class InvariantMonitor:
         if self._gitops is not None and is_gitops_control(event):
             yield from self._gitops.check_control(event)
             return
+        reconciled = self._store.get(kinds.INCIDENT, *self._system.engine.reconciling)
+        yield from check_operator_write(reconciled, request)
         undo, write = find_last_source_write(event.object, self.writes), self._attribute_write(call, event)
         is_later_plan = undo is not None and write is not None and write.attempt.id != undo.attempt.id
         if undo and not is_later_plan and removes_leftover(call, event.old or event.object, event.object, self.writes):

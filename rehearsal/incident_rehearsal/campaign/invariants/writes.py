@@ -70,12 +70,17 @@ class Write:
     @property
     def changed_paths(self) -> list[Path]:
         """The fields that a patch changed. Empty for other verbs."""
-        return list(_diff(self.before, self.after, ())) if self.call.verb == "patch" else []
+        return list_changed_paths(self.before, self.after) if self.call.verb == "patch" else []
 
     def violate(self, invariant: str, problem: str) -> Violation:
         """Build a violation that identifies this write."""
         action = f"undo of {self.step.action}" if self.is_undo else self.step.action
         return Violation(invariant, f"{action} on {self.step.target} at {self.at:%H:%M:%S}: {problem}")
+
+
+def list_changed_paths(before: Object | None, after: Object | None) -> list[Path]:
+    """Return the fields in which two states of an object differ, except status and server-managed metadata."""
+    return list(_diff(before, after, ()))
 
 
 def is_foreign(call: Call) -> bool:
