@@ -34,9 +34,17 @@ export function Decisions({ incident }: { incident: Schemas["IncidentResponse"] 
   }
 
   const approvalBlocker =
-    incident.summary.approveBy && incident.decisions.find(({ action }) => action === "Approve")?.disabledReason;
+    incident.summary.approveBy &&
+    incident.decisions.find(({ action, command }) => action === "Approve" && !command)?.disabledReason;
   return (
     <div className="no-print">
+      {incident.decisions
+        .filter(({ command }) => command)
+        .map(({ action, command }) => (
+          <p key={action}>
+            To {action.toLowerCase()} this fix with your own credentials, run <code>{command}</code>
+          </p>
+        ))}
       <div className="decision-buttons row" role="group" aria-label="Decisions">
         {incident.decisions
           .filter(({ applicable }) => applicable)

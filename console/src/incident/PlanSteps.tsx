@@ -1,4 +1,5 @@
 import type { Schemas } from "../api/client";
+import { CodeText } from "../design/CodeText";
 import { Diff } from "../design/Diff";
 import { capitalize } from "../design/format";
 import { Notice } from "../design/Notice";
@@ -21,6 +22,11 @@ export function PlanSteps({ steps }: { steps: Schemas["StepView"][] }) {
           {step.diff.map((lines, hunk) => (
             <Diff key={hunk} lines={lines} />
           ))}
+          {step.diffNote && (
+            <p className="muted">
+              <CodeText text={step.diffNote} />
+            </p>
+          )}
           {!step.canUndo && step.verb !== "None" && (
             <Notice tone="warn">This step cannot be undone{step.undoReason ? `: ${step.undoReason}` : "."}</Notice>
           )}

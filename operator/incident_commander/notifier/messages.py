@@ -305,7 +305,8 @@ def _describe_plan(incident: Incident, plan: Plan) -> str:
 
 def _list_other_changes(plan: Plan, plan_text: str) -> Iterator[str]:
     """Yield the changed fields that the plan's description does not already mention."""
-    diff = [change for step in plan.steps for change in list_changes(step.operations, step.pre_image)]
+    steps = (step for step in plan.steps if step.delegation is None)  # A Helm step has only a part of its changes.
+    diff = [change for step in steps for change in list_changes(step.operations, step.pre_image)]
     descriptions = [describe_changes([change]) for change in diff if not _is_trigger(f"{change.path}{change.after}")]
     yield from [text for text in descriptions if text not in plan_text][:_MAX_CHANGE_LINES]
 

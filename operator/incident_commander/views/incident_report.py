@@ -102,6 +102,7 @@ from incident_commander.history.words.text import (
 )
 from incident_commander.ports import Similar
 from incident_commander.views._summary import summarise
+from incident_commander.views.plan import explain_missing_diff
 
 _MAX_CHANGES, _MAX_ENTRIES, _MAX_FIELDS = 12, 60, 40
 _MAX_TEXT_LENGTH = 240
@@ -486,8 +487,9 @@ def _build_remediation(incident: Incident) -> Iterator[Block]:
         yield from _build_diffs(plan.steps)
 
 
-def _build_diffs(steps: Sequence[Step | StepRecord]) -> Iterator[Diff]:
-    for step in steps:
+def _build_diffs(steps: Sequence[Step | StepRecord]) -> Iterator[Block]:
+    yield from (Prose(note.replace("`", "")) for note in dict.fromkeys(map(explain_missing_diff, steps)) if note)
+    for step in (step for step in steps if step.delegation is None):
         lines = [line for field in build_step_diff(step)[:_MAX_FIELDS] for line in field]
         if lines:
             after = f", {split_camel_case(step.outcome).lower()}" if isinstance(step, StepRecord) else ""

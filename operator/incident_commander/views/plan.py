@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from incident_commander.api.gitops import Delivery, PlannedChange
+from incident_commander.api.incident import StepRecord
 from incident_commander.api.meta import Model
 from incident_commander.api.plan import MANUAL_UNDO_NOTE, ActionName, Plan, Step, Verb
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.history.words.blast_radius import describe_blast_radius
 from incident_commander.history.words.git import describe_delivery
-from incident_commander.history.words.plans import build_step_diff, focus_hunk
+from incident_commander.history.words.plans import build_step_diff, focus_hunk, get_written_object
 from incident_commander.views._proposed_fix import ProposedFixView, build_fix_view, build_whole_diff
 
 
@@ -34,6 +35,8 @@ class StepView(Model):
     can_undo: bool
     undo_reason: str
     """Why the step cannot be undone."""
+    diff_note: str = ""
+    """Why ``diff`` is empty or incomplete."""
 
 
 class RepositoryChangeView(Model):
@@ -98,18 +101,35 @@ def _build_repository_view(change: PlannedChange, delivery: Delivery | None) -> 
 
 def build_step_view(step: Step, *, is_proposed: bool = False, live: object = None) -> StepView:
     """Build the view of a step. Only ``build_plan_view`` redacts credentials."""
-    if is_proposed:
+    if step.delegation:
+        hunks = []
+    elif is_proposed:
         hunks = build_whole_diff(step, live=live)
     else:
         hunks = list(
             map(focus_hunk, build_whole_diff(step, is_shared=True, live=live) if live else build_step_diff(step))
         )
+    target = get_written_object(step) if step.delegation else step.target
     return StepView(
         action=step.action,
         verb=step.verb,
-        target=f"{step.target}/{step.subresource}" if step.subresource else str(step.target),
+        target=f"{target}/{step.subresource}" if step.subresource else str(target),
         summary=f"{step.summary}; {MANUAL_UNDO_NOTE}" if step.has_manual_undo else step.summary,
         diff=[[DiffLine(mark=mark, text=text) for mark, text in hunk] for hunk in hunks],
         can_undo=step.undo.possible,
         undo_reason=step.undo.reason,
+        diff_note=explain_missing_diff(step),
+    )
+
+
+def explain_missing_diff(step: Step | StepRecord) -> str:
+    """Say where to find the difference of an approver's write. A Helm step's operations are only a small part of it."""
+    if step.delegation is None:
+        return ""
+    release, namespace = step.delegation.helm_release, step.target.namespace
+    history = f"helm history {release}" if release else "kubectl incident changes"
+    scope = get_written_object(step).namespace or namespace
+    return (
+        f"The Incident does not store the content of {step.delegation.description}. `kubectl incident approve` shows "
+        f"the difference before it writes, and `{history} -n {scope}` lists the earlier versions."
     )

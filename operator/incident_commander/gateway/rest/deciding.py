@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from dataclasses import replace
 from datetime import datetime
 
 from incident_commander.api.incident import AlertStatus, Incident
@@ -28,6 +29,7 @@ from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.reports.verdicts import get_outage_end
 
 FIELD_MANAGER = "incident-commander-console"
+_NEEDS_COMMAND = "it writes with your own credentials, which only kubectl incident can use"
 _UNDO_WARNING = "an undo blocks further fixes of the object, and counts as a failure towards the circuit breaker"
 
 
@@ -45,6 +47,7 @@ async def list_decisions(backend: Backend, caller: Caller, incident: Incident) -
                 enabled=False,
                 applicable=decision.applicable,
                 disabled_reason=decision.disabled_reason or reason,
+                command=decision.command,
             )
             for decision in decisions
         ]
@@ -71,15 +74,17 @@ async def record_decision(
 
 
 def _evaluate_action(incident: Incident, action: Action, user: str, now: datetime) -> AvailableDecision:
-    digest, claimant, warnings = "", "", []
+    digest, claimant, warnings, is_delegated = "", "", [], False
     try:
         if action in (Action.APPROVE, Action.REJECT):
-            digest = get_pending_plan(incident, None, now).digest
+            plan = get_pending_plan(incident, None, now)
+            digest, is_delegated = plan.digest, action is Action.APPROVE and plan.is_delegated
             warnings = [*warn_about_rating(incident)] if action is Action.APPROVE else []
         elif action is Action.UNDO:
             attempt = get_undoable_attempt(incident, None)
             block = "an undo blocks automatic fixes of the same fields" if attempt.fix_proposal else _UNDO_WARNING
             digest, warnings = attempt.plan_digest, [*warn_about_fault(incident, attempt), block]
+            is_delegated = attempt.is_delegated
         elif action is Action.LIFT:
             digest, warnings = get_undoable_attempt(incident, None).plan_digest, [LIFT_WARNING]
         elif action is Action.CLAIM and incident.spec.claim is not None:
@@ -90,10 +95,15 @@ def _evaluate_action(incident: Incident, action: Action, user: str, now: datetim
         request = DecisionRequest(
             action, user, digest, reason="preview", take_over_from=claimant, snooze_for=DEFAULT_SNOOZE
         )
-        effect = evaluate_decision(incident, request, now).effect
+        effect = evaluate_decision(incident, replace(request, carries_out=True), now).effect
     except DecisionRefused as refusal:
         applicable = isinstance(refusal, PlanRefused)
         return AvailableDecision(action=action, enabled=False, applicable=applicable, disabled_reason=str(refusal))
+    if is_delegated:
+        command = f"kubectl incident {action.lower()} {incident.metadata.name} -n {incident.metadata.namespace}"
+        return AvailableDecision(
+            action=action, enabled=False, applicable=False, disabled_reason=_NEEDS_COMMAND, command=command
+        )
     may_remind = not incident.status.phase.terminal or (needs_attention(incident) and not get_outage_end(incident))
     return AvailableDecision(
         action=action,

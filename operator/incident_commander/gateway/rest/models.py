@@ -100,6 +100,8 @@ class AvailableDecision(View):
     """The digest to send with an approval, rejection or undo."""
     take_over_from: str = ""
     """The user whose claim would be replaced; send it with the claim."""
+    command: str = ""
+    """The command that makes the decision instead of this API, because it writes with the user's own credentials."""
 
 
 class IncidentResponse(IncidentDetail):

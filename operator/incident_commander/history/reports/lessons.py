@@ -80,6 +80,8 @@ def _suggest_for_step(step: StepRecord) -> Line | None:
     """Return the action item for a step, depending on whether it changed a node, restarted pods or edited a field."""
     if step.verb is Verb.NONE:
         return None
+    if step.delegation:
+        return Line(f"Correct {step.delegation.description} at its source, or the next deployment repeats it")
     diff = [] if step.verb is not Verb.PATCH else list_changes(step.operations, step.pre_image)
     if step.target.kind == "Node":
         return Line(f"Repair or replace {step.target}, then uncordon it", f"kubectl uncordon {step.target.name}")

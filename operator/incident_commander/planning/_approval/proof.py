@@ -56,7 +56,8 @@ def explain_weak_diagnosis(plan: Plan, hypothesis: Hypothesis, situations: Mappi
 
 def explain_inexact_revert(plan: Plan, hypothesis: Hypothesis) -> str | None:
     """Describe how the plan's result differs from the state that is known to have worked."""
-    if not plan.only_asks and (inexact := hypothesis.facts.get("inexactRevert")):
+    is_helms = any(step.delegation and step.delegation.helm_release for step in plan.steps)  # It restores every part.
+    if not (plan.only_asks or is_helms) and (inexact := hypothesis.facts.get("inexactRevert")):
         return f"the plan does not restore exactly the state before the change: {inexact}"
     return None
 

@@ -69,7 +69,9 @@ def iter_options(step: NextStep, facts: Facts, subject: Subject) -> Iterator[str
     if subject.is_liftable:
         yield f"{subject.format_command('undo', '--lift')} ends the temporary fix"
     elif subject.reason not in (Reason.CHANGED_SINCE, Reason.TARGET_DELETED):  # The executor would refuse it.
-        yield f"{subject.format_command('undo')} reverts the change that the operator made"
+        is_delegated = incident.status.execution.attempts[-1].is_delegated
+        change = "the fix with your credentials" if is_delegated else "the change that the operator made"
+        yield f"{subject.format_command('undo')} reverts {change}"
 
 
 def _offer_revert(step: NextStep, subject: Subject) -> str:
