@@ -15,6 +15,7 @@ from incident_agents.diagnosis._attribution.effects import (
     list_differences,
 )
 from incident_agents.diagnosis._attribution.jobs import iter_unusual_runs
+from incident_agents.diagnosis._attribution.operands import join_effects
 from incident_agents.diagnosis._attribution.secret_edits import split_secret_rollouts
 from incident_agents.diagnosis.case import Case, cached_per_case, group_by
 from incident_agents.diagnosis.workload import Workload
@@ -52,7 +53,7 @@ def list_candidates(case: Case) -> list[Change]:
     """Return the changes without their inert edits, oldest first."""
     changes: list[Change] = []
     timeline = list_timeline(case)
-    for change in timeline:
+    for change in join_effects(timeline):
         completed = (
             replace(edit, callers=edit.callers.union(_iter_implied_callers(case, edit))) for edit in change.edits
         )

@@ -6,6 +6,7 @@ import re
 from datetime import timedelta
 
 from incident_agents.diagnosis._attribution.findings import build_change_finding, identify_change
+from incident_agents.diagnosis._attribution.operands import join_effects
 from incident_agents.diagnosis._attribution.reversals import plan_revert
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
@@ -26,7 +27,8 @@ def confirm_change(case: Case, plan: Plan, reported: Hypothesis, diagnosis: Diag
     ``diagnosis`` cites names the changed object.
     """
     written, name = [str(get_written_object(step)) for step in plan.steps], reported.facts.get(SUSPECTED_CHANGE, "")
-    edits = [e for change in list_all_changes(case.evidence, _LOOKBACK) for e in change.edits]
+    edits = [e for change in join_effects(list_all_changes(case.evidence, _LOOKBACK)) for e in change.edits]
+    written += (str(edit.object) for edit in edits if edit.cause and edit.cause[0] in written)
     edits = sorted((e for e in edits if str(e.object) in written), key=lambda e: (e.at, e.kind.value, str(e.object)))
     starts = [n for n, edit in enumerate(edits) if f"{name} ".startswith(f"{identify_change(Change((edit,)))} ")]
     lines = (cited.value for h in diagnosis.hypotheses for cited in h.evidence if cited.kind is CitationKind.LOG)

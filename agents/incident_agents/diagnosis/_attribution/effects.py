@@ -44,7 +44,9 @@ def classify_content(case: Case, change: Change) -> Content:
         return Content.RESTART
     if edit.verb == "created":
         return Content.CREATION
-    return Content.STOP if is_stop(edit) else Content.ADDITION if is_minor(change) else Content.EDIT
+    # A custom resource's fields have no known meaning, so only what its controller wrote shows that it did much.
+    has_no_effect = change.kind is ChangeKind.RESOURCE and len(change.edits) == 1
+    return Content.STOP if is_stop(edit) else Content.ADDITION if is_minor(change) or has_no_effect else Content.EDIT
 
 
 def is_stop(edit: ObjectEdit) -> bool:

@@ -65,6 +65,10 @@ def build_change_finding(
     commands = () if "migrated" in migrations else list_revert_commands(revert, case.evidence.namespace)
     home = finding.object.namespace if finding.object else None
     delegated = describe_approver_reverts(revert, home, is_linked=measured or is_linked) if commands and home else {}
+    if delegated and workload is not None and workload.owning_resource is not None:
+        # The step acts on the workload, and the revert replaces the general advice to edit its custom resource.
+        own_facts = {name: value for name, value in finding.facts.items() if name != "remedy"}
+        finding = replace(finding, object=workload.target, facts=own_facts)
     result = assess_revert(case, change)
     facts = {
         REVERT_RESULT: "" if result is FixResult.UNTESTED else str(result.name).title(),
@@ -117,7 +121,7 @@ def find_migrations(case: Case, change: Change) -> dict[str, str]:
     """Return the migration facts of every workload whose pod template would be restored."""
     facts: dict[str, str] = {}
     for edit in change.edits:
-        if (edit.kind is ChangeKind.RELEASE or edit.verb == "re-created") and str(edit.object) in case.by_ref:
+        if edit.verb in ("released", "re-created") and str(edit.object) in case.by_ref:
             workload = case.by_ref[str(edit.object)]
             changes_code = any(difference.key == "image" for difference in list_differences(edit))
             containers = all_containers(pod_spec(workload.object))

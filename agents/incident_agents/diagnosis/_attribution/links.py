@@ -139,7 +139,9 @@ def iter_links(case: Case, change: Change, refs: Set[str], findings: Sequence[Fi
         if edit.kind is ChangeKind.SCALING and edit.is_current and is_stop(edit):
             for caller in sorted(refs & list_dependants(case, edit.workloads) - edit.workloads):
                 yield Link.SYMPTOM, f"{caller} depends on it"
-        is_workload = str(edit.object) in case.by_ref and edit.verb != "created"  # Its pods' failures are found there.
+        # Any failure of pods is found in their workload, or in the custom resource that owns it.
+        is_owner = edit.kind is ChangeKind.RESOURCE and bool(edit.workloads)
+        is_workload = is_owner or (str(edit.object) in case.by_ref and edit.verb != "created")
         for finding in (f for f in confident if not is_workload and refs & (reached | f.affected)):
             is_found = str(finding.object) == str(edit.object) and not finding.cause.record.inferred
             if is_found and not (is_new_client(case, edit) and str(edit.object) in refs):

@@ -13,7 +13,7 @@ from incident_agents.diagnosis.reasons.migrations import describe_migration
 from incident_commander.api.causes import Cause
 from incident_commander.evidence._attribution.reverts import invert
 from incident_commander.evidence._causes.facts import FixResult
-from incident_commander.evidence._workloads.changes import Change, ChangeKind, ObjectEdit
+from incident_commander.evidence._workloads.changes import UNREVERTED_KINDS, Change, ChangeKind, ObjectEdit
 from incident_commander.evidence.kube.revisions import has_same_template
 from incident_commander.planning._failed_reverts import (
     CHANGE_CAUSES,
@@ -46,7 +46,7 @@ def withdraw_failed_revert(case: Case, finding: Finding) -> Finding:
 
 def assess_revert(case: Case, change: Change) -> FixResult:
     """Return the result of reverting the whole change during the current failure."""
-    edits = [edit for edit in change.edits if edit.kind is not ChangeKind.RESTART]
+    edits = [edit for edit in change.edits if edit.kind not in UNREVERTED_KINDS]
     trial = next((t for t in list_trials(case) if _covers(t, edits) and not _is_outdated(case, t, change)), None)
     if trial is None:
         return FixResult.UNTESTED

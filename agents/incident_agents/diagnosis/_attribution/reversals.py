@@ -25,7 +25,7 @@ from incident_commander.actions._restore.table import Reverter, find_reverter
 from incident_commander.actions.ownership import find_declared_owner
 from incident_commander.api._decision_table import find_row
 from incident_commander.api.plan import ActionName
-from incident_commander.evidence._workloads.changes import Change, ChangeKind, ObjectEdit
+from incident_commander.evidence._workloads.changes import UNREVERTED_KINDS, Change, ChangeKind, ObjectEdit
 from incident_commander.evidence._workloads.revisions_order import identify_template
 from incident_commander.evidence.config_state import has_started_since
 from incident_commander.evidence.edited import ObjectChange, list_edits
@@ -79,7 +79,7 @@ def plan_revert(case: Case, change: Change, subject: Workload | None) -> Revert:
     if running := [edit.object for edit in change.edits if is_running(case, edit)]:
         return Revert(writes=[Reversal(ActionName.SUSPEND_JOB, job) for job in running], ways={Way.SUSPEND})
     revert = Revert()
-    edits = [edit for edit in change.edits if edit.kind is not ChangeKind.RESTART and not _is_required(case, edit)]
+    edits = [edit for edit in change.edits if edit.kind not in UNREVERTED_KINDS and not _is_required(case, edit)]
     groups = group_by(edits, lambda edit: str(edit.object))
     try:
         for ref in sorted(groups, key=lambda ref: (ref in case.by_ref, min(edit.kind.value for edit in groups[ref]))):

@@ -47,7 +47,8 @@ def is_secret_rollout(change: Change) -> bool:
 
 
 def _infer_secret(case: Case, rollout: ObjectEdit) -> ObjectEdit | None:
-    if rollout.revision is None or not (checksums := _list_checksums(rollout)) or not _only_loads(rollout, checksums):
+    checksums = _list_checksums(rollout) if rollout.cause is None else []
+    if rollout.revision is None or not checksums or not _only_loads(rollout, checksums):
         return None
     sources = get_sources(rollout.revision.template)
     has_config_write = any(_was_written(case, name, rollout) for kind, name in sources if kind == kinds.CONFIG_MAP)

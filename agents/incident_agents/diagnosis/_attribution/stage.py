@@ -168,6 +168,8 @@ def _is_effect(case: Case, suspect: Suspect, finding: Finding, *, is_offer: bool
     if change.kind is ChangeKind.JOB:
         return is_on_path and finding.cause is Cause.APPLICATION_ERROR
     is_released = finding.facts.get("recentRollout") == "true"
+    if any(edit.kind is ChangeKind.EFFECT and str(edit.object) in finding.affected for edit in change.edits):
+        return is_released  # The controller would repeat a rollout that was rolled back.
     inputs = (edit for edit in change.edits if edit.kind in _POD_INPUTS and str(finding.object) in edit.workloads)
     is_exposed = bool(suspect.link and change.kind in _POD_INPUTS) or suspect.includes_earlier_setting
     return is_about_lost_backend(case, change, finding) or (is_released and is_exposed and any(inputs))

@@ -182,7 +182,8 @@ def _split_changes(
         for edit in change.edits:
             is_created = is_same_write and edit.verb in ("created", "re-created") and edit.at >= start
             is_approvers = edit.at >= start and _is_delegated_write(plan, edit)
-            if (str(edit.object) in targets or is_created or is_approvers) and edit.at <= end:
+            is_effect = edit.cause is not None and edit.cause[0] in targets and start <= edit.cause[1] <= end
+            if is_effect or ((str(edit.object) in targets or is_created or is_approvers) and edit.at <= end):
                 own += [edit] if edit.at >= start else []
             else:  # A setting that only the fix's rollout has loaded is an effect of the fix.
                 loads = (load for load in edit.effective if edit.at >= start or not start <= load.start <= end)

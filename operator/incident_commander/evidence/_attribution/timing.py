@@ -30,4 +30,5 @@ def compare_with_step(change: Change, onset: tuple[float, float], *, is_abrupt: 
 
 def is_loaded_by_pods(change: Change) -> bool:
     """Return True if the change is in full effect as soon as pods run with it."""
-    return change.kind in _LOADED_BY_PODS and change.main_edit.verb != "deleted"
+    is_rolled_out = change.kind is ChangeKind.RESOURCE and any(edit.revision for edit in change.edits)
+    return is_rolled_out or (change.kind in _LOADED_BY_PODS and change.main_edit.verb != "deleted")

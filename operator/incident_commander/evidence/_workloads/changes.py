@@ -10,13 +10,13 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
-from incident_commander.evidence._workloads.edits import ChangeKind, EditReader, Interval, ObjectEdit
+from incident_commander.evidence._workloads.edits import UNREVERTED_KINDS, ChangeKind, EditReader, Interval, ObjectEdit
 from incident_commander.evidence.changes import WINDOW
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.helm_upgrade import MAX_UPGRADE_DURATION
 from incident_commander.evidence.kube.authors import get_tool_name
 
-__all__ = ["Change", "ChangeKind", "Interval", "ObjectEdit", "list_all_changes", "list_changes"]
+__all__ = ["UNREVERTED_KINDS", "Change", "ChangeKind", "Interval", "ObjectEdit", "list_all_changes", "list_changes"]
 
 MAX_APPLY_GAP = timedelta(seconds=10)
 """The longest pause between two writes of one ``kubectl apply``."""

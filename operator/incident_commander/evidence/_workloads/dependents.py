@@ -13,6 +13,7 @@ from incident_commander.evidence._graph.graph import Subgraph
 from incident_commander.evidence._graph.inventory import Inventory
 from incident_commander.evidence._workloads.backends import list_backend_names
 from incident_commander.evidence._workloads.calls import list_configured_services, parse_service_host
+from incident_commander.evidence._workloads.operands import is_owned_by
 from incident_commander.evidence._workloads.ownership import selects_template
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.evidence import Evidence, reference
@@ -88,7 +89,7 @@ class Dependents:
         return [*built_in, *(rollout for rollout in rollouts if selects_template(service, rollout))]
 
     def _applies_to(self, kind: Kind, name: str, state: Object, workload: Object) -> bool:
-        """Return True if a policy or an identity applies to the workload's pods."""
+        """Return True if a policy or an identity applies to the workload's pods, or a custom resource owns it."""
         match kind:
             case kinds.NETWORK_POLICY:
                 return matches_selector(_get_pod_labels(workload), fields.mapping(state, "spec", "podSelector"))
@@ -104,7 +105,7 @@ class Dependents:
                 return chosen == name if chosen else fields.flag(state, "globalDefault") is True
             case kinds.VALIDATING_WEBHOOK | kinds.MUTATING_WEBHOOK:
                 return any(self._intercepts(webhook, workload) for webhook in fields.items(state, "webhooks"))
-        return kind in (kinds.RESOURCE_QUOTA, kinds.LIMIT_RANGE)
+        return kind in (kinds.RESOURCE_QUOTA, kinds.LIMIT_RANGE) or is_owned_by(workload, kind, name)
 
     def _intercepts(self, webhook: Object, workload: Object) -> bool:
         """Return True if the creation of the workload's pods may pass through the webhook."""

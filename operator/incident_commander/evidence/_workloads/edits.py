@@ -18,6 +18,7 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
 from incident_commander.evidence._workloads.applications import Application, Tool, find_application
 from incident_commander.evidence._workloads.dependents import CLUSTER_DNS, WORKLOAD_KINDS, Dependents, build_stub
+from incident_commander.evidence._workloads.operands import is_custom, is_owned_by, is_reconciliation
 from incident_commander.evidence._workloads.writes import Write, find_scaling, list_writes
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.differences import describe_differences, diff_values, summarise_differences
@@ -68,9 +69,17 @@ class ChangeKind(enum.Enum):
     PRIORITY = enum.auto()
     DNS = enum.auto()
     NODE = enum.auto()
+    RESOURCE = enum.auto()
+    """An edit of a custom resource whose kind the change journal records."""
     JOB = enum.auto()
     """The run of a Job. The timeline has only those that no CronJob started."""
     RESTART = enum.auto()
+    EFFECT = enum.auto()
+    """A controller's write in a suspected change of its custom resource. The timeline has it under its own kind."""
+
+
+UNREVERTED_KINDS = (ChangeKind.RESTART, ChangeKind.EFFECT)
+"""The parts of a change that its revert does not write."""
 
 
 _EDITED_KINDS = {
@@ -133,6 +142,13 @@ class ObjectEdit:
     """The workloads that call this Service, or a Service of this created or deleted workload."""
     is_shared: bool = False
     """Whether the namespace's users may learn only that the object changed. ``recorded`` then has no content."""
+    cause: tuple[str, datetime] | None = None
+    """The ``key`` of the custom resource's edit to which a controller responded with this write."""
+
+    @property
+    def key(self) -> tuple[str, datetime]:
+        """The object and the time."""
+        return str(self.object), self.at
 
     @property
     def tracked_by(self) -> Application | None:
@@ -178,7 +194,7 @@ class EditReader:
     """The edits in one Evidence snapshot. An object that was installed with its workloads did not change them.
 
     By default, these are the edits of existing workloads, their configuration and their routing. ``is_complete`` adds
-    all creations and deletions, policies and shared objects.
+    all creations and deletions, policies, shared objects and recorded custom resources.
     """
 
     def __init__(self, evidence: Evidence, since: datetime, *, is_complete: bool = False) -> None:
@@ -201,6 +217,10 @@ class EditReader:
             recorded = (ref for ref, entries in self._journal.items() if entries[0].version.kind == kind)
             for ref in {*live, *recorded}:
                 edits += self._read_object(kind, live.get(ref), self._journal.get(ref, []))
+        for entries in self._journal.values() if self._is_complete else ():
+            if (kind := entries[0].version.kind) not in _ALL_KINDS and is_custom(kind):
+                causes = list(self._read_object(kind, None, entries))
+                edits = [*(self._attribute_to_owner(edit, kind, causes) for edit in edits), *causes]
         return sorted((e for e in edits if e.at >= self._since), key=lambda e: (e.at, e.kind.value, str(e.object)))
 
     def list_recorded(self) -> list[ObjectChange]:
@@ -216,6 +236,17 @@ class EditReader:
             written = (entry.version.at for entry in self._list_template_writes(workload)[:1])
             revisions[0] = replace(revisions[0], since=max(filter(None, (revisions[0].since, *written)), default=None))
         return revisions
+
+    def _attribute_to_owner(self, edit: ObjectEdit, kind: Kind, causes: Sequence[ObjectEdit]) -> ObjectEdit:
+        """Mark a controller's write to an object with the last edit of its owner. ``causes`` are newest first."""
+        ref = edit.object
+        for cause in causes:
+            is_near = cause.workloads and cause.object.namespace in (None, ref.namespace)
+            if is_near and not edit.deployed and is_reconciliation(edit.author, edit.at, cause.at):
+                own_kind = kinds.find_kind_by_name(ref.kind)
+                live = self._evidence.find(own_kind, ref.namespace, ref.name) if own_kind else None
+                return replace(edit, cause=cause.key) if live and is_owned_by(live, kind, cause.object.name) else edit
+        return edit
 
     def _is_local(self, namespace: str | None) -> bool:
         return self._evidence.namespace in (None, namespace)
@@ -346,7 +377,7 @@ class EditReader:
         if not (is_local or self._is_complete):
             return
         is_dns = self._is_complete and (kind, namespace, name) in CLUSTER_DNS and self._evidence.namespace != namespace
-        change_kind = ChangeKind.DNS if is_dns else _ALL_KINDS[kind]
+        change_kind = ChangeKind.DNS if is_dns else _ALL_KINDS.get(kind, ChangeKind.RESOURCE)
         shared = is_shared(kind, namespace, self._evidence.namespace)
         writes = (w for w in _select_writes(live, entries) if not (is_local and self._is_read_elsewhere(kind, obj, w)))
         for index, write in enumerate(writes):
