@@ -99,12 +99,15 @@ spec:
                     required: [target]
                     properties:
                       target:
-                        description: An object in the FixProposal's namespace.
+                        description: >-
+                          An object in the FixProposal's namespace. A revert can also name a shared object that the namespace
+                          relies on.
                         type: object
                         required: [kind, name]
                         properties:
                           kind:
-                            description: Kind of the object, for example Deployment.
+                            description: >-
+                              Kind of the object, for example Deployment. For SetField, it is Kind.version.group.
                             type: string
                             maxLength: 256
                           name:

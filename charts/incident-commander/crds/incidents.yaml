@@ -6233,7 +6233,8 @@ spec:
                       properties:
                         object:
                           description: >-
-                            An object that is connected to the symptom, and that a cited row shows as abnormal or changed.
+                            An object that is connected to the symptom and cited as abnormal or changed, unless there is a
+                            caution.
                           type: string
                           maxLength: 1024
                         text:
@@ -6248,6 +6249,10 @@ spec:
                           description: The present symptom that it explains.
                           type: string
                           maxLength: 1024
+                        caution:
+                          description: What the checks could not confirm about it.
+                          type: string
+                          maxLength: 256
                     disagreement:
                       description: Set if the model names an object as the cause that the engine does not.
                       type: string
@@ -6411,6 +6416,16 @@ spec:
                         The changes that a second opinion would make instead. They were previewed, but not submitted.
                       type: string
                       maxLength: 1024
+                    noFixReason:
+                      description: >-
+                        Why the model had no tools to propose a fix, although the investigator may propose fixes.
+                      type: string
+                      maxLength: 256
+                    failureDigest:
+                      description: >-
+                        Identifies the investigated failure, so that further alerts about it start no other investigation.
+                      type: string
+                      maxLength: 256
                 memory:
                   description: The result of searching the configured memory store. It is only displayed.
                   type: object

@@ -42,7 +42,9 @@ _ROLLBACK_BAN = get_phrases("NoWayBack")
 def explain_unfit_revision(write: Write) -> str | None:
     """Return what the workload's history holds against the pod template that the step restores."""
     restored, history = write.revision, write.situation.revision_history
-    templates = [restored.template] if restored else []
+    # The history ignores checksums. It would hold a bad Secret's failure against the revision before it.
+    is_same = restored and identify_template(restored.template) == identify_template(read_template(write.before))
+    templates = [restored.template] if restored and not (is_same and write.step.delegation) else []
     if _restores_recorded_template(write):
         templates += [read_template(write.after), read_template(write.states[0].content)]
     if not templates:
