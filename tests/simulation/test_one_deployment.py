@@ -3,6 +3,7 @@
 import pytest
 
 from incident_commander.api import kinds
+from incident_commander.api._presets import ACTIONS
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.plan import ActionName
@@ -14,6 +15,7 @@ CRASH = {"exit_after": 1.0, "exit": Exit(1, ("panic: nil map",))}
 ERRORS = {"error_ratio": 1.0}
 HANG = {"ready_after": 1e9, "start_lines": ("ERROR cannot parse the configuration",)}
 BROKEN = ("cart", "search", "stock")
+WITHOUT_HELM = {"actions": [action for action in ACTIONS if action != ActionName.ROLLBACK_HELM_RELEASE]}
 
 
 async def break_pooler(*applications, release="shop"):
@@ -114,9 +116,9 @@ async def test_workloads_that_keep_failing_after_the_fix_page_again():
     assert await shop.run(540, lambda: len(shop.pages) > sent)
 
 
-async def change_secret(fault, edit=lambda _: None, manager=HELM):
+async def change_secret(fault, edit=lambda _: None, manager=HELM, policy=WITHOUT_HELM):
     """The deployment also has a harmless new image for another workload."""
-    shop, secret = ChartShop(manager), dict(GOOD)
+    shop, secret = ChartShop(manager, policy=policy), dict(GOOD)
 
     def read_secret(template):
         template["spec"]["containers"][0]["envFrom"] = [{"secretRef": {"name": "web"}}]
@@ -151,6 +153,13 @@ async def test_a_changed_secret_is_blamed_and_only_helm_rollback_is_advised(faul
     assert "rollout undo" not in repr(page)
 
 
+@pytest.mark.parametrize("fault", [HANG, CRASH, ERRORS], ids=["never listens", "crashes", "fails requests"])
+async def test_the_preset_asks_for_the_helm_rollback_of_a_changed_secret(fault):
+    plan = (await change_secret(fault, policy=None)).requests[0].status.plan
+    assert {step.action for step in plan.steps} == {ActionName.ROLLBACK_HELM_RELEASE}
+    assert "failed when it last ran" not in plan.approval_reason
+
+
 async def test_a_secret_outside_helm_must_be_restored_manually():
     shop = await change_secret(CRASH, manager=APPLY)
     assert "Restore Secret/web manually" in shop.pages[0].message
@@ -167,7 +176,7 @@ async def test_a_reference_to_a_missing_secret_is_still_rolled_back():
 
 async def upgrade_configured(checksum, edit_config):
     """Roll out a new checksum for a workload that reads a ConfigMap and a Secret, after which its requests fail."""
-    shop, upgraded = ChartShop(), []
+    shop, upgraded = ChartShop(policy=WITHOUT_HELM), []
 
     def read_secret(template):
         template["spec"]["containers"][0]["envFrom"].append({"secretRef": {"name": "web"}})
