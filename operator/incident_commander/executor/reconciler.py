@@ -139,11 +139,14 @@ class Executor:
     async def _advance(self, incident: Incident) -> float | None:
         phase = incident.status.phase
         for last in incident.status.execution.attempts[-1:]:
-            is_open = phase is Phase.ROLLING_BACK or last.outcome in (StepOutcome.INTENDED, StepOutcome.UNDOING)
-            if last.job and is_open:
+            if last.job and (
+                phase is Phase.ROLLING_BACK or last.outcome in (StepOutcome.INTENDED, StepOutcome.UNDOING)
+            ):
                 return await self._run_jobs(incident, last, last.job)
-            if last.is_delegated and is_open:
-                return await self._observe_approver(incident, last)
+        started = [last for last in incident.status.execution.attempts[-1:] if last.outcome is StepOutcome.INTENDED]
+        for attempt in incident.undo_attempts[-1:] if phase is Phase.ROLLING_BACK else started:
+            if attempt.is_delegated:
+                return await self._observe_approver(incident, attempt)
         if phase is Phase.EXECUTING:
             if _needs_follow_up(incident) and record.find_attempt(incident) is None:
                 return record.CONTROLLER_POLL_SECONDS  # The previous attempt's pause and request end first.

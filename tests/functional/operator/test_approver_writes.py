@@ -137,7 +137,7 @@ BINDING = kinds.CLUSTER_ROLE_BINDING.body(
     ("objects", "refusal"),
     [
         ({"after": [CLAIM]}, "would delete PersistentVolumeClaim/"),
-        ({"before": [BINDING]}, "would write ClusterRoleBinding/from-helm-history with your rights"),
+        ({"before": [BINDING]}, "would write ClusterRoleBinding/from-helm-history with your permissions"),
     ],
     ids=["claim", "privilege"],
 )
@@ -153,6 +153,16 @@ def test_a_release_that_was_upgraded_again_is_not_touched(house, prometheus, tmp
     break_secret(outage)
     outage.helm.deploy(build_release("crash", kinds.CONFIG_MAP.body(metadata={"name": "later"})))
     assert "it was upgraded again" in outage.run("approve", code=1)
+
+
+def test_an_undo_does_not_deploy_a_later_upgrade_that_was_rolled_back(house, prometheus, tmp_path):
+    outage = Outage(house, prometheus, tmp_path)
+    break_secret(outage)
+    outage.run("approve")
+    outage.await_remediation()
+    outage.helm.deploy(build_release("2"))
+    outage.helm.roll_back()
+    assert "changed again after the rollback" in outage.run("undo", code=1)
 
 
 def break_admission(outage: Outage) -> None:

@@ -8,6 +8,7 @@ import os
 import re
 import shutil
 from dataclasses import dataclass
+from datetime import datetime
 
 import yaml
 
@@ -28,6 +29,8 @@ class HistoryEntry:
     revision: int
     status: str
     description: str
+    updated: datetime | None = None
+    """By the clock of the client that made the revision."""
 
 
 class HelmRelease:
@@ -45,7 +48,10 @@ class HelmRelease:
         """Return the revisions, newest first."""
         try:
             listed = json.loads(await self._run("history", self.name, "--output", "json"))
-            entries = [HistoryEntry(int(e["revision"]), e["status"], e.get("description", "")) for e in listed]
+            entries = [
+                HistoryEntry(int(e["revision"]), e["status"], e.get("description", ""), fields.moment(e, "updated"))
+                for e in listed
+            ]
         except (ValueError, KeyError, TypeError) as error:
             raise self._ctx.build_error("the output of helm history is unreadable", "use Helm 3 or later") from error
         return sorted(entries, key=lambda entry: entry.revision, reverse=True)

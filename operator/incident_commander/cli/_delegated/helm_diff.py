@@ -4,11 +4,15 @@ from __future__ import annotations
 
 import base64
 import enum
+import json
+import sys
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from rich.text import Text
 
+from incident_commander.actions._restore.compute import format_paths
+from incident_commander.actions.fields import ABSENT, pointer, read
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import GROUP
@@ -21,6 +25,7 @@ from incident_commander.ports import Object
 _VERSION_LABELS = ("helm.sh/chart", "chart", "app.kubernetes.io/version")
 _ROLLBACK_EVENTS = ("pre-rollback", "post-rollback")
 _HOLD_DATA = ("PersistentVolumeClaim", "PersistentVolume", "Namespace", "CustomResourceDefinition")
+_QUANTITY_FIELDS = ("/resources/", "/spec/hard/", "/spec/limits/")
 _PRIVILEGED_GROUPS = (kinds.ROLE.group, GROUP)
 _PRIVILEGED_KINDS = (kinds.RESOURCE_QUOTA.kind, kinds.LIMIT_RANGE.kind)
 
@@ -59,6 +64,11 @@ class ReleaseObject:
         is_same = _normalise(self.current) == _normalise(self.wanted)
         return Effect.NONE if is_same and not self.has_drift_from(self.wanted) else Effect.PATCH
 
+    @property
+    def is_relabelled(self) -> bool:
+        """Whether Helm patches the object, but changes only the labels that state the chart's version."""
+        return self.effect is Effect.NONE and self.wanted is not None and self.current != self.wanted
+
     def has_drift_from(self, manifest: Object | None) -> bool:
         """Return True if the live object lacks a value of the manifest."""
         return not is_subset(_normalise(manifest), self.live)
@@ -68,17 +78,34 @@ class ReleaseObject:
         is_limit = self.kind.group in _PRIVILEGED_GROUPS or self.kind.kind in _PRIVILEGED_KINDS
         return is_limit or self.namespace != namespace
 
+    def is_foreign(self, namespace: str) -> bool:
+        """Return True if the object exists, and no release of the namespace owns it. Helm would adopt it."""
+        owner = fields.text(self.live, "metadata", "annotations", "meta.helm.sh/release-namespace")
+        return self.live is not None and owner != namespace
+
 
 def is_subset(declared: object, live: object) -> bool:
-    """Return True if ``live`` has every declared value. The API server adds defaults and drops empty values."""
+    """Return True if ``live`` has every declared value."""
+    return next(_iter_drift(declared, live), None) is None
+
+
+def _iter_drift(declared: object, live: object, path: str = "") -> Iterator[str]:
+    """Yield the pointers of the declared values that ``live`` lacks. The API server adds defaults and drops empties."""
     if isinstance(declared, Mapping):
-        return all(
-            is_subset(value, live.get(key) if isinstance(live, Mapping) else None) for key, value in declared.items()
-        )
-    if isinstance(declared, list):
-        items = live if isinstance(live, list) else []
-        return len(declared) == len(items) and all(map(is_subset, declared, items))
-    return declared is None or str(declared) == str(live) or (live is None and not declared)
+        for key, value in declared.items():
+            yield from _iter_drift(
+                value, live.get(key) if isinstance(live, Mapping) else None, path + pointer(str(key))
+            )
+    elif isinstance(declared, list) and isinstance(live, list) and len(declared) == len(live):
+        for index, (item, other) in enumerate(zip(declared, live, strict=True)):
+            yield from _iter_drift(item, other, path + pointer(index))
+    elif (declared or live) and str(declared) != str(live) and not _is_same_quantity(path, declared, live):
+        yield path
+
+
+def _is_same_quantity(path: str, declared: object, live: object) -> bool:
+    first, second = (fields.quantity({"value": str(side)}, "value") for side in (declared, live))
+    return any(part in path for part in _QUANTITY_FIELDS) and first is not None and first == second
 
 
 def list_rollback_events(hook: Object) -> list[str]:
@@ -96,13 +123,15 @@ def explain_refusal(objects: Sequence[ReleaseObject], hooks: Sequence[ReleaseObj
             return (
                 f"the rollback would delete volume claims of {obj}, because of its persistentVolumeClaimRetentionPolicy"
             )
-    for hook in hooks:
-        if hook.live is not None and hook.kind.kind in _HOLD_DATA:  # Helm deletes a hook before it creates it again.
+    for hook in (hook for hook in hooks if hook.live is not None):  # Helm deletes a hook before it creates it again.
+        if hook.kind.kind in _HOLD_DATA:
             return f"the rollback would delete the hook {hook}, and the data in it"
-    written = (*(obj for obj in objects if obj.effect is not Effect.NONE), *hooks)
+        if not fields.text(hook.live, "metadata", "annotations", "helm.sh/hook"):
+            return f"a hook of the rollback would replace {hook}, which is not a hook"
+    written = (*(obj for obj in objects if obj.effect is not Effect.NONE or obj.is_foreign(namespace)), *hooks)
     if privileged := next((obj for obj in written if obj.is_privileged(namespace)), None):
         return (
-            f"the rollback would write {privileged} with your rights, from a history that any user who may edit "
+            f"the rollback would write {privileged} with your permissions, from a history that any user who may edit "
             f"Secrets in namespace {namespace} can change"
         )
     return ""
@@ -113,18 +142,36 @@ def render_rollback(objects: Sequence[ReleaseObject], hooks: Sequence[ReleaseObj
     for obj in (obj for obj in objects if obj.effect is not Effect.NONE):
         yield styled("")
         yield styled(f"{obj.effect} {obj}", "bold")
-        before = obj.current if obj.live is not None else None
-        if obj.kind == kinds.SECRET:
-            yield from (styled(f"  {line}") for line in _describe_keys(obj.live, obj.current, obj.wanted))
-        else:
-            yield from render_diff(*(side and redact_content(obj.kind, side) for side in (before, obj.wanted)))
-        if obj.effect is Effect.PATCH and obj.has_drift_from(obj.current):
-            yield styled("  Warning: it differs from the release, so Helm may reset later edits too.", "yellow")
+        yield from _render_object(obj)
     yield styled("")
+    if relabelled := [str(obj) for obj in objects if obj.is_relabelled]:
+        yield styled(f"Only the chart's version labels change on {', '.join(relabelled)}.", "", sys.maxsize)
     for hook in hooks:
         yield styled(f"Run the {' and '.join(list_rollback_events(hook.wanted or {}))} hook {hook}.", "bold")
+        yield from _render_object(replace(hook, live=None))
     if not hooks:
         yield styled("No hooks run, so nothing reverses the work of the upgrade's hooks.")
+
+
+def _render_object(obj: ReleaseObject) -> Iterator[Text]:
+    """Yield the difference between the revisions, and then the writes that it does not show."""
+    if obj.kind == kinds.SECRET:
+        yield from (styled(f"  {line}") for line in _describe_keys(obj.live, obj.current, obj.wanted))
+        return
+    current, wanted, live = (side and redact_content(obj.kind, side) for side in (obj.current, obj.wanted, obj.live))
+    yield from render_diff(current if obj.live is not None else None, wanted)
+    if obj.effect is not Effect.PATCH:
+        return
+    edited = set(_iter_drift(_normalise(obj.current), obj.live))
+    for path in _iter_drift(_normalise(obj.wanted), obj.live):
+        name, now, after = format_paths([path]), read(live, path), read(wanted, path)
+        if now == after:
+            yield styled(f"  changes {name}, whose value is not shown", "yellow")
+        elif path in edited:
+            values = " → ".join(
+                "(none)" if value is ABSENT else json.dumps(value, default=str) for value in (now, after)
+            )
+            yield styled(f"  resets {name}, which differs from the release: {values}", "yellow", sys.maxsize)
 
 
 def _describe_keys(live: Object | None, current: Object | None, wanted: Object | None) -> Iterator[str]:
@@ -153,7 +200,10 @@ def _normalise(manifest: Object | None) -> Object:
         key: value for key, value in (manifest or {}).items() if key not in ("apiVersion", "stringData", "status")
     }
     labels = {k: v for k, v in fields.mapping(manifest, "metadata", "labels").items() if k not in _VERSION_LABELS}
-    result["metadata"] = {"labels": labels, "annotations": fields.mapping(manifest, "metadata", "annotations")}
+    metadata = {
+        k: v for k, v in fields.mapping(manifest, "metadata").items() if k not in ("namespace", "creationTimestamp")
+    }
+    result["metadata"] = metadata | {"labels": labels, "annotations": fields.mapping(metadata, "annotations")}
     if plain := fields.mapping(manifest, "stringData"):
         encoded = {key: base64.b64encode(str(value).encode()).decode() for key, value in plain.items()}
         result["data"] = {**fields.mapping(manifest, "data"), **encoded}

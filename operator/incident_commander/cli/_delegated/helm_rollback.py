@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import dataclass
+from datetime import datetime, timedelta
 
 from incident_commander.actions._delegated.progress import Progress, assess_rollback
 from incident_commander.actions.action import Bounds
@@ -25,7 +26,7 @@ from incident_commander.cli._delegated.helm_diff import (
 )
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import CommandError
-from incident_commander.cli.work.session import CommandContext
+from incident_commander.cli.work.session import FIELD_MANAGER, CommandContext
 from incident_commander.errors import Refusal
 from incident_commander.evidence._workloads.situation import Situation
 from incident_commander.evidence.kube import fields
@@ -36,6 +37,9 @@ from incident_commander.ports import Object
 from incident_commander.ports.cluster import Discovery
 
 _SUCCEEDED = ("deployed", "superseded")
+_MAX_CLOCK_SKEW = timedelta(seconds=10)
+_MAY_BE_FROZEN = (kinds.PERSISTENT_VOLUME_CLAIM, kinds.SECRET, kinds.CONFIG_MAP)
+"""A claim cannot shrink, and the others can be immutable. Helm would fail on one and still write the rest."""
 _Key = tuple[Kind, str | None, str]
 
 
@@ -45,6 +49,7 @@ class _Revisions:
 
     last: HistoryEntry
     wanted: int
+    wanted_at: datetime | None
     current_objects: Sequence[Object]
     wanted_objects: Sequence[Object]
     hooks: Sequence[Object]
@@ -62,14 +67,15 @@ async def prepare_rollback(
     ctx.set_operation(operation, ctx.namespace)
     situations = [await read_situation(ctx.cluster, step.target, with_callers=False) for step in steps]
     progress = {assess_rollback(step, situation.target) for step, situation in zip(steps, situations, strict=True)}
-    if progress == {Progress.IN_EFFECT if is_undo else Progress.REVERTED}:
-        ctx.out.print(styled(f"Note: Helm release {release.name} already has that state."))
-        return None
     revisions = await _read_revisions(ctx, release, is_undo=is_undo)
     is_rollback = revisions.last.description.startswith("Rollback")
     if is_rollback and revisions.last.status not in _SUCCEEDED:
         raise _refuse(ctx, release, f"revision {revisions.last.revision} is a rollback that failed")
-    if is_undo and (progress != {Progress.REVERTED} or not is_rollback):
+    if progress == {Progress.IN_EFFECT if is_undo else Progress.REVERTED}:
+        ctx.out.print(styled(f"Note: Helm release {release.name} already has that state."))
+        return None
+    replaced_upgrade = revisions.wanted_at is not None and revisions.wanted_at <= plan.issued_at + _MAX_CLOCK_SKEW
+    if is_undo and not (progress == {Progress.REVERTED} and is_rollback and replaced_upgrade):
         raise _refuse(ctx, release, "it was changed again after the rollback")
     for step, situation in () if is_undo else zip(steps, situations, strict=True):
         await _require_certified_upgrade(ctx, release, revisions, plan, step, situation)
@@ -83,6 +89,8 @@ async def prepare_rollback(
     if problem := explain_refusal(objects, hooks, ctx.namespace):
         raise _refuse(ctx, release, problem)
     await require_access(ctx, _list_requests(ctx.namespace, objects, hooks))
+    for obj in (obj for obj in objects if obj.effect is Effect.PATCH and obj.kind in _MAY_BE_FROZEN):
+        await ctx.merge(obj.kind, obj.namespace, obj.name, obj.wanted or {}, FIELD_MANAGER, dry_run=True)
 
     async def roll_back() -> None:
         ctx.set_operation(operation, ctx.namespace)
@@ -100,15 +108,16 @@ async def _read_revisions(ctx: CommandContext, release: HelmRelease, *, is_undo:
     if last.status.startswith("pending"):
         problem = f"revision {last.revision} is {last.status}, so a Helm command is running or was interrupted"
         raise ctx.build_error(problem, "nothing was written; wait until it ends or stop it, and run this again")
-    wanted = next((entry.revision for entry in earlier if is_undo or entry.status in _SUCCEEDED), None)
+    wanted = next((entry for entry in earlier if is_undo or entry.status in _SUCCEEDED), None)
     if wanted is None:
         raise _refuse(ctx, release, "its history has no earlier revision that was deployed")
     return _Revisions(
         last,
-        wanted,
+        wanted.revision,
+        wanted.updated,
         await release.read_objects("manifest", last.revision),
-        await release.read_objects("manifest", wanted),
-        list(filter(list_rollback_events, await release.read_objects("hooks", wanted))),
+        await release.read_objects("manifest", wanted.revision),
+        list(filter(list_rollback_events, await release.read_objects("hooks", wanted.revision))),
     )
 
 
@@ -178,8 +187,8 @@ def _list_requests(
     namespace: str, objects: Sequence[ReleaseObject], hooks: Sequence[ReleaseObject]
 ) -> Iterator[tuple[str, Address]]:
     yield from ((verb, Address(kinds.SECRET, namespace, "")) for verb in ("create", "update"))  # Helm's history.
-    for obj in (obj for obj in objects if obj.effect is not Effect.NONE):
-        yield obj.effect.lower(), Address(obj.kind, obj.namespace, obj.name)
+    for obj in (obj for obj in objects if obj.effect is not Effect.NONE or obj.is_relabelled):
+        yield (Effect.PATCH if obj.is_relabelled else obj.effect).lower(), Address(obj.kind, obj.namespace, obj.name)
     for hook in hooks:
         yield from ((verb, Address(hook.kind, hook.namespace, hook.name)) for verb in ("create", "delete"))
 
