@@ -96,7 +96,7 @@ class Approver:
     async def _follow_up(self, workload: Workload, restores: Sequence[Restore | None]) -> None:
         """Restart the reader of a reverted ConfigMap, or end the backoff of a controller that lacks pods."""
         now, kind = kube_time(self._world.clock.now()), KINDS[workload.spec.kind]
-        configs = (name_of(r.live) for r in restores if r and r.live and r.kind == kinds.CONFIG_MAP)
+        configs = {name_of(r.live) for r in restores if r and r.live and r.kind == kinds.CONFIG_MAP}
         if workload.parts.get("ConfigMap") in configs and "template" in workload.read()["spec"]:
             restart = {"spec": {"template": {"metadata": {"annotations": {ANNOTATION_RESTARTED_AT: now}}}}}
             await self._patch(kind, workload.read(), restart, FIELD_MANAGER_REVERT)

@@ -21,6 +21,7 @@ from incident_commander.planning._approval import (
     protective_edits,
     revisions,
 )
+from incident_commander.planning._approval.backends import explain_mixed_backends
 from incident_commander.planning._approval.cutovers import explain_cutover
 from incident_commander.planning._approval.delegation import explain_delegation
 from incident_commander.planning._approval.derivation import Derivation
@@ -387,6 +388,12 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         "Cutover",
         "The reverted change moved traffic to another instance of the same application.",
         explain_cutover,
+        (_NO_SAFE_FIXES,),
+    ),
+    WriteRule(
+        "MixedBackends",
+        "The restored selector of a Service matches the pods of several workloads.",
+        explain_mixed_backends,
         (_NO_SAFE_FIXES,),
     ),
     WriteRule(
