@@ -79,6 +79,9 @@ docs/install.md:
     runs: tests/chart/test_doctor_values.py
     reason: pushing needs a registry; e2e/lifecycle builds and installs the image
 docs/investigation.md:
+  'kubectl incident trigger deployment/web -n shop --reason "checkout shows prices in the wrong currency"':
+    runs: tests/simulation/test_triggered_investigation.py
+    reason: the test creates the Incident directly; the command has its own unit tests
   "incident-commander check-model --models models.yaml":
     runs: tests/functional/llm/test_providers.py
   "kubectl exec -n incident-commander deploy/investigator -- incident-commander check-model":
@@ -139,6 +142,9 @@ docs/reference/api.md:
   "curl 'http://127.0.0.1:8090/api/v1/incidents?state=attention&limit=10'":
     runs: tests/unit/gateway/rest/test_lifecycle.py
     reason: the same routes are called there, in process
+docs/reference/approver-writes.md:
+  "kubectl incident undo web-e728c9284a -n shop":
+    runs: tests/functional/operator/test_approver_writes.py
 docs/reference/audit.md:
   "incident-commander audit verify events.jsonl":
     runs: tests/unit/cli/test_audit.py
@@ -148,6 +154,10 @@ docs/reference/changes.md:
   "kubectl create rolebinding changes-of-alice -n incident-commander --role=incident-commander-changes-reader --user=alice":
     runs: tests/functional/resources/test_rbac.py
     reason: the Role is tested there with the accounts that the chart binds it to
+docs/reference/custom-fixes.md:
+  "kubectl incident propose sts/postgres -n shop --action RunJob --param template=end-idle --param DATABASE=orders \\":
+    runs: tests/simulation/test_proposed_custom_fixes.py
+    reason: the test submits the same step directly; the command has its own unit tests
 docs/reference/installation.md:
   "helm template incident-commander charts/incident-commander -n incident-commander --include-crds --no-hooks \\":
     runs: tests/chart/test_release.py

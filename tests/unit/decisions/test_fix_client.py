@@ -190,7 +190,7 @@ async def test_a_retry_is_advised_only_if_the_agents_did_not_respond(reason: str
 
 def test_the_schema_offers_only_proposable_actions() -> None:
     schema = str(FixRequest.model_json_schema())
-    assert ("EvictPod" in schema, "RunJob" in schema) == (True, False)
+    assert ("EvictPod" in schema, "RunJob" in schema, "DrainNode" in schema) == (True, True, False)
 
 
 @pytest.mark.parametrize(
