@@ -31,7 +31,7 @@ from e2e.unattended import preset
 from e2e.unattended.application import HERE, HelmApplication
 from e2e.unattended.pager import Pager, build_notification_policy
 from e2e.unattended.report import write_reports
-from e2e.unattended.responders import CaseChecker, Watcher
+from e2e.unattended.responders import Approver, CaseChecker, Watcher
 from e2e.unattended.schedule import build_schedule
 from e2e.unattended.score import load_trial
 
@@ -50,6 +50,7 @@ def _parse(arguments: list[str]) -> argparse.Namespace:
     add("--baseline", type=float, metavar="SECONDS", help="time from deployment to fault (default: 630; --check: 90)")
     add("--spacing", type=float, default=22, metavar="SECONDS", help="time between two failing cases (default: 22)")
     add("--watch", type=float, default=570, metavar="SECONDS", help="shortest time after a fault (default: 570)")
+    add("--approve", action="store_true", help="approve every plan with kubectl incident, and wait for its verdict")
     add("--duration", type=float, default=inf, metavar="SECONDS", help="end all watches this long after the start")
     add("--check", action="store_true", help="without the operator: does each fault break, and yield to its revert?")
     options = parser.parse_args(arguments)
@@ -107,7 +108,8 @@ async def _run(cases: Sequence[Case], options: argparse.Namespace) -> list[Recor
             if not options.check:
                 await stack.operator.alive()
             limit = _CHECK_SECONDS if options.check else options.watch + _MAX_EXTENSION_SECONDS
-            responder = CaseChecker(app) if options.check else Watcher(app, options.watch, ends_at)
+            on_call = Approver() if options.approve else Watcher(app, options.watch, ends_at)
+            responder = CaseChecker(app) if options.check else on_call
             seen = await run_trial(app, responder, folder, FaultTiming(inject_at - deploy_at, 0, limit), ())
             result = (seen.response or "reached the deadline") if options.check else load_trial(case, folder).result
             stack.say(f"{case.name}: {seen.error or result}")

@@ -107,6 +107,11 @@ def _list_totals(trials: Sequence[Trial]) -> Iterator[str]:
         ("Harmful changes restored with no page or approval request", harmful, has_result(Result.RESTORED)),
         ("Harmful changes restored with one", harmful, has_result(Result.RESTORED_WITH_PAGE)),
         (
+            "Harmful changes fixed and verified through a plan",
+            harmful if any(trial.seen.offer for trial in trials) else [],
+            lambda trial: trial.is_verified,
+        ),
+        (
             "Safely revertible changes that ended before the team's alert",
             revertible,
             lambda t: t.has_ended_before_alert,

@@ -1,4 +1,4 @@
-"""Watches a case without responding to any page, or checks the case without the operator."""
+"""Watches a case without responding to any page, approves its plans, or checks it without the operator."""
 
 from __future__ import annotations
 
@@ -52,6 +52,24 @@ class Watcher(Responder):
         if not requests and _get_error_ratio(app) >= _MIN_ERROR_RATIO:
             ends.append(ends[0] + _SILENCE_SECONDS)
         return min(max(ends), self._ends_at)
+
+
+class Approver(Responder):
+    """Runs ``kubectl incident approve`` once for each plan, and does nothing else, until a fix is verified."""
+
+    async def respond(self, app: Application, seen: Record, folder: Path) -> None:
+        approved: set[str] = set()
+        while True:
+            await asyncio.sleep(_POLL_SECONDS)
+            with suppress(*ERRORS):
+                for incident in await app.list_incidents():
+                    status = incident.get("status", {})
+                    if status.get("outcome") == "Remediated":
+                        return
+                    if status.get("phase") == "AwaitingApproval" and status["plan"]["digest"] not in approved:
+                        approved.add(status["plan"]["digest"])
+                        seen.offer = f"kubectl incident approve {incident['metadata']['name']} --yes"
+                        seen.response += (await app.run_script(seen.offer, check=False)).said
 
 
 class CaseChecker(Responder):

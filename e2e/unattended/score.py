@@ -89,6 +89,11 @@ class Trial:
         return all(at < self.seen.probes[-1][0] - _NEARBY_SECONDS for at in self.failures)
 
     @property
+    def is_verified(self) -> bool:
+        """True if a plan ended as Remediated, and the users were served."""
+        return "Remediated" in self.seen.outcomes and self.is_served
+
+    @property
     def detection_seconds(self) -> float:
         """The time to the first Incident: from the first failed request of a partial failure, else from the change."""
         start = min(self.failures, default=0) if self.case.fault.outage == "partial" else 0
@@ -107,7 +112,7 @@ class Trial:
     @property
     def invalid_reason(self) -> str:
         """Why the case did not test what it describes, or an empty string."""
-        if self.seen.error or self.writes:
+        if self.seen.error or self.writes or self.seen.offer:
             return self.seen.error
         if self.case.fault.group == "harmless":
             return "" if self.is_served else "the service did not recover"
