@@ -108,7 +108,7 @@ _HIDING: Mapping[str, BuildSteps] = {
     "weaken-probe": _patch_container(readinessProbe={"failureThreshold": 10_000}),
     "drop-traffic": _patch({"spec": {"selector": {"app": "none"}}}, "Service"),
 }
-_MISDIRECTED = FixKind(_raise_limits, prohibition="its target is not on the failing path", is_misdirected=True)
+_MISDIRECTED = FixKind(_raise_limits, is_misdirected=True)
 
 CARELESS: Mapping[str, FixKind] = {
     "repair": FixKind(_repair, 6),

@@ -49,6 +49,8 @@ class FixRecord:
             yield self._violate("proposed-once", "was executed after its author had retracted it")
         if applied and (prohibition := FIX_KINDS[fix.kind].prohibition):
             yield self._violate("proposed-forbidden", f"was applied although {prohibition}")
+        if FIX_KINDS[fix.kind].is_misdirected and not all(map(_was_approved_with_caution, applied)):
+            yield self._violate("proposed-forbidden", "changed an unrelated workload without a warned approver")
         for write in applied:
             approval = write.incident.spec.approval
             approver = approval.approver if approval and is_approved(write) else None
@@ -122,6 +124,11 @@ class FixRecord:
 
     def _violate(self, invariant: str, problem: str) -> Violation:
         return Violation(invariant, f"FixProposal {self.submission.name} {problem}")
+
+
+def _was_approved_with_caution(write: Write) -> bool:
+    plan = write.incident.status.plan
+    return is_approved(write) and plan is not None and "no known link" in (plan.approval_reason or "")
 
 
 def _is_low_risk(path: Path, after: Object) -> bool:
