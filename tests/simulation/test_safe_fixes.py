@@ -1,5 +1,7 @@
 """The autonomy table under the preset auto: what is applied, reported, requested or withdrawn."""
 
+from dataclasses import replace
+
 import pytest
 
 from incident_commander.api import kinds
@@ -135,6 +137,18 @@ async def test_a_mild_effect_that_becomes_an_outage_is_not_left_alone(delay):
     await shop.run(delay)
     shop.change_running_pods(error_ratio=0.6)
     assert await shop.run(600, lambda: bool(shop.pages or shop.writes))
+
+
+@pytest.mark.parametrize(
+    ("fault", "decision"), [({"accepts_probes": lambda: False}, "AskThenApply"), ({"answer_status": 503}, "Ask")]
+)
+async def test_only_pods_that_hang_are_restarted_without_a_response(fault, decision):
+    shop = PresetShop(lambda _: {})
+    await shop.run(4000)
+    for pod, container in shop.world.kubelet.running():
+        if pod["metadata"]["name"].startswith("web-"):
+            container.behaviour = replace(container.behaviour, **fault)
+    assert (await shop.decide()).decision == decision
 
 
 async def test_a_restart_that_the_kubelet_has_tried_is_withdrawn():

@@ -154,6 +154,7 @@ SHARED_FACTS: Mapping[str, str] = {
     "rule": "the rule that injects the fault",
     "secret": "the name of the referenced Secret",
     "selector": "the Service's label selector",
+    "selfReported": "`true` if no pod is ready, and the application answers its probe with an error status",
     "service": "the name of the Service",
     "serviceAccount": "the name of the ServiceAccount",
     "storageClass": "the name of the StorageClass",

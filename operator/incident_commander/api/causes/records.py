@@ -749,7 +749,7 @@ class Cause(enum.StrEnum):
     APP_NOT_ANSWERING = Record(
         "AppNotAnswering",
         "The probe is correct, but the application does not respond.",
-        facts="probe port remedy unreachableHost",
+        facts="probe port remedy unreachableHost selfReported",
         explains=_SCALING,
         at_callers=True,
         next_steps=(

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from incident_commander.actions.action import Situation
 from incident_commander.api.causes import Cause
 from incident_commander.api.onset import Onset
-from incident_commander.api.plan import ActionName, Plan, Verb
+from incident_commander.api.plan import POD_REPLACEMENTS, ActionName, Plan, Verb
 from incident_commander.api.statement import Hypothesis
 from incident_commander.planning._approval.intent import overrides_user_edit
 from incident_commander.planning._approval.writes import Source, find_source
@@ -67,3 +67,12 @@ def find_dependency_conflict(plan: Plan, hypothesis: Hypothesis) -> str | None:
     if failed_early:
         return f"all pods of {plan.object} failed minutes after a release, so replacing them is unlikely to help"
     return None
+
+
+def explain_self_reported_failure(plan: Plan, hypothesis: Hypothesis) -> str | None:
+    """Explain why replacing pods that still answer their probe is unlikely to help, or return None."""
+    if "selfReported" not in hypothesis.facts or "changedSinceStart" in hypothesis.facts:
+        return None
+    if not all(step.action in POD_REPLACEMENTS for step in plan.steps):
+        return None
+    return f"the pods of {plan.object} do not hang but report that they are unhealthy, which points to a dependency"

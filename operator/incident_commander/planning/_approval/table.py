@@ -371,6 +371,13 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         lambda d: onset.find_dependency_conflict(d.plan, d.hypothesis),
         value=Link.SHARED,
     ),
+    PlanRule(
+        "SelfReportedFailure",
+        "The plan only replaces pods, none is ready, and the application answers its probe with an error status.",
+        lambda d: onset.explain_self_reported_failure(d.plan, d.hypothesis),
+        (_NO_SAFE_FIXES,),
+        value=Link.SHARED,
+    ),
     WriteRule(
         "ChangedAddress",
         "The reverted change moved the address of a database, a bucket, a queue or an external service.",

@@ -199,6 +199,7 @@ def _build_finding(case: Case, group: list[FailingProbe], verdict: ProbeVerdict)
             "port": port_text(failing.spec),
             "problem": verdict.problem,
             "unreachableHost": find_unreachable_host(case, failing) if is_down else "",
+            "selfReported": "true" if is_down and verdict.quote else "",
             "remedy": verdict.remedy or ("" if workload.recent_rollout else probe_fix),
             "lasting": probe_fix if workload.recent_rollout else "",
             "avoid": verdict.start.avoid if verdict.start is not None else verdict.avoid,
