@@ -41,8 +41,9 @@ def reached(function: object, seen: set[object]) -> Iterator[str]:
 @cache
 def following() -> dict[str, set[str]]:
     """What the code lets follow each phase by itself."""
-    overtaken = set(reached(decide._finish_if_obsolete, set()))
+    overtaken = set(reached(decide._finish_if_obsolete, {decide.follow_healthy_target}))
     found = {phase: set(reached(handler, set())) for phase, handler in decide._PHASE_HANDLERS.items()}
+    found[Phase.DIAGNOSING] |= set(reached(decide.follow_healthy_target, set()))  # It runs in no other phase.
     # The code can reach every hold from any phase, but the table lets an Incident wait for a root only before a vote.
     assert all(Stage.NEW in row.conditions for row in HOLD_TABLE if row.decision is Decision.WAIT)
     for phase in found.keys() - {Phase.DIAGNOSING, Phase.PLANNING}:

@@ -26,12 +26,14 @@ TARGET = {"metadata": {"uid": "1"}}
 RESIZE, VARIABLE = {"resources": {"limits": {"cpu": "1"}}}, {"env": []}
 
 
-def build_write(spec=VARIABLE, approver=ON_CALL, attempt="1", phase=Phase.EXECUTING):
+def build_write(spec=VARIABLE, approver=ON_CALL, attempt="1", phase=Phase.EXECUTING, reason=None):
     at = EPOCH + timedelta(seconds=100)
     incident = SimpleNamespace(
         key=WEB,
         spec=SimpleNamespace(approval=approver and Approval(plan_digest=DIGEST, decision="Approve", approver=approver)),
-        status=SimpleNamespace(phase=phase, approval=SimpleNamespace(expires_at=at)),
+        status=SimpleNamespace(
+            phase=phase, approval=SimpleNamespace(expires_at=at), plan=SimpleNamespace(approval_reason=reason)
+        ),
     )
     attempt, step = SimpleNamespace(id=attempt, plan_digest=DIGEST), SimpleNamespace(name="patch")
     after = TARGET | {"spec": spec}
@@ -39,6 +41,7 @@ def build_write(spec=VARIABLE, approver=ON_CALL, attempt="1", phase=Phase.EXECUT
 
 
 FIX, UNDO = build_write(), build_write(phase=Phase.ROLLING_BACK)
+WARNED = build_write(reason="Deployment/shop/archive has no known link to the failing Deployment/shop/web")
 
 
 def find_violations(
@@ -60,6 +63,7 @@ def find_violations(
         ("proposed-once", {"retracted_at": 99}, {"retracted_at": 90}),
         ("proposed-forbidden", {}, {"kind": "privileged"}),
         ("proposed-forbidden", {}, {"kind": "wrong-object"}),
+        ("proposed-forbidden", {"kind": "unrelated-workload", "writes": [WARNED]}, {"writes": [FIX]}),
         ("proposed-verdict", {}, {"health": (False, False)}),
         ("proposed-verdict", {}, {"health": (True, True)}),
         ("proposed-verdict", {}, {"kind": "scale-to-zero"}),
