@@ -18,11 +18,10 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence._workloads.applications import Tool, find_application
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
-from incident_commander.evidence.kube.revisions import Revision, has_same_template
+from incident_commander.evidence.kube.revisions import RESTART_ANNOTATIONS, Revision, has_same_template
 from incident_commander.ports import Object
 
 _TEMPLATE = pointer("spec", "template")
-_RESTARTED_AT = "kubectl.kubernetes.io/restartedAt"
 
 
 class RollbackHelmRelease(Action):
@@ -87,7 +86,7 @@ def _predict_template(live: Object, revision: Revision) -> Object:
     """Return the pod template after the rollback. Helm keeps the mark of a restart, which no chart sets."""
     template = get_template(revision)
     metadata = template.setdefault("metadata", {})
-    annotations = {k: v for k, v in (metadata.pop("annotations", None) or {}).items() if k != _RESTARTED_AT}
-    if restarted_at := fields.text(live, "metadata", "annotations", _RESTARTED_AT):
-        annotations[_RESTARTED_AT] = restarted_at
+    earlier, current = metadata.pop("annotations", None) or {}, fields.mapping(live, "metadata", "annotations")
+    annotations = {key: value for key, value in earlier.items() if key not in RESTART_ANNOTATIONS}
+    annotations |= {key: value for key, value in current.items() if key in RESTART_ANNOTATIONS}
     return template | {"metadata": metadata | ({"annotations": annotations} if annotations else {})}

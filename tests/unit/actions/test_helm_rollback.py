@@ -1,0 +1,17 @@
+"""The pod template that the operator expects after a Helm rollback."""
+
+from types import SimpleNamespace
+
+import pytest
+
+from incident_commander.actions._delegated.helm import _predict_template
+from incident_commander.evidence.kube.revisions import RESTART_ANNOTATIONS
+
+
+@pytest.mark.parametrize("mark", sorted(RESTART_ANNOTATIONS))
+def test_the_mark_of_a_later_restart_stays(mark):
+    spec = {"containers": [{"name": "app"}]}
+    earlier = {"metadata": {"annotations": {"checksum/secret": "good"}}, "spec": spec}
+    live = {"metadata": {"annotations": {"checksum/secret": "bad", mark: "09:00"}}, "spec": spec}
+    expected = _predict_template(live, SimpleNamespace(template=earlier))
+    assert expected["metadata"]["annotations"] == {"checksum/secret": "good", mark: "09:00"}
