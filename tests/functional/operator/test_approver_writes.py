@@ -184,10 +184,10 @@ def break_admission(outage: Outage) -> None:
     spec = {"selector": {"matchLabels": labels}, "template": template}
     outage.request("POST", kinds.DEPLOYMENT.path(outage.namespace), {"metadata": {"name": "web"}, "spec": spec})
     outage.await_ready()
-    time.sleep(12)
+    time.sleep(12)  # Otherwise the creation and the edit are one change.
     patch = [{"op": "replace", "path": "/webhooks/0/failurePolicy", "value": "Fail"}]
     outage.request("PATCH", kinds.VALIDATING_WEBHOOK.path(name=outage.namespace), patch, "application/json-patch+json")
-    time.sleep(2)
+    time.sleep(2)  # The API server loads a webhook configuration asynchronously.
     outage.request("DELETE", kinds.POD.path(outage.namespace))
     outage.fire()
 

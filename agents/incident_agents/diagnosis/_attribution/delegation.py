@@ -10,7 +10,6 @@ from incident_commander.actions._restore.table import Reverter, find_reverter
 from incident_commander.api._delegation import MAX_CHANGE_IDS
 from incident_commander.api.plan import MAX_STEPS, ActionName
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, ObjectEdit
-from incident_commander.evidence.edited import is_shared
 from incident_commander.evidence.kube.revisions import list_changed_checksums, names_secret
 from incident_commander.planning._change_steps import (
     APPROVER_REVERTS,
@@ -19,6 +18,7 @@ from incident_commander.planning._change_steps import (
     encode_list,
     encode_reversals,
 )
+from incident_commander.planning._fix_proposals.reverts import is_shared_object
 
 
 def describe_approver_reverts(revert: Revert, namespace: str | None, *, is_linked: bool) -> dict[str, str]:
@@ -30,7 +30,7 @@ def describe_approver_reverts(revert: Revert, namespace: str | None, *, is_linke
     previews = revert.previews
     if not revert.is_recorded or all(_find_reverter(preview) is Reverter.EXECUTOR for preview in previews):
         return {}
-    if not is_linked and any(_is_shared(preview, namespace) for preview in previews):
+    if not is_linked and any(is_shared_object(preview.target, namespace) for preview in previews):
         return {}
     entries = list(map(format_change, previews))
     fits = len(entries) <= MAX_STEPS and all(len(preview.entries) <= MAX_CHANGE_IDS for preview in previews)
@@ -54,11 +54,6 @@ def describe_helm_rollback(change: Change, revert: Revert) -> dict[str, str]:
 
 def _find_reverter(preview: Preview) -> Reverter:
     return find_reverter(preview.target.kind, preview.target.namespace, preview.span.change_type)
-
-
-def _is_shared(preview: Preview, namespace: str | None) -> bool:
-    version = preview.entries[0].version
-    return version.namespace != namespace or is_shared(version.kind, version.namespace, namespace)
 
 
 def _changes_secret(edit: ObjectEdit) -> bool:

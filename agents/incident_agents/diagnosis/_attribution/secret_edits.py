@@ -13,10 +13,10 @@ from incident_commander.evidence._workloads.changes import Change, ChangeKind, O
 from incident_commander.evidence.helm_upgrade import MAX_UPGRADE_DURATION
 from incident_commander.evidence.kube.authors import last_edit
 from incident_commander.evidence.kube.mounts import get_sources
-from incident_commander.evidence.kube.revisions import list_changed_checksums, names_secret
+from incident_commander.evidence.kube.revisions import CHART_VERSION_LABELS, list_changed_checksums, names_secret
 from incident_commander.evidence.versions import list_versions
 
-_VERSION_LABELS = ("helm.sh/chart", "chart", "app.kubernetes.io/version", "pod-template-hash")
+_VERSION_LABELS = (*CHART_VERSION_LABELS, "pod-template-hash")
 _MAX_OTHER_NAMES = 2
 
 

@@ -19,10 +19,10 @@ from incident_commander.api.names import GROUP
 from incident_commander.cli._revert.preview import render_diff
 from incident_commander.cli.render.text import styled
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.revisions import CHART_VERSION_LABELS
 from incident_commander.evidence.redaction.markers import redact_content
 from incident_commander.ports import Object
 
-_VERSION_LABELS = ("helm.sh/chart", "chart", "app.kubernetes.io/version")
 _ROLLBACK_EVENTS = ("pre-rollback", "post-rollback")
 _HOLD_DATA = ("PersistentVolumeClaim", "PersistentVolume", "Namespace", "CustomResourceDefinition")
 _QUANTITY_FIELDS = ("/resources/", "/spec/hard/", "/spec/limits/")
@@ -199,7 +199,7 @@ def _normalise(manifest: Object | None) -> Object:
     result = {
         key: value for key, value in (manifest or {}).items() if key not in ("apiVersion", "stringData", "status")
     }
-    labels = {k: v for k, v in fields.mapping(manifest, "metadata", "labels").items() if k not in _VERSION_LABELS}
+    labels = {k: v for k, v in fields.mapping(manifest, "metadata", "labels").items() if k not in CHART_VERSION_LABELS}
     metadata = {
         k: v for k, v in fields.mapping(manifest, "metadata").items() if k not in ("namespace", "creationTimestamp")
     }

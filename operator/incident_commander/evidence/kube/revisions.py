@@ -21,6 +21,7 @@ _DEFAULT_HISTORY_LIMIT, _DEFAULT_PROGRESS_DEADLINE_SECONDS = 10, 600
 _HASHES = ("pod-template-hash", "rollouts-pod-template-hash")
 _HASH = "controller-revision-hash"
 
+CHART_VERSION_LABELS = ("helm.sh/chart", "chart", "app.kubernetes.io/version")
 RESTART_ANNOTATIONS = frozenset({"kubectl.kubernetes.io/restartedAt", "cattle.io/timestamp", ANNOTATION_RESTARTED_AT})
 """Pod template annotations that kubectl, Rancher and this operator set to trigger a restart."""
 CHECKSUM_ANNOTATION = re.compile(
