@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -70,12 +71,12 @@ def list_opt_ins() -> list[str]:
     return [setting for setting, is_on in settings.items() if is_on]
 
 
-def render_opt_ins(*settings: str) -> list[Json]:
-    """Render the admission policies and RBAC objects that the chart settings add or change."""
+def render_opt_ins(*settings: str, values: Sequence[Path] = ()) -> list[Json]:
+    """Render the admission policies and RBAC objects that the chart settings and values files add or change."""
     folders = ("--show-only=templates/admission/*", "--show-only=templates/rbac/*")
     default, changed = (
         [text.strip() for text in f"\n{template(*folders, *options)}".split("\n---\n")]
-        for options in ([], [f"--set={setting}" for setting in settings])
+        for options in ([], [*(f"--values={file}" for file in values), *(f"--set={setting}" for setting in settings)])
     )
     return list(filter(None, (yaml.safe_load(text) for text in changed if text not in default)))
 

@@ -51,6 +51,7 @@ def _parse(arguments: list[str]) -> argparse.Namespace:
     add("--spacing", type=float, default=22, metavar="SECONDS", help="time between two failing cases (default: 22)")
     add("--watch", type=float, default=570, metavar="SECONDS", help="shortest time after a fault (default: 570)")
     add("--approve", action="store_true", help="approve every plan with kubectl incident, and wait for its verdict")
+    add("--values", type=Path, action="append", default=[], metavar="FILE", help="more chart values, such as a model")
     add("--duration", type=float, default=inf, metavar="SECONDS", help="end all watches this long after the start")
     add("--check", action="store_true", help="without the operator: does each fault break, and yield to its revert?")
     options = parser.parse_args(arguments)
@@ -92,7 +93,7 @@ async def _run(cases: Sequence[Case], options: argparse.Namespace) -> list[Recor
             logs,
             prometheus_cpu="500m",
             with_operator=not options.check,
-            configure=partial(preset.configure, pager),
+            configure=partial(preset.configure, pager, options.values),
         )
         exits.callback(lambda: (logs / "pager.json").write_text(json.dumps([*pager.events, *pager.messages], indent=1)))
         schedule = build_schedule(cases, options.baseline, options.spacing)

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import json
+from collections.abc import Sequence
 from dataclasses import replace
+from pathlib import Path
 
 import yaml
 
@@ -20,11 +22,13 @@ from e2e.unattended.pager import Pager
 from incident_commander.api._presets import Preset, list_chart_settings
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
+from incident_commander.runtime.investigator import AUDIENCE
 from incident_commander.settings import PREFIX
 from tests.ports import free_port
 
 _CLUSTER_BUDGET = {"maxPerHour": 1000, "maxConcurrent": 20}
 """The only difference from the preset. Cases would otherwise use up each other's budget."""
+_OPTIONAL_PROCESSES = ("detector", "scanner", "investigator")
 _LOCAL_SETTINGS = ("KUBECONFIG", "NAMESPACE", "GATEWAY_BIND", "HEALTH_BIND", "KEY_FILE")
 
 
@@ -35,37 +39,54 @@ def build_policy(namespace: str) -> Json:
     return policy
 
 
-async def configure(pager: Pager, processes: Processes, identities: Identities, monitoring: Monitoring) -> Processes:
-    """Apply the chart's RBAC and admission policies, add the detector and scanner, and use the chart's settings."""
+async def configure(
+    pager: Pager, files: Sequence[Path], processes: Processes, identities: Identities, monitoring: Monitoring
+) -> Processes:
+    """Apply the chart's RBAC and admission policies, add its optional processes, and use its settings.
+
+    ``files`` have more chart values, which the preset's values override.
+    """
     values = _list_values(monitoring)
-    await identities.api.apply(await asyncio.to_thread(render_opt_ins, *values))
-    text = await asyncio.to_thread(template, *(f"--set={value}" for value in values))
+    await identities.api.apply(await asyncio.to_thread(render_opt_ins, *values, values=files))
+    text = await asyncio.to_thread(template, *(f"--set={value}" for value in values), values=files)
     objects = {(item["kind"], item["metadata"]["name"]): item for item in yaml.safe_load_all(text) if item}
-    programs, addresses = {}, dict(processes.addresses)
-    for name, program in processes.programs.items():
-        local = {key: text for key, text in program.environment.items() if key.removeprefix(PREFIX) in _LOCAL_SETTINGS}
-        if name == "coordinator":
-            local[f"{PREFIX}NOTIFY_DESTINATIONS_FILE"] = str(pager.write_destinations(identities.folder))
-        deployment = objects["Deployment", name.removesuffix("-2")]
-        programs[name] = replace(program, environment=_read_environment(deployment) | local)
-    for name in ("detector", "scanner"):
+    programs, addresses = dict(processes.programs), dict(processes.addresses)
+    local: dict[str, Json] = {
+        name: {key: program.environment[PREFIX + key] for key in _LOCAL_SETTINGS if PREFIX + key in program.environment}
+        for name, program in programs.items()
+    }
+    local["coordinator"]["NOTIFY_DESTINATIONS_FILE"] = pager.write_destinations(identities.folder)
+    coordinator = programs["coordinator"]
+    for name in (name for name in _OPTIONAL_PROCESSES if ("Deployment", name) in objects):
         await identities.api.apply([objects["ServiceAccount", name]])
         addresses[name] = f"127.0.0.1:{free_port()}"
+        programs[name] = Program(name, [coordinator.command[0], name], {}, coordinator.log.with_stem(name))
+        kubeconfig = await identities.service_account(OPERATOR_NAMESPACE, name)
+        local[name] = {"KUBECONFIG": kubeconfig, "NAMESPACE": OPERATOR_NAMESPACE, "HEALTH_BIND": addresses[name]}
+    for name in ("detector", "scanner"):
         (token := identities.folder / f"{name}.token").write_text(await identities.token(OPERATOR_NAMESPACE, name))
-        settings = {
-            "KUBECONFIG": await identities.service_account(OPERATOR_NAMESPACE, name),
-            "NAMESPACE": OPERATOR_NAMESPACE,
-            "HEALTH_BIND": addresses[name],
-            "SCANNER_GATEWAY_URL": processes.gateway,
-            "SCANNER_TOKEN_FILE": token,
-        }
+        local[name] |= {"SCANNER_GATEWAY_URL": processes.gateway, "SCANNER_TOKEN_FILE": token}
         if config := objects.get(("ConfigMap", name)):
-            (path := identities.folder / f"{name}.yaml").write_text(config["data"][path.name])
-            settings["SCANNER_FILE"] = path
-        environment = _read_environment(objects["Deployment", name]) | {PREFIX + k: str(v) for k, v in settings.items()}
-        coordinator = programs["coordinator"]
-        programs[name] = Program(name, [coordinator.command[0], name], environment, coordinator.log.with_stem(name))
+            local[name]["SCANNER_FILE"] = _write_config(config, identities.folder)
+    if "investigator" in programs:
+        models = {"LANGUAGE_MODELS_FILE": _write_config(objects["ConfigMap", "language-models"], identities.folder)}
+        token = identities.folder / "investigator.token"
+        token.write_text(await identities.token(OPERATOR_NAMESPACE, "coordinator", AUDIENCE))
+        caller = {"INVESTIGATOR_URL": f"http://{addresses['investigator']}", "INVESTIGATOR_TOKEN_FILE": token}
+        local["investigator"] |= models
+        local["coordinator"] |= models | caller
+    for name, settings in local.items():
+        environment = _read_environment(objects["Deployment", name.removesuffix("-2")])
+        environment |= {PREFIX + key: str(value) for key, value in settings.items()}
+        programs[name] = replace(programs[name], environment=environment)
     return Processes(programs, addresses)
+
+
+def _write_config(config_map: Json, folder: Path) -> Path:
+    """Write the ConfigMap's file of the same name, and return its path."""
+    path = folder / f"{config_map['metadata']['name']}.yaml"
+    path.write_text(config_map["data"][path.name])
+    return path
 
 
 def _list_values(monitoring: Monitoring) -> list[str]:
