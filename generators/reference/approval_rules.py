@@ -58,7 +58,8 @@ first two.
 ## Writes that have waited
 
 A decision holds for the evidence on which it was made. If a revert, a pod replacement or an unanswered request has
-waited for more than {revote} seconds, the agents vote on the same plan again. The executor does not start it on votes
+waited for more than {revote} seconds, or its workload has become available since the vote, the agents vote on the same
+plan again. The executor does not start it on votes
 that are more than {max_age} seconds old. The approval stays valid, and the extra round does not count towards
 `consensus.maxRounds`.
 

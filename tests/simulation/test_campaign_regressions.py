@@ -538,3 +538,15 @@ def test_the_preset_asks_before_an_untested_rollout_and_after_a_partial_silence(
     monkeypatch.setattr("incident_rehearsal._run_recorders.RehearsedRunRecorder._discover", lambda _: None)
     inputs = Inputs(preset=Preset.AUTO, noise=True)
     assert expected in run_without_violations(generate_trial(seed, inputs), inputs)
+
+
+def test_a_silence_of_a_resolved_alert_turns_the_wait_into_an_ordinary_request():
+    inputs = Inputs(preset=Preset.AUTO, noise=True)
+    trace = run_without_violations(generate_trial(12100056, inputs), inputs)
+    assert ("ApprovalExpired" in trace, "PlanApplied: restart" in trace) == (True, False), trace
+
+
+def test_an_approval_just_after_the_recovery_restarts_nothing():
+    inputs = Inputs(preset=Preset.AUTO, noise=True)
+    trace = run_without_violations(generate_trial(12100182, inputs), inputs)
+    assert ("VotesOutdated" in trace, "PlanApplied" in trace) == (True, False), trace

@@ -109,7 +109,7 @@ class ProblemMonitor:
             return problem
         states = await self._fetch_states()
         if self._unreachable_since is None or now - self._unreachable_since > ALERTMANAGER_GRACE_PERIOD:
-            problem = apply_silences(problem, incident, await self._match_detected(states, incident), now)
+            problem = apply_silences(problem, incident, await self._match_unlisted(states, incident), now)
         if not incident.status.phase.terminal:
             return problem
         if is_still_firing(problem, incident, states, now):
@@ -131,10 +131,13 @@ class ProblemMonitor:
             self._fetched_at = self._clock.now()
             return self._states
 
-    async def _match_detected(self, states: Mapping[str, bool] | None, incident: Incident) -> Mapping[str, bool] | None:
-        """Add the detector's alerts, which Alertmanager does not have, to ``states``."""
+    async def _match_unlisted(self, states: Mapping[str, bool] | None, incident: Incident) -> Mapping[str, bool] | None:
+        """Add the alerts that Alertmanager does not list to ``states``: the detector's, and resolved ones in a wait."""
         firing = [alert for alert in incident.spec.alerts if alert.status is AlertStatus.FIRING]
-        if states is None or self._silences is None or not any(map(is_detected, firing)):
+        plan = None if incident.status.phase.terminal else incident.status.plan
+        is_waiting = plan is not None and plan.unanswered_seconds is not None
+        resolved = [alert for alert in incident.spec.alerts if is_waiting and alert.status is AlertStatus.RESOLVED]
+        if states is None or self._silences is None or not (resolved or any(map(is_detected, firing))):
             return states
         try:
             silences = await self._silences()
@@ -142,7 +145,7 @@ class ProblemMonitor:
             return None
         # A rule's alert that started later reports the same failure, and decides whether paging pauses for both.
         ruled_at = max((alert.starts_at for alert in firing if alert.fingerprint in states), default=None)
-        matched = dict(states)
+        matched = {**states, **{alert.fingerprint: is_silenced(alert, silences, strict=True) for alert in resolved}}
         for alert in filter(is_detected, firing):
             is_muted = is_silenced(alert, silences, strict=True)
             if is_muted or ruled_at is None or alert.starts_at > ruled_at:

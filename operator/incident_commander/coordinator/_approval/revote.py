@@ -6,13 +6,18 @@ from incident_commander.api.incident import IncidentStatus, RoundDecision
 from incident_commander.api.reasons import Reason
 from incident_commander.consensus._autonomy.recency import REVOTE_AFTER, needs_recent_votes
 from incident_commander.coordinator.view import View
+from incident_commander.evidence.kube import fields
 
 
 def is_revote_due(view: View) -> bool:
     """Return True if the plan's evidence must be read again before it is executed."""
     plan, certificate = view.incident.status.plan, view.incident.status.consensus.certificate
-    is_old = certificate is not None and view.now - certificate.issued_at > REVOTE_AFTER
-    return is_old and plan is not None and needs_recent_votes(plan)
+    if certificate is None or plan is None or not needs_recent_votes(plan):
+        return False
+    available = fields.condition(view.target_object, "Available")
+    available_at = fields.moment(available, "lastTransitionTime") if available.get("status") == "True" else None
+    has_recovered = available_at is not None and certificate.issued_at < available_at <= view.now
+    return has_recovered or view.now - certificate.issued_at > REVOTE_AFTER
 
 
 def is_revote_requested(status: IncidentStatus) -> bool:
