@@ -210,3 +210,17 @@ async def test_a_setting_that_follows_any_one_off_job_asks(is_with_installation,
     await shop.run(660 if is_with_installation else 60)
     shop.upgrade_settings(MODE="careful")
     assert await list_concerns(shop) == concerns
+
+
+@pytest.mark.parametrize(
+    ("settings", "concerns"),
+    [
+        ({"MODE": "careful", "PURGE_DAYS": "0"}, ["SeveralSettings"]),
+        ({"ROUTES": "routes 0\nretention 0\n"}, ["SeveralSettings"]),
+        ({"MODE": "careful", "GIT_SHA": "4f2a9c1"}, []),
+    ],
+)
+async def test_a_revert_of_several_settings_asks_because_one_may_be_needed(settings, concerns):
+    shop = await PresetShop(fail_if_edited, **SINGLE).settle()
+    shop.upgrade_settings(**settings)
+    assert await list_concerns(shop) == concerns

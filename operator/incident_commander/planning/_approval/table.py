@@ -38,6 +38,7 @@ from incident_commander.planning._approval.release_jobs import (
     explain_unwatched_jobs,
 )
 from incident_commander.planning._approval.secret_edits import explain_unrestored_secret
+from incident_commander.planning._approval.several_settings import explain_several_settings
 from incident_commander.planning._approval.timed_groups import explain_timed_group
 from incident_commander.planning._approval.unrestored_config import explain_unrestored_config
 from incident_commander.planning._approval.writes import Write
@@ -432,6 +433,12 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         protective_edits.explain_protective_edit,
         (_NO_SAFE_FIXES, _OVERRIDE),
         value=Intent.PROTECTIVE,
+    ),
+    PlanRule(
+        "SeveralSettings",
+        "The plan reverts more than one variable, option or line of configuration, and no image.",
+        explain_several_settings,
+        (_NO_SAFE_FIXES,),
     ),
     WriteRule(
         "SensitiveEdit",
