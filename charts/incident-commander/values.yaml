@@ -484,8 +484,8 @@ actions:
   # -- Apply a proposed patch or manifest. Takes effect only with `fixProposals.enabled`, and then needs RevertChange.
   PatchObject: true
   RestartRollout: true
-  # Lets every agent read ConfigMaps, because each agent checks a revert independently.
   RevertAsApprover: true
+  # Lets every agent read ConfigMaps, because each agent checks a revert independently.
   RevertChange: true
   RollbackHelmRelease: true
   RollbackRollout: true

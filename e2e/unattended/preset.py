@@ -6,6 +6,7 @@ import asyncio
 import json
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import reduce
 from pathlib import Path
 
 import yaml
@@ -44,11 +45,11 @@ async def configure(
 ) -> Processes:
     """Apply the chart's RBAC and admission policies, add its optional processes, and use its settings.
 
-    ``files`` have more chart values, which the preset's values override.
+    ``files`` have more chart values, which override the preset's.
     """
-    values = _list_values(monitoring)
-    await identities.api.apply(await asyncio.to_thread(render_opt_ins, *values, values=files))
-    text = await asyncio.to_thread(template, *(f"--set={value}" for value in values), values=files)
+    values = [_write_values(monitoring, identities.folder), *files]
+    await identities.api.apply(await asyncio.to_thread(render_opt_ins, values=values))
+    text = await asyncio.to_thread(template, values=values)
     objects = {(item["kind"], item["metadata"]["name"]): item for item in yaml.safe_load_all(text) if item}
     programs, addresses = dict(processes.programs), dict(processes.addresses)
     local: dict[str, Json] = {
@@ -89,16 +90,21 @@ def _write_config(config_map: Json, folder: Path) -> Path:
     return path
 
 
-def _list_values(monitoring: Monitoring) -> list[str]:
-    preset: Json = {setting.path: setting.value for setting in list_chart_settings(Preset.AUTO, ActionName)}
-    preset |= {f"actions.{action}": is_enabled for action, is_enabled in preset.pop("actions").items()}
-    return [
-        *(f"{path}={json.dumps(value)}" for path, value in preset.items()),
-        f"prometheus.url={monitoring.prometheus}",
-        f"notifications.alertmanagerUrl={monitoring.alertmanager}",
+def _write_values(monitoring: Monitoring, folder: Path) -> Path:
+    """Write the preset's chart values and the suite's addresses to a file, and return its path."""
+    settings: Json = {setting.path: setting.value for setting in list_chart_settings(Preset.AUTO, ActionName)}
+    settings |= {
+        "prometheus.url": monitoring.prometheus,
+        "notifications.alertmanagerUrl": monitoring.alertmanager,
         # This makes the chart configure notifications. ``configure`` replaces the file.
-        "notifications.destinations.chat.type=webhook,notifications.destinations.chat.url=http://chat.invalid",
-    ]
+        "notifications.destinations.chat": {"type": "webhook", "url": "http://chat.invalid"},
+    }
+    values: Json = {}
+    for path, value in settings.items():
+        *parents, name = path.split(".")
+        reduce(lambda section, key: section.setdefault(key, {}), parents, values)[name] = value
+    (file := folder / "preset.values.yaml").write_text(json.dumps(values))
+    return file
 
 
 def _read_environment(deployment: Json) -> dict[str, str]:
