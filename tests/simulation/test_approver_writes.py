@@ -196,6 +196,19 @@ def test_a_deleted_workload_is_created_again(monkeypatch, name):
     assert user.await_end().outcome is Outcome.REMEDIATED, describe(user.status)
 
 
+def test_a_deleted_target_is_created_again_with_its_service(monkeypatch):
+    def delete_both(site):
+        site.delete(kinds.SERVICE, "web")
+        site.delete(kinds.DEPLOYMENT, "web")
+
+    spec = {"severity": "Critical", "targetRef": kinds.DEPLOYMENT.body(namespace="shop", name="web")}
+    site = Site(actions=ALL_ACTIONS)
+    user = Approver(site, monkeypatch, delete_both, lambda s: s.create(kinds.INCIDENT, "down", spec=spec))
+    output = user.run("approve")
+    assert ("Created Service/shop/web" in output, "Created Deployment/shop/web" in output) == (True, True), output
+    assert user.await_end().outcome is Outcome.REMEDIATED, describe(user.status)
+
+
 def interrupt_second_write(monkeypatch):
     """Return a user whose command has created only one of a deleted Deployment and its Service."""
 

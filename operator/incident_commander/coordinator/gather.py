@@ -11,7 +11,7 @@ from datetime import datetime, timedelta
 from pydantic import ValidationError
 
 from incident_commander.actions._restore.partial_undo import is_partly_undone
-from incident_commander.actions._restore.span import VERSIONS, recreates_target
+from incident_commander.actions._restore.span import VERSIONS, is_target_recreated
 from incident_commander.actions.rollouts import require_rolling
 from incident_commander.actions.send import fetch_object, read_stage_job
 from incident_commander.actions.write import is_undone, written_address
@@ -279,7 +279,7 @@ async def _check_plan_targets(
             return state, str(refusal)
         except Forbidden:
             continue
-        if step_state is TargetState.MISSING and recreates_target(step):
+        if step_state is TargetState.MISSING and is_target_recreated(step, plan):
             continue
         if step_state in (TargetState.MISSING, TargetState.REPLACED):
             is_other_object = state is TargetState.PRESENT and str(step.target) != str(incident.spec.target_ref)

@@ -10,7 +10,7 @@ from contextlib import suppress
 from datetime import datetime
 
 from incident_agents.preflight import RulebookReader
-from incident_commander.actions._restore.span import recreates_target
+from incident_commander.actions._restore.span import is_target_recreated
 from incident_commander.actions.fields import has_recorded_value
 from incident_commander.actions.send import fetch_object, read_stage_job
 from incident_commander.actions.write import build_undo_request, is_undone, written_address
@@ -42,7 +42,7 @@ async def check_targets(cluster: Cluster, plan: Plan) -> None:
         except Forbidden:
             continue
         except NotFound:
-            if recreates_target(step):
+            if is_target_recreated(step, plan):
                 continue
             raise StaleRequest(f"{ref} was deleted", _OUTDATED_ADVICE) from None
         if ref.uid and target.get("metadata", {}).get("uid") != ref.uid:

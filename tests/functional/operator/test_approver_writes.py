@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import hashlib
 import os
+import socket
 import subprocess
 import time
 from pathlib import Path
@@ -45,6 +46,9 @@ class Outage:
         time.sleep(6)  # Both journals must have the change.
         self.prometheus.firing.add((ALERT, self.namespace, "web"))
         self.house.post([alert(ALERT, self.namespace, "web")], group_key=self.namespace)
+        return self.await_request()
+
+    def await_request(self) -> dict:
         status = self.await_phase("AwaitingApproval", "Escalated")
         causes = [(h["cause"], h["confidence"], h["summary"], h.get("facts")) for h in status.get("hypotheses", ())]
         assert status["phase"] == "AwaitingApproval", f"{causes} {[entry['message'] for entry in status['timeline']]}"
@@ -247,4 +251,74 @@ def test_a_command_that_is_killed_before_its_write_can_be_run_again(house, prome
         house.start("executor")
     assert is_mandatory(outage)
     outage.run("approve")
+    outage.await_remediation()
+
+
+def test_a_revert_that_does_not_help_pages_with_its_undo(house, prometheus, tmp_path):
+    outage = Outage(house, prometheus, tmp_path)
+    break_admission(outage)
+    outage.run("approve")
+    status = outage.await_phase("Resolved", "Escalated", "Closed")  # The alert keeps firing.
+    assert (status["phase"], is_mandatory(outage)) == ("Escalated", False), status["message"]
+    assert f"kubectl incident undo {house.incident(outage.namespace)['metadata']['name']}" in status["message"]
+    outage.run("undo")
+    assert is_mandatory(outage)
+
+
+def hold_deployments(outage: Outage, port: int) -> None:
+    """Make each real creation of a Deployment in the namespace wait for a response from a local port."""
+    webhook = {
+        "name": "hold.example.com",
+        "admissionReviewVersions": ["v1"],
+        "sideEffects": "None",
+        "timeoutSeconds": 30,
+        "clientConfig": {"url": f"https://127.0.0.1:{port}"},
+        "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": outage.namespace}},
+        "matchConditions": [{"name": "real", "expression": "!request.dryRun"}],
+        "rules": [
+            {"apiGroups": ["apps"], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["deployments"]}
+        ],
+    }
+    body = {"metadata": {"name": outage.namespace}, "webhooks": [webhook]}
+    outage.request("POST", kinds.VALIDATING_WEBHOOK.path(), body)
+
+
+def delete_application(outage: Outage) -> None:
+    labels, paths = {"app": "web"}, [kind.path(outage.namespace) for kind in (kinds.SERVICE, kinds.DEPLOYMENT)]
+    template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "app", "image": "app:1"}]}}
+    specs = [{"selector": labels, "ports": [{"port": 80}]}, {"selector": {"matchLabels": labels}, "template": template}]
+    for path, spec in zip(paths, specs, strict=True):
+        outage.request("POST", path, {"metadata": {"name": "web"}, "spec": spec})
+    outage.await_ready()
+    time.sleep(12)  # Otherwise the creation and the deletion are one change.
+    for path in paths:
+        outage.request("DELETE", f"{path}/web")
+    time.sleep(6)  # Both journals must have the change.
+    spec = {"severity": "Critical", "targetRef": kinds.DEPLOYMENT.body(namespace=outage.namespace, name="web")}
+    outage.request(
+        "POST", kinds.INCIDENT.path(outage.namespace), kinds.INCIDENT.body(metadata={"name": "down"}, spec=spec)
+    )
+
+
+def test_a_command_that_is_killed_between_two_steps_makes_only_the_second(house, prometheus, tmp_path):
+    outage = Outage(house, prometheus, tmp_path)
+    delete_application(outage)
+    steps = outage.await_request()["plan"]["steps"]
+    assert {step["delegation"]["revert"]["object"]["kind"] for step in steps} == {"Deployment", "Service"}
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        hold_deployments(outage, listener.getsockname()[1])
+        listener.settimeout(120)
+        with subprocess.Popen(outage.build_command("approve"), stdout=subprocess.DEVNULL) as command:
+            connection, _ = listener.accept()
+            command.kill()
+        connection.close()
+    outage.request("DELETE", kinds.VALIDATING_WEBHOOK.path(name=outage.namespace))
+    counts = [
+        len(outage.request("GET", kind.path(outage.namespace))["items"]) for kind in (kinds.SERVICE, kinds.DEPLOYMENT)
+    ]
+    assert counts == [1, 0]
+    time.sleep(6)  # Both journals must have the first write.
+    output = outage.run("approve")
+    assert f"Service/{outage.namespace}/web is already reverted" in output
+    assert f"Created Deployment/{outage.namespace}/web" in output
     outage.await_remediation()

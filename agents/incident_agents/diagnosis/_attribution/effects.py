@@ -138,8 +138,8 @@ def _is_spare_service(case: Case, edit: ObjectEdit) -> bool:
     """Return True if no setting or route names a deleted Service, and its pods have another."""
     if edit.callers or any(edit.object.name in list_backend_names(route) for route in iter_routes(case)):
         return False
-    backends = (case.by_ref[ref] for ref in edit.workloads & case.by_ref.keys())
-    return all(any(selects_template(service, w.object) for service in case.services(w.namespace)) for w in backends)
+    backends = (case.by_ref.get(ref) for ref in edit.workloads)  # A deleted workload has no other Service.
+    return all(w and any(selects_template(s, w.object) for s in case.services(w.namespace)) for w in backends)
 
 
 def iter_routes(case: Case) -> Iterator[Object]:

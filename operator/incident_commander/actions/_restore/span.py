@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from incident_commander.actions._restore.table import ChangeType, Reverter, find_reverter
 from incident_commander.api.incident import StepRecord
-from incident_commander.api.plan import ActionName, Step, Verb
+from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.errors import Refusal
 from incident_commander.ports import Version
 
@@ -91,6 +91,12 @@ def recreates_target(step: Step | StepRecord) -> bool:
     if step.delegation and (revert := step.delegation.revert):
         return revert.change_type == ChangeType.DELETED and str(revert.object) == str(step.target)
     return step.action is ActionName.REVERT_CHANGE and step.verb is Verb.CREATE
+
+
+def is_target_recreated(step: Step, plan: Plan | None) -> bool:
+    """Return True if any step of the plan creates this step's target, which may therefore be absent."""
+    steps = plan.steps if plan else ()
+    return any(recreates_target(other) and str(other.target) == str(step.target) for other in steps)
 
 
 def reads_journal(step: Step) -> bool:

@@ -10,6 +10,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
+from incident_commander.evidence._workloads.dependents import MAX_APPLY_GAP
 from incident_commander.evidence._workloads.edits import UNREVERTED_KINDS, ChangeKind, EditReader, Interval, ObjectEdit
 from incident_commander.evidence.changes import WINDOW
 from incident_commander.evidence.evidence import Evidence
@@ -18,8 +19,6 @@ from incident_commander.evidence.kube.authors import get_tool_name
 
 __all__ = ["UNREVERTED_KINDS", "Change", "ChangeKind", "Interval", "ObjectEdit", "list_all_changes", "list_changes"]
 
-MAX_APPLY_GAP = timedelta(seconds=10)
-"""The longest pause between two writes of one ``kubectl apply``."""
 _MAX_DESCRIPTION_LENGTH = 360
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from datetime import timedelta
 from functools import cached_property
 
 from incident_commander.api import kinds
@@ -15,7 +16,7 @@ from incident_commander.evidence._workloads.backends import list_backend_names
 from incident_commander.evidence._workloads.calls import list_configured_services, parse_service_host
 from incident_commander.evidence._workloads.operands import is_owned_by
 from incident_commander.evidence._workloads.ownership import selects_template
-from incident_commander.evidence.edited import ObjectChange
+from incident_commander.evidence.edited import ObjectChange, list_edits
 from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.mounts import get_sources, keys_read, pod_spec
@@ -24,6 +25,8 @@ from incident_commander.evidence.kube.topology import Topology
 from incident_commander.ports import Object, Version
 from incident_commander.ports.change_history import ObjectName
 
+MAX_APPLY_GAP = timedelta(seconds=10)
+"""The longest pause between two writes of one ``kubectl apply``."""
 WORKLOAD_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.ROLLOUT, kinds.CRON_JOB)
 CLUSTER_DNS = (
     *((kinds.CONFIG_MAP, "kube-system", name) for name in ("coredns", "coredns-custom", "kube-dns", "node-local-dns")),
@@ -50,7 +53,8 @@ class Dependents:
         namespace, name, states = fields.namespace(obj), fields.name(obj), _list_states(obj, entry)
         if (kind, namespace, name) in CLUSTER_DNS:
             return [w for w in self._workloads.values() if fields.text(pod_spec(w), "dnsPolicy") != "Default"]
-        local = self.list_workloads(namespace or self._evidence.namespace)
+        deleted = self._list_deleted_with(entry) if entry and entry.version.is_deletion else []
+        local = [*self.list_workloads(namespace or self._evidence.namespace), *deleted]
         if kind in (kinds.CONFIG_MAP, kinds.SECRET):
             keys = {d.key for d in entry.differences} if entry and not entry.version.redacted else set()
             readers = ((w, keys_read(pod_spec(w), (kind, name))) for w in local if (kind, name) in get_sources(w))
@@ -63,9 +67,9 @@ class Dependents:
             subjects.update(entry.version.bound_to if entry else ())
             return [workload for workload in local if subjects & _list_identities(workload)]
         if kind in (kinds.SERVICE, kinds.INGRESS, kinds.HTTP_ROUTE, *WORKLOAD_KINDS):
-            return [
-                w for service in self._list_services(kind, namespace, states) for w in self._select(service, namespace)
-            ]
+            services = self._list_services(kind, namespace, states)
+            selected = [w for w in deleted if any(selects_template(service, w) for service in services)]
+            return [*(w for service in services for w in self._select(service, namespace)), *selected]
         return [w for w in local if any(self._applies_to(kind, name, state, w) for state in states)]
 
     def find_callers(self, kind: Kind, obj: Object, entry: ObjectChange | None) -> list[Object]:
@@ -81,6 +85,22 @@ class Dependents:
     def list_workloads(self, namespace: str | None) -> list[Object]:
         """Return the existing workloads of a namespace, or of all."""
         return self._by_namespace.get(namespace, [])
+
+    def _list_deleted_with(self, entry: ObjectChange) -> list[Object]:
+        """Return the workloads that were deleted together with another kind of object, as by ``kubectl delete -f``."""
+        version = entry.version
+        return [
+            build_stub(other.before)
+            for other in (self._workload_deletions if version.kind not in WORKLOAD_KINDS else ())
+            if other.before
+            and other.version.namespace == version.namespace
+            and abs(other.version.at - version.at) <= MAX_APPLY_GAP
+        ]
+
+    @cached_property
+    def _workload_deletions(self) -> list[ObjectChange]:
+        entries = list_edits([version for version in self._evidence.versions if version.kind in WORKLOAD_KINDS])
+        return [entry for entry in entries if entry.version.is_deletion and entry.ref not in self._workloads]
 
     def _select(self, service: Object, namespace: str) -> list[Object]:
         """Return the workloads behind one state of a Service."""
