@@ -43,6 +43,7 @@ The latest time that applies is the deadline.
 | The Incident waited for a [slow start](detection.md#stalled-starts) | 75 seconds after that wait's last diagnosis |
 | A user approved or merged the fix | Four minutes after that |
 | The Incident waits for another | 20 seconds later than otherwise, so that the other pages first |
+| A request is about a forecast | 15 minutes before the failure, but not before the Incident is five minutes old |
 | The Incident is snoozed | The end of the snooze |
 
 A harmful fix has its deadline ten seconds into its undo. Pods that fail after an applied fix have theirs after four

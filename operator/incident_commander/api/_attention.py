@@ -29,6 +29,8 @@ class AttentionReason(enum.StrEnum):
     CLAIMED = "Claimed"
     APPROVAL_REQUIRED = "ApprovalRequired"
     MILD_HARM = "MildHarm"
+    FAILURE_NEAR = "FailureNear"
+    FORECAST_ONLY = "ForecastOnly"
     RECOMMENDED = "Recommended"
     ESCALATED = "Escalated"
     FIX_BLOCKED = "FixBlocked"

@@ -6,7 +6,7 @@ from datetime import datetime, timedelta
 
 from incident_commander.api._attention import AttentionState
 from incident_commander.api.gitops import Delivery
-from incident_commander.api.incident import Incident, Phase
+from incident_commander.api.incident import Incident, Outcome, Phase, TimelineEntry
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 
@@ -16,6 +16,12 @@ def is_report(incident: Incident) -> bool:
     plan, attention = incident.status.plan, incident.status.attention
     is_mild = plan is not None and plan.is_only_reported
     return is_mild and attention is not None and attention.state is not AttentionState.NEEDED
+
+
+def is_prevention_request(incident: Incident, entry: TimelineEntry) -> bool:
+    """Return True if the entry asks to act on a forecast alone, or lets that request expire."""
+    is_request = (entry.phase is not None and entry.phase.awaits_user) or entry.outcome is Outcome.EXPIRED
+    return is_request and incident.spec.is_forecast_only
 
 
 def find_wait(incident: Incident) -> timedelta | None:

@@ -177,7 +177,7 @@ def build_notice(
         blast_radius=describe_blast_radius(plan) if open_plan else "",
         links=(*git_links, *expand_links(incident, links)),
         decisions=tuple(_list_decisions(incident, act_by)) if is_current and event != RECOVERED else (),
-        informational=is_unpaged(incident, entry) and event in (OFFERED, Event.ENDED),
+        informational=event == OFFERED or (event == Event.ENDED and is_unpaged(incident, entry)),
         wait_seconds=int(wait.total_seconds()) if wait else 0,
     )
     if plan is not None and plan_text:

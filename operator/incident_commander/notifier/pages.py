@@ -17,7 +17,7 @@ from incident_commander.intake.severity import get_highest_severity, get_severit
 
 REMINDER, RECOVERED, SILENCED = "Reminder", "Recovered", "Silenced"
 OFFERED = "Offered"
-"""Replaces the event of a plan for mild harm, so that it does not page."""
+"""Replaces the event of a plan for mild harm or for a distant failure, so that it does not page."""
 USER_DECISIONS = (Outcome.REJECTED, Outcome.ROLLED_BACK)
 """Outcomes with which a user closes an Incident. They imply nothing about the workload's health."""
 ATTENTION_REASONS = (Reason.PAUSE_NEEDS_ATTENTION, Reason.CLAIM_BLOCKS_FIX, Reason.FIX_OVERDUE)
@@ -115,6 +115,12 @@ def is_unpaged(incident: Incident, entry: TimelineEntry) -> bool:
     """Return True if the entry offers a plan for mild harm, or lets it expire."""
     is_about_plan = entry.reason == Reason.APPROVAL_REQUIRED or entry.outcome in (Outcome.RECOMMENDED, Outcome.EXPIRED)
     return is_about_plan and is_report(incident)
+
+
+def is_failure_near(incident: Incident) -> bool:
+    """Return True if the page table pages for a request to act on a forecast."""
+    attention = _get_attention(incident)
+    return attention is not None and attention.reason == AttentionReason.FAILURE_NEAR
 
 
 def paging_event(entry: TimelineEntry) -> Event | None:

@@ -27,7 +27,7 @@ from incident_commander.api.notification_policy import (
 from incident_commander.api.notification_policy import NotificationEvent as Event
 from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.reasons import Reason
-from incident_commander.history._request import is_blocked_by_claim, is_unattended
+from incident_commander.history._request import is_blocked_by_claim, is_prevention_request, is_unattended
 from incident_commander.history.attention import find_waiting_page
 from incident_commander.history.timeline import last_serial, list_entries_after
 from incident_commander.intake.severity import get_highest_severity
@@ -88,12 +88,16 @@ class Rules:
     def select_policies(self, incident: Incident) -> Sequence[NotificationPolicy]:
         """Return the policies that match the Incident, or else the default.
 
-        A prediction needs a policy that asks for it, unless a preventive change went wrong.
+        A prediction needs a policy that asks for it, unless it has requested an approval or a preventive change went
+        wrong.
         """
         if _is_quiet_prediction(incident):
             is_muted = LABEL_MUTED in (incident.metadata.labels or {})
-            return [] if is_muted else [p for p in self.policies if matches(p.spec.match, incident)]
-        return [p for p in self.policies if matches(p.spec.match, incident)] or [self.otherwise]
+            chosen = [] if is_muted else [p for p in self.policies if matches(p.spec.match, incident)]
+            if chosen or not any(is_prevention_request(incident, entry) for entry in incident.status.timeline):
+                return chosen
+        ordinary = (p for p in self.policies if not p.spec.match.predicted)
+        return [p for p in ordinary if _matches_subject(p.spec.match, incident)] or [self.otherwise]
 
     def repeats(self, destination: str) -> bool:
         """Return True if the destination receives reminders or escalation steps."""
@@ -221,10 +225,13 @@ def build_watch_filter(destination: str, rules: Callable[[], Rules | None]) -> C
 
 def matches(match: NotificationMatch, incident: Incident) -> bool:
     """Return True if a policy selects the Incident. ``outcomes`` is evaluated separately for each notification."""
+    return bool(match.predicted) == _is_quiet_prediction(incident) and _matches_subject(match, incident)
+
+
+def _matches_subject(match: NotificationMatch, incident: Incident) -> bool:
     spec, namespace = incident.spec, incident.metadata.namespace or ""
     return (
-        bool(match.predicted) == _is_quiet_prediction(incident)
-        and (not match.namespaces or any(fnmatchcase(namespace, pattern) for pattern in match.namespaces))
+        (not match.namespaces or any(fnmatchcase(namespace, pattern) for pattern in match.namespaces))
         and (not match.severities or incident.severity in match.severities)
         and (not match.kinds or (spec.target_ref is not None and spec.target_ref.kind in match.kinds))
         and (not match.labels or any(match.labels.items() <= a.labels.items() for a in list_own_alerts(spec.alerts)))
@@ -234,7 +241,7 @@ def matches(match: NotificationMatch, incident: Incident) -> bool:
 def _is_quiet_prediction(incident: Incident) -> bool:
     """Return True for a forecast-only Incident, unless it was escalated after a preventive change began.
 
-    Such an Incident is routed only by NotificationPolicies that set ``match.predicted``.
+    Except for its requests, such an Incident is routed only by NotificationPolicies that set ``match.predicted``.
     """
     if not incident.spec.is_forecast_only:
         return False
@@ -257,11 +264,16 @@ def _route_policy(
             for entry, event in _iter_new_events(notify, policy, incident, state)
         ),
         *((entry.at, entry, event) for entry, event in _iter_failovers(policy, incident, destination, state)),
-        *_schedule_reminders(policy, incident, destination, state),
     ]
-    rerouted = [*_reroute(policy, incident, destination, state)]
+    has_only_requests = _is_quiet_prediction(incident) and not spec.match.predicted
+    is_early = has_only_requests and not pages.is_failure_near(incident)
+    scheduled += () if is_early else _schedule_reminders(policy, incident, destination, state)
+    rerouted = [] if is_early else [*_reroute(policy, incident, destination, state)]
     for index, (occurred_at, entry, event) in enumerate([*scheduled, *rerouted]):
-        if pages.is_unpaged(incident, entry):
+        is_page = pages.page_effect(event, entry) is PageState.TRIGGERED
+        if has_only_requests and is_page and not is_prevention_request(incident, entry):
+            continue
+        if pages.is_unpaged(incident, entry) or (is_early and is_page):
             if entry.outcome is Outcome.EXPIRED:
                 continue  # The offer has said that it expires.
             event = pages.OFFERED
@@ -366,9 +378,10 @@ def _reroute(
 def _was_only_offered(
     incident: Incident, entry: TimelineEntry, state: DestinationStatus, desired: pages.DesiredPage
 ) -> bool:
-    """Return True if the destination got a plan for mild harm without a page, and the page table now wants one."""
+    """Return True if the destination got a plan without a page, and the page table now wants one."""
     is_mild = incident.status.plan is not None and incident.status.plan.is_only_reported
-    return is_mild and desired.state is PageState.TRIGGERED and state.at is not None and state.at >= entry.at
+    was_offered = is_mild and state.at is not None and state.at >= entry.at
+    return desired.state is PageState.TRIGGERED and (was_offered or pages.is_failure_near(incident))
 
 
 def _routed_at(policy: NotificationPolicy, incident: Incident, entry: TimelineEntry) -> datetime:

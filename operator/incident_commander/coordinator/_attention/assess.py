@@ -20,6 +20,7 @@ from incident_commander.coordinator._attention.facts import (
 )
 from incident_commander.coordinator.phases.execution import current_attempt, find_running_job
 from incident_commander.history._attempts import is_overtaken
+from incident_commander.history._request import is_prevention_request
 from incident_commander.history.attention import find_page_entry
 
 _OBSTACLES = (Reason.PAUSE_NEEDS_ATTENTION, Reason.CLAIM_BLOCKS_FIX, Reason.UNDO_FAILED)
@@ -41,6 +42,8 @@ def assess_page(incident: Incident, fix: Fix, due: datetime | None, reading: Out
     request = _assess_request(entry) if entry else Request.NONE
     if incident.status.plan is not None and incident.status.plan.is_only_reported:
         request = _IF_MILD.get(request, request)
+    if entry is not None and is_prevention_request(incident, entry):
+        request = Request.PREVENTION
     return PageFacts(request, _assess_problem(incident, entry), claim, fix, deadline, reading.outage, reading.cover)
 
 

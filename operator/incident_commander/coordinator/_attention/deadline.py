@@ -5,14 +5,17 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 
+from incident_commander.api._attention import AttentionReason
 from incident_commander.api.causes import Cause
 from incident_commander.api.detection import is_detected
 from incident_commander.api.incident import Alert, AlertStatus, Incident, Phase
 from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import Severity
+from incident_commander.api.statement import Forecast, Severity
 from incident_commander.coordinator._attention.facts import Fix
 from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator._paging.unconfirmed import may_be_harmless
+from incident_commander.history._request import is_prevention_request
+from incident_commander.history.attention import find_page_entry
 from incident_commander.history.words.story import opened_at
 from incident_commander.intake.severity import get_severity
 
@@ -28,6 +31,10 @@ _START_WAIT_TIME = timedelta(seconds=75)
 """From the last diagnosis that left a start alone. It covers the next diagnosis, which is 30 s later, and a vote."""
 _ROOT_LEAD = timedelta(seconds=20)
 """Lets a root Incident page before its effects, which then need not."""
+NEAR_FAILURE = timedelta(minutes=15)
+"""Leaves time to wake up, approve and roll out."""
+MIN_FORECAST_AGE = timedelta(minutes=5)
+"""A warm-up or a batch that only looked like a leak has usually ended its forecast by then."""
 
 
 def find_deadline(incident: Incident, fix: Fix, relapsed_at: datetime | None) -> datetime | None:
@@ -47,6 +54,19 @@ def find_deadline(incident: Incident, fix: Fix, relapsed_at: datetime | None) ->
     else:
         due = _find_fix_deadline(incident, opened) + _ROOT_LEAD * bool(status.cascade or status.root_uid)
     return max(due, snooze.until) if due and snooze else due
+
+
+def find_prevention_deadline(incident: Incident, forecast: Forecast | None, now: datetime) -> datetime | None:
+    """Return when a request to act on the current ``forecast`` pages. Once it has paged, it stays due."""
+    entry, opened, attention = find_page_entry(incident), opened_at(incident), incident.status.attention
+    if entry is None or opened is None or not is_prevention_request(incident, entry):
+        return None
+    if attention and (attention.reason, attention.serial) == (AttentionReason.FAILURE_NEAR, entry.serial):
+        return now
+    if forecast is None or forecast.exhaustion_seconds is None:
+        return None
+    due = max(now + timedelta(seconds=forecast.exhaustion_seconds) - NEAR_FAILURE, opened + MIN_FORECAST_AGE)
+    return max(due, incident.current_snooze.until) if incident.current_snooze else due
 
 
 def list_critical_since(incident: Incident, fixed_at: datetime | None) -> list[Alert]:

@@ -8,7 +8,7 @@ from incident_commander.api._attention import Attention, AttentionReason, Attent
 from incident_commander.api._decision_table import find_row
 from incident_commander.api.reasons import Reason
 from incident_commander.coordinator._attention.assess import assess_fix, assess_page
-from incident_commander.coordinator._attention.deadline import find_deadline
+from incident_commander.coordinator._attention.deadline import find_deadline, find_prevention_deadline
 from incident_commander.coordinator._attention.facts import POLL_INTERVAL, Deadline, OutageReading
 from incident_commander.coordinator._attention.table import PAGE_TABLE
 from incident_commander.coordinator._attention.wording import describe_page, format_page
@@ -26,6 +26,7 @@ def add_attention(view: View, step: Transition) -> Transition:
     incident, now = view.incident.model_copy(update={"status": step.status}), view.now
     fix = assess_fix(incident)
     due = find_deadline(incident, fix, view.observation.relapsed_at if view.observation else None)
+    due = due or find_prevention_deadline(incident, view.runway.to_forecast() if view.runway else None, now)
     facts = assess_page(incident, fix, due, view.outage or OutageReading(), now)
     row = find_row(PAGE_TABLE, facts)
     state, reason = row.decision, row.rule.reason

@@ -18,6 +18,8 @@ class Request(Flag):
     """A plan awaits an approval, or its pull request a merge."""
     REPORT = auto()
     """A plan was offered or recommended in a notification, because its harm is [mild](approval-rules.md#harm)."""
+    PREVENTION = auto()
+    """A plan for a [forecast](forecasting.md#notifications) awaits an approval, or its request has expired."""
     RECOMMENDATION = auto()
     """A plan was recorded but not applied, as in mode Observe or a long freeze window."""
     TAKEOVER = auto()
@@ -67,8 +69,9 @@ class Deadline(Flag):
     """The state of the [page deadline](#when-the-deadline-falls)."""
 
     NONE = auto()
-    """The Incident is only a forecast, a start that shows progress or client errors that may be intended. Or its fix
-    is applied and has been followed neither by a Critical alert nor by a failing pod with an alert of its own."""
+    """The Incident is only a forecast without a request, a start that shows progress or client errors that may be
+    intended. Or its fix is applied and has been followed neither by a Critical alert nor by a failing pod with an
+    alert of its own."""
     AHEAD = auto()
     """It has not been reached."""
     PASSED = auto()
