@@ -247,7 +247,8 @@ async def test_only_a_caller_in_the_group_can_fail_a_fix(groups: Any) -> None:
     await estate.run(1200, lambda: any(i.status.phase.terminal for i in estate.system.incidents("bank")))
 
     status = estate.get("bank").status
-    assert (status.outcome is Outcome.REMEDIATED) is not bool(groups), status.message
+    assert status.outcome is (Outcome.INCONCLUSIVE if groups else Outcome.REMEDIATED), status.message
+    assert [attempt.outcome for attempt in status.execution.attempts] == ["Applied"]
     assert ("Deployment/web in namespace shop" in str(status)) is bool(groups)
     estate.assert_private()
 

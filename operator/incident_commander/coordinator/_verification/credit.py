@@ -87,7 +87,7 @@ async def select_affected(
         )
 
     own = await locate(history.target)
-    effects, affected = Effects(own.steps, own.doubts), list[WorkloadHistory]()
+    effects, affected = Effects([*own.steps], [*own.doubts]), list[WorkloadHistory]()
     if not timeline.may_change_demand and (loss := describe_lost_demand(history.target, change, now)):
         effects.has_lost_demand = True
         effects.doubts.append(Doubt(str(history.target.pods.workload), Trend.BETTER, loss))
@@ -96,7 +96,7 @@ async def select_affected(
         owners = {timeline.attribute_step(step).attribution for step in located.steps if step.trend is Trend.WORSE}
         if owners != {Attribution.OTHER} or str(caller.pods.workload) == subject:
             effects.steps += located.steps
-            effects.doubts += located.doubts
+            effects.doubts += [*located.doubts, *_doubt_foreign_caller(history.target, own, caller)]
             effects.symptoms += located.symptoms if owners == {Attribution.THIS_FIX} else ()
             affected.append(caller)
     for neighbour in await _read_neighbours(cluster, metrics, surroundings, history):
@@ -106,6 +106,14 @@ async def select_affected(
             effects.uncounted_harm = effects.uncounted_harm or harm.uncounted_harm
             affected.insert(0, neighbour)
     return replace(history, callers=affected[:MAX_MEASURED_CALLERS]), effects
+
+
+def _doubt_foreign_caller(target: WorkloadHistory, own: Effects, caller: WorkloadHistory) -> list[Doubt]:
+    """Doubt that a fix which helped its target harmed a caller whose own changes and dependencies are not compared."""
+    ref = caller.pods.workload
+    if ref.namespace == target.pods.workload.namespace or {step.trend for step in own.steps} != {Trend.BETTER}:
+        return []
+    return [Doubt(str(ref), Trend.WORSE, "a caller in another namespace got worse, which may have a cause of its own")]
 
 
 def find_owners(
