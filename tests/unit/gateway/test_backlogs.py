@@ -57,6 +57,24 @@ async def test_target(site, text, expected):
     assert site.list_targets() == [expected]
 
 
+@pytest.mark.parametrize(
+    ("settings", "group", "expected"),
+    [
+        ({}, "invoicing", "data/kafka"),
+        ({}, "billing-worker", "data/kafka"),
+        ({}, "etl", "bank/etl-worker"),
+        ({}, "bank.reports", "bank/etl-worker"),
+        ({"KAFKA_GROUP_ID": "invoicing"}, "invoicing", "bank/etl-worker"),
+    ],
+)
+async def test_a_topic_alone_does_not_tie_another_namespaces_worker_to_a_consumer_group(
+    site, settings, group, expected
+):
+    add(site, "etl-worker", KAFKA_TOPIC="orders", KAFKA_BROKERS="kafka.data:9092", **settings)
+    await site.send(build_alert(f"data/kafka topic=orders consumergroup={group} ? kafka_consumergroup_lag > 100"))
+    assert site.list_targets() == [expected]
+
+
 async def test_without_a_group_the_alert_stays_with_the_broker(site):
     site.api.delete(kinds.REMEDIATION_POLICY, None, "group")
     await site.send(build_alert(BACKLOG))

@@ -19,6 +19,7 @@ from incident_commander.evidence._queues.bindings import (
 )
 from incident_commander.evidence._queues.brokers import is_possible_source
 from incident_commander.evidence._queues.catalogue import FAMILIES, Family, find_families
+from incident_commander.evidence._queues.settings import split_words
 from incident_commander.evidence._queues.sources import QueueSource, build_declared_family, get_pod_owner
 from incident_commander.evidence.alert_expression import get_expression, list_selectors
 from incident_commander.evidence.collect.gaps import format_names
@@ -28,6 +29,7 @@ from incident_commander.intake._subjects.summaries import Key
 from incident_commander.ports import Object
 
 _MAX_CANDIDATES = 6
+_GENERIC_WORDS = frozenset({"worker", "workers", "consumer", "consumers", "service", "app", "prod", "production"})
 _BACKLOG_NAME = compile_lazily(
     r"backlog|(?<!replication)(?<!replica)[_:]lag|(queue|jobs|tasks)[_:](depth|length|size|messages|pending|waiting)\b"
 )
@@ -131,7 +133,15 @@ def _iter_sources(backlog: Backlog, binding: Binding, workload: Object) -> Itera
         required["namespace"] = binding.declared.namespace
     if any(labels.get(label, value) != value for label, value in required.items()):
         return
-    for family, names in zip(backlog.families, backlog.list_names(), strict=True):
-        if family.systems & binding.systems and binding.matches(*names):
+    for family, (queue, group) in zip(backlog.families, backlog.list_names(), strict=True):
+        is_tied = not group or binding.group or binding.declared or _may_own_group(workload, group, backlog.namespace)
+        if family.systems & binding.systems and binding.matches(queue, group) and is_tied:
             identity = tuple((label, labels.get(label, "")) for label in family.labels)
             yield QueueSource(family, binding, namespace, get_pod_owner(labels.get("pod", "")), identity)
+
+
+def _may_own_group(workload: Object, group: str, alert_namespace: str) -> bool:
+    """Return True if more than the topic, which other teams may read too, ties a consumer group to the workload."""
+    namespace = fields.namespace(workload)
+    own_words = set(split_words(f"{namespace} {fields.name(workload)}").split()) - _GENERIC_WORDS
+    return namespace == alert_namespace or not own_words.isdisjoint(split_words(group).split())
