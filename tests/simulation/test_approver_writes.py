@@ -6,6 +6,7 @@ from types import SimpleNamespace
 import pytest
 from typer.testing import CliRunner
 
+from incident_agents.diagnosis.engine import diagnose
 from incident_commander import errors
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase, StepOutcome
@@ -18,6 +19,8 @@ from incident_commander.cli.work.session import CommandContext, Connection, Sess
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.decisions.errors import PlanRefused
 from incident_commander.decisions.rules import Action, DecisionRequest, evaluate_decision
+from incident_commander.evidence.collect.gatherer import gather
+from incident_commander.history.changes.memory import Memory
 from incident_commander.views._summary import summarise
 from incident_rehearsal.pod_admission import admit_pod
 from tests.simulation.test_last_working_state import (
@@ -263,3 +266,18 @@ async def test_a_policy_that_observes_and_does_not_list_the_action_gets_the_comm
     await site.system.engine.run(seconds=600)
     status = site.system.incidents()[0].status
     assert (status.plan is None or status.plan.only_asks, "kubectl incident revert" in status.message) == (True, True)
+
+
+def test_the_approvers_revert_is_no_suspect_in_a_later_diagnosis_of_its_incident(monkeypatch):
+    site, error = build_site_with_dns(actions=ALL_ACTIONS), "ERROR lookup db: no such host"
+    user = Approver(site, monkeypatch, edit_dns, lambda s: s.fail_requests(error))
+    user.run("approve")
+    user.wait(120)
+    cluster, clock, incident = site.world.cluster(), site.world.clock, site.incident
+    late = [alert.model_copy(update={"starts_at": clock.now()}) for alert in incident.spec.alerts]
+    incident = incident.model_copy(update={"spec": incident.spec.model_copy(update={"alerts": late})})
+    sources = {"cluster": cluster, "metrics": None, "clock": clock, "alerts": late}
+    history = Memory(cluster, clock.now, "incident-commander")
+    evidence = asyncio.run(gather(incident.spec.target_ref, namespace="shop", history=history, **sources))
+    hypotheses = diagnose(evidence, incident, clock.now()).hypotheses
+    assert [hypothesis.summary for hypothesis in hypotheses if "approverReverts" in hypothesis.facts] == []
