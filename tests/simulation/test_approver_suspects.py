@@ -105,18 +105,27 @@ async def test_a_custom_resource_whose_rollout_migrated_data_is_not_reverted(mon
     )
 
 
-@pytest.mark.parametrize("change", ["deleted", "edited"])
-def test_a_role_binding_is_restored(monkeypatch, change):
+@pytest.mark.parametrize(
+    ("change", "ref"),
+    [
+        ("deleted", "RoleBinding/shop/reader"),
+        ("edited", "RoleBinding/shop/reader"),
+        ("rule", "Role/shop/reader"),
+        ("rule", "ClusterRole/reader"),
+    ],
+)
+def test_a_role_or_its_binding_is_restored(monkeypatch, change, ref):
     site = Site(actions=ALL_ACTIONS)
-    role = {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": "reader"}
-    site.create(kinds.ROLE, "reader", rules=[{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["list"]}])
+    kind, namespace = (kinds.CLUSTER_ROLE, None) if ref.startswith("ClusterRole") else (kinds.ROLE, "shop")
+    role = {"apiGroup": "rbac.authorization.k8s.io", "kind": kind.kind, "name": "reader"}
+    site.create(kind, "reader", rules=[{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["list"]}])
     site.create(kinds.ROLE_BINDING, "reader", roleRef=role, subjects=[{"kind": "ServiceAccount", "name": "default"}])
     line = 'ERROR configmaps is forbidden: User "system:serviceaccount:shop:default" cannot list resource "configmaps"'
 
     def authorise():
-        is_denied = (
-            dig(site.world.api.store.get(kinds.ROLE_BINDING, "shop", "reader"), "subjects", 0, "name") != "default"
-        )
+        subject = dig(site.world.api.store.get(kinds.ROLE_BINDING, "shop", "reader"), "subjects", 0, "name")
+        verb = dig(site.world.api.store.get(kind, namespace or "", "reader"), "rules", 0, "verbs", 0)
+        is_denied = (subject, verb) != ("default", "list")
         for pod, container in site.world.kubelet.running():
             if pod["metadata"]["name"].startswith("api-"):
                 container.behaviour = replace(container.behaviour, error_ratio=float(is_denied))
@@ -126,11 +135,15 @@ def test_a_role_binding_is_restored(monkeypatch, change):
     def revoke(site):
         if change == "deleted":
             site.delete(kinds.ROLE_BINDING, "reader")
+        elif change == "rule":
+            site.patch(
+                kind, "reader", namespace, rules=[{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["get"]}]
+            )
         else:
             site.patch(kinds.ROLE_BINDING, "reader", subjects=[{"kind": "ServiceAccount", "name": "reports"}])
 
     site.world.clock.every(3, authorise)
-    assert_reverted(Approver(site, monkeypatch, revoke), "RoleBinding/shop/reader")
+    assert_reverted(Approver(site, monkeypatch, revoke), ref)
 
 
 def test_a_deleted_priority_class_is_created_again(monkeypatch):

@@ -85,7 +85,7 @@ class Version:
     changed_redactions: tuple[str, ...] | None = None
     """JSON pointers of the redacted fields whose hidden text differs from the previous manifest. None if unknown."""
     bound_to: tuple[str, ...] = ()
-    """A ClusterRole's subjects. Only the journals can read the ClusterRoleBindings that name them."""
+    """The subjects of a Role or ClusterRole. Most agents cannot read the bindings that name them."""
     withheld: str = ""
     """The original's fingerprint, if the content was removed for a reader that may not see it."""
     pinned: tuple[str, ...] = ()

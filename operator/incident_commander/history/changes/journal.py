@@ -15,7 +15,16 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import NamedTuple
 
-from incident_commander.api.kinds import CLUSTER_ROLE, CLUSTER_ROLE_BINDING, CONFIG_MAP, SECRET, SERVICE, Kind
+from incident_commander.api.kinds import (
+    CLUSTER_ROLE,
+    CLUSTER_ROLE_BINDING,
+    CONFIG_MAP,
+    ROLE,
+    ROLE_BINDING,
+    SECRET,
+    SERVICE,
+    Kind,
+)
 from incident_commander.evidence._workloads.dependents import list_subjects
 from incident_commander.evidence.bookkeeping import is_store
 from incident_commander.evidence.kube import fields
@@ -106,8 +115,8 @@ class Journal:
         """Recent deletions with each object's last state, which a re-created object is compared with."""
         self._hourly_counts: Counter[tuple[Key, bool]] = Counter()
         """Changes by object, and by whether they only scaled it."""
-        self._bindings: dict[Key, tuple[str, list[str]]] = {}
-        """Each ClusterRoleBinding's role and built-in subjects, such as ServiceAccounts."""
+        self._bindings: dict[Key, tuple[Key, list[str]]] = {}
+        """Each binding's role and built-in subjects, such as ServiceAccounts."""
         self._hour: datetime | None = None
         self.dropped = 0
         """The number of changes dropped because a limit was reached."""
@@ -143,9 +152,9 @@ class Journal:
         if _is_ignored(key):
             return
         self._start_hour(now)
-        if kind == CLUSTER_ROLE_BINDING:
+        if kind in (ROLE_BINDING, CLUSTER_ROLE_BINDING):
             subjects = [name for name in list_subjects(obj) if name.startswith("system:")]
-            self._bindings[key] = fields.text(obj, "roleRef", "name"), subjects
+            self._bindings[key] = _get_role_key(obj), subjects
         before = self._objects.get(key)
         if before is not None and key.namespace and _is_terminating(obj, before):
             return  # Finalizers come and go during a deletion, and must not become part of the last manifest.
@@ -263,8 +272,8 @@ class Journal:
         if len(self._waiting) >= MAX_PENDING_VERSIONS:
             self.dropped += 1
             return
-        if key.kind == CLUSTER_ROLE:
-            subjects = {name for role, names in self._bindings.values() if role == key.name for name in names}
+        if key.kind in (ROLE, CLUSTER_ROLE):
+            subjects = {name for role, names in self._bindings.values() if role == key for name in names}
             version = replace(version, bound_to=tuple(sorted(subjects))[:_MAX_SUBJECTS])
         self._waiting.append(version)
         self._newest_pending[key] = Known.of(version)
@@ -273,6 +282,11 @@ class Journal:
 def key_of_object(kind: Kind, obj: Object) -> Key:
     """Return the journal key of a watched object."""
     return Key(kind, fields.namespace(obj) or None, fields.name(obj))
+
+
+def _get_role_key(binding: Object) -> Key:
+    name, is_local = fields.text(binding, "roleRef", "name"), fields.text(binding, "roleRef", "kind") == ROLE.kind
+    return Key(ROLE, fields.namespace(binding), name) if is_local else Key(CLUSTER_ROLE, None, name)
 
 
 def _is_ignored(key: Key) -> bool:
