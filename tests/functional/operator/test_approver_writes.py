@@ -129,6 +129,29 @@ def test_helm_rolls_back_a_secret_and_the_undo_applies_it_again(house, prometheu
     outage.await_ready(0)
 
 
+def rotate_password(outage: Outage, password: str) -> None:
+    path = f"{kinds.SECRET.path(outage.namespace, 'web')}?fieldManager=kubectl-patch"
+    outage.request("PATCH", path, {"stringData": {"PASSWORD": password}}, "application/merge-patch+json")
+
+
+@pytest.mark.parametrize("tool", ["helm-3", "helm-4"])
+def test_a_later_edit_is_reset_only_if_the_preview_showed_it(house, prometheus, tmp_path, tool):
+    outage = Outage(house, prometheus, tmp_path, tool)
+    break_secret(outage)
+    house.kill("executor")
+    variables = {"PATH": str(outage.helm.helm_folder), "HOME": str(outage.helm.folder)}
+    with subprocess.Popen(outage.build_command("approve"), env=variables, stderr=subprocess.PIPE, text=True) as command:
+        try:
+            outage.await_phase("Executing")
+            rotate_password(outage, "rotated")
+        finally:
+            house.start("executor")
+        errors = " ".join(command.communicate(timeout=200)[1].split())
+    assert f"Secret/{outage.namespace}/web changed after the preview" in errors
+    assert "resets key PASSWORD, which was edited after the upgrade" in outage.run("approve")
+    outage.await_remediation()
+
+
 CLAIM = kinds.PERSISTENT_VOLUME_CLAIM.body(
     metadata={"name": "data"}, spec={"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
 )

@@ -7,6 +7,10 @@ import json
 import os
 import re
 import shutil
+import subprocess
+import tempfile
+from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime
 
@@ -69,24 +73,60 @@ class HelmRelease:
         return documents
 
     async def roll_back(self, revision: int) -> None:
-        """Run ``helm rollback``. It waits for hooks, but not for pods."""
-        await self._run("rollback", self.name, str(revision))
+        """Run ``helm rollback``. It waits for hooks, but not for pods.
+
+        Server-side apply would stop halfway at a field that another client has edited. The preview shows those edits.
+        """
+        arguments = ["rollback", self.name, str(revision)]
+        arguments += ["--force-conflicts"] if await self._is_applied_server_side(revision) else []
+        code, output = await asyncio.to_thread(_run_detached, self._build_command(arguments))
+        if code:
+            advice = (
+                "some objects may be rolled back and others not; correct the cause, and run "
+                f"`helm {' '.join(arguments)} {self._ctx.flag()}` yourself"
+            )
+            raise self._build_failure("rollback", output, advice)
+
+    async def _is_applied_server_side(self, revision: int) -> bool:
+        """Only Helm 4 reports the method, and it refuses ``--force-conflicts`` for a client-side revision."""
+        with suppress(CommandError, ValueError):
+            text = await self._run("get", "metadata", self.name, "--revision", str(revision), "--output", "json")
+            return fields.text(json.loads(text), "applyMethod") == "ssa"
+        return False
 
     async def _run(self, *arguments: str) -> str:
-        ctx, pipe = self._ctx, asyncio.subprocess.PIPE
-        flags = {"namespace": ctx.namespace, "kubeconfig": ctx.options.kubeconfig, "kube-context": ctx.options.context}
-        options = (f"--{flag}={value}" for flag, value in flags.items() if value)
+        pipe = asyncio.subprocess.PIPE
         process = await asyncio.create_subprocess_exec(
-            self._program, *arguments, *options, stdout=pipe, stderr=pipe, env=_build_environment()
+            *self._build_command(arguments), stdout=pipe, stderr=pipe, env=_build_environment()
         )
         output, errors = await process.communicate()
         if process.returncode:
-            said = redact(errors.decode(errors="replace").strip())[-_MAX_ERROR_LENGTH:]
-            is_denied = "is forbidden" in said
-            advice = "send this command to a user with that access" if is_denied else "correct that, and run this again"
-            code = ExitCode.FORBIDDEN if is_denied else ExitCode.NO
-            raise CommandError(ctx.operation, f"helm {arguments[0]} failed: {said}", advice, code)
+            raise self._build_failure(arguments[0], errors, "correct that, and run this again")
         return output.decode(errors="replace")
+
+    def _build_command(self, arguments: Sequence[str]) -> list[str]:
+        ctx = self._ctx
+        flags = {"namespace": ctx.namespace, "kubeconfig": ctx.options.kubeconfig, "kube-context": ctx.options.context}
+        return [self._program, *arguments, *(f"--{flag}={value}" for flag, value in flags.items() if value)]
+
+    def _build_failure(self, verb: str, output: bytes, advice: str) -> CommandError:
+        text = redact(output.decode(errors="replace").strip())
+        message = text[max(text.find("Error:"), 0) :][:_MAX_ERROR_LENGTH]  # Warnings come first.
+        is_denied = "is forbidden" in text
+        if is_denied and verb != "rollback":
+            advice = "send this command to a user with that access"
+        code = ExitCode.FORBIDDEN if is_denied else ExitCode.NO
+        return CommandError(self._ctx.operation, f"helm {verb} failed: {message}", advice, code)
+
+
+def _run_detached(command: Sequence[str]) -> tuple[int, bytes]:
+    """Run Helm so that it outlives this process, because an interrupted Helm leaves its release pending."""
+    with tempfile.TemporaryFile() as output:
+        done = subprocess.run(  # noqa: S603
+            command, stdout=output, stderr=output, env=_build_environment(), start_new_session=True, check=False
+        )
+        output.seek(0)
+        return done.returncode, output.read()
 
 
 def _build_environment() -> dict[str, str]:

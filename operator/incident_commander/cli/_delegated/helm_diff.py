@@ -19,6 +19,7 @@ from incident_commander.api.names import GROUP
 from incident_commander.cli._revert.preview import render_diff
 from incident_commander.cli.render.text import styled
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.content import get_content
 from incident_commander.evidence.kube.revisions import CHART_VERSION_LABELS
 from incident_commander.evidence.redaction.markers import redact_content
 from incident_commander.ports import Object
@@ -72,6 +73,11 @@ class ReleaseObject:
     def has_drift_from(self, manifest: Object | None) -> bool:
         """Return True if the live object lacks a value of the manifest."""
         return not is_subset(_normalise(manifest), self.live)
+
+    def has_changed_since(self, earlier: ReleaseObject) -> bool:
+        """Return True if the rollback writes the object, and its live content differs from an earlier reading."""
+        before, now = (side.live and get_content(self.kind, side.live) for side in (earlier, self))
+        return before != now and {earlier.effect, self.effect} != {Effect.NONE}
 
     def is_privileged(self, namespace: str) -> bool:
         """Return True if those who can edit the release's history in ``namespace`` need not be allowed to write it."""
@@ -180,7 +186,8 @@ def _describe_keys(live: Object | None, current: Object | None, wanted: Object |
         if key not in now:
             yield f"adds key {key}"
         elif key in after and now[key] != after[key]:
-            yield f"changes key {key}"
+            is_edited = key in owned and now[key] != owned[key]
+            yield f"resets key {key}, which was edited after the upgrade" if is_edited else f"changes key {key}"
         elif key not in after and (key in owned or wanted is None):
             yield f"removes key {key}"
 

@@ -96,6 +96,11 @@ async def prepare_rollback(
         ctx.set_operation(operation, ctx.namespace)
         if await _read_revisions(ctx, release, is_undo=is_undo) != revisions:
             raise _refuse(ctx, release, "its history changed after the preview")
+        latest = await _pair_objects(ctx, revisions.current_objects, revisions.wanted_objects)
+        if edited := next((new for new, old in zip(latest, objects, strict=True) if new.has_changed_since(old)), None):
+            advice = "nothing was written; run this again to see the new difference"
+            raise ctx.build_error(f"{edited} changed after the preview", advice)
+        ctx.out.print(styled("Running helm rollback. It continues if this command is interrupted."))
         await release.roll_back(revisions.wanted)
         ctx.out.print(styled(f"Rolled Helm release {release.name} back to revision {revisions.wanted}."))
 
@@ -107,7 +112,11 @@ async def _read_revisions(ctx: CommandContext, release: HelmRelease, *, is_undo:
     last, *earlier = await release.read_history() or [HistoryEntry(0, "", "")]
     if last.status.startswith("pending"):
         problem = f"revision {last.revision} is {last.status}, so a Helm command is running or was interrupted"
-        raise ctx.build_error(problem, "nothing was written; wait until it ends or stop it, and run this again")
+        advice = (
+            "nothing was written; wait until it ends, and run this again. If no Helm command is running, "
+            f"`helm history {release.name} {ctx.flag()}` lists the revisions for a manual rollback"
+        )
+        raise ctx.build_error(problem, advice)
     wanted = next((entry for entry in earlier if is_undo or entry.status in _SUCCEEDED), None)
     if wanted is None:
         raise _refuse(ctx, release, "its history has no earlier revision that was deployed")
