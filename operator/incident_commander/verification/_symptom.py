@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from incident_commander.api.incident import Alert, AlertStatus, Check, CheckResult
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.evidence._service.comparison import score_latency
-from incident_commander.evidence._symptoms.recovery import Course, Recovery, assess_recovery, is_improving
+from incident_commander.evidence._symptoms.recovery import Course, Recovery, assess_recovery, has_gain, is_improving
 from incident_commander.evidence._symptoms.steps import average
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.verification.observation import NewFailure
@@ -66,6 +66,13 @@ def build_check(course: Course, message: str) -> Check:
     return Check(name=SYMPTOM_RECOVERED, result=result, reason=course.value, message=message[:1024])
 
 
+def _build_combined_check(course: Course, recoveries: Sequence[Recovery]) -> Check:
+    """Build the check for several series. It is only ``Better`` if every value that it quotes is."""
+    is_mixed = any(r.course in (Course.RELAPSED, *_DECISIVE_AFTER) or not r.has_gain for r in recoveries)
+    message = "; ".join(dict.fromkeys(recovery.message for recovery in recoveries))
+    return build_check(Course.MIXED if course is Course.BETTER and is_mixed else course, message)
+
+
 def judge_symptoms(
     symptoms: Sequence[Symptom], plan: VerificationPlan, times: FixTimes, now: datetime
 ) -> SymptomVerdict | None:
@@ -97,7 +104,7 @@ def judge_symptoms(
         course = Course.BETTER  # An undo would bring another symptom back.
     elapsed = (now - times.written_at).total_seconds()
     return SymptomVerdict(
-        build_check(course, "; ".join(dict.fromkeys(recovery.message for recovery in recoveries))),
+        _build_combined_check(course, recoveries),
         frozenset(outdated),
         has_lasting_relapse or (course in _DECISIVE_AFTER and elapsed >= _DECISIVE_AFTER[course] * plan.window_seconds),
     )
@@ -107,7 +114,7 @@ def discount_earlier_recoveries(
     verdict: SymptomVerdict | None, symptoms: Sequence[Symptom], plan: VerificationPlan, times: FixTimes, now: datetime
 ) -> SymptomVerdict | None:
     """Judge a partial improvement again without the symptoms that had already ended at the write."""
-    if verdict is None or verdict.check.reason != Course.BETTER:
+    if verdict is None or verdict.check.reason not in (Course.BETTER, Course.MIXED):
         return verdict
     stricter = judge_symptoms([s for s in symptoms if not _had_ended(s, times.written_at)], plan, times, now)
     is_useless = stricter is not None and stricter.check.result is CheckResult.FAIL
@@ -132,8 +139,8 @@ def judge_thresholds(
     if verdict is not None:
         return replace(verdict, outdated_alerts=verdict.outdated_alerts | cleared)
     courses = {recovery.course for _, recovery in recoveries}
-    message = "; ".join(dict.fromkeys(recovery.message for _, recovery in recoveries))
-    return SymptomVerdict(build_check(courses.pop() if len(courses) == 1 else Course.BETTER, message), cleared)
+    course = courses.pop() if len(courses) == 1 else Course.BETTER
+    return SymptomVerdict(_build_combined_check(course, [recovery for _, recovery in recoveries]), cleared)
 
 
 def _compare_with_threshold(symptom: Symptom, times: FixTimes, now: datetime) -> Recovery | None:
@@ -152,7 +159,8 @@ def _compare_with_threshold(symptom: Symptom, times: FixTimes, now: datetime) ->
         has_traffic = symptom.traffic is None or average(symptom.traffic, after[0][0])
         return Recovery(Course.RECOVERED, message) if has_traffic else None
     is_better = sign * current < sign * limit or is_improving(before, after, sign)
-    return None if symptom.is_refusal else Recovery(Course.BETTER if is_better else Course.UNCHANGED, message)
+    course = Course.BETTER if is_better else Course.UNCHANGED
+    return None if symptom.is_refusal else Recovery(course, message, has_gain(symptom, bad, current))
 
 
 def find_new_failure(
@@ -274,9 +282,11 @@ def _attribute_to_fix(
     if Course.RECOVERED in earlier:
         return Recovery(Course.RELAPSED, f"{recovery.message}, although it had recovered after the fix")
     if symptom.is_refusal:
-        return Recovery(Course.UNKNOWN, f"{recovery.message}, but these are client errors (4xx), which may be intended")
+        message = f"{recovery.message}, but these are client errors (4xx), which may be intended"
+        return Recovery(Course.UNKNOWN, message, has_gain=False)
     delivered = times.delivered_at and assess_recovery(symptom, times.written_at, times.delivered_at, now)
-    return delivered or Recovery(Course.UNKNOWN, f"{recovery.message}, but not all pods are known to run the fix")
+    message = f"{recovery.message}, but not all pods are known to run the fix"
+    return delivered or Recovery(Course.UNKNOWN, message, has_gain=False)
 
 
 def _list_earlier_courses(symptom: Symptom, times: FixTimes, now: datetime) -> list[Course]:

@@ -227,7 +227,7 @@ def test_only_steadily_falling_latency_is_a_warm_up(levels, expected):
     assert not is_warming_up(replace(symptom, quantity=Quantity.ERROR_RATIO), WRITE)
 
 
-@pytest.mark.parametrize(("ended", "course"), [(-240, "Unchanged"), (15, "Better")])
+@pytest.mark.parametrize(("ended", "course"), [(-240, "Unchanged"), (15, "Mixed")])
 def test_a_fix_gets_no_credit_for_a_symptom_that_ended_before_it(ended, course):
     def build_symptom(name, end):
         points = [(WRITE.timestamp() + at, 0.5 * (-600 < at < end)) for at in range(-1800, 301, 15)]
@@ -239,7 +239,7 @@ def test_a_fix_gets_no_credit_for_a_symptom_that_ended_before_it(ended, course):
     )
     inputs = symptoms, plan, FixTimes(WRITE, WRITE, WRITE), WRITE + timedelta(minutes=5)
     verdict = judge_symptoms(*inputs)
-    assert (verdict.check.reason, discount_earlier_recoveries(verdict, *inputs).check.reason) == ("Better", course)
+    assert (verdict.check.reason, discount_earlier_recoveries(verdict, *inputs).check.reason) == ("Mixed", course)
 
 
 @pytest.mark.parametrize(("cause", "result"), [(Cause.NETWORK_LATENCY, "Pass"), (Cause.MEMORY_LEAK, "Fail")])

@@ -58,7 +58,7 @@ def test_slow_rollout_does_not_fail_the_fix(delivered_at):
 
 def test_fix_of_one_of_two_symptoms_is_an_improvement():
     check = judge(build_symptom([BAD] * 10), build_symptom([0] * 10)).check
-    assert (check.result, check.reason) == ("Fail", "Better")
+    assert (check.result, check.reason) == ("Fail", "Mixed")
 
 
 def test_backlog_is_left_to_its_alert():

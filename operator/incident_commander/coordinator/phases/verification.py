@@ -45,14 +45,14 @@ from incident_commander.verification._outage.facts import (
 from incident_commander.verification._outage.follow_up import Findings
 from incident_commander.verification._outage.undo import UNDO_TABLE, UndoDecision, UndoRule, assess_reversal
 from incident_commander.verification._outage.verdict import VERDICT_TABLE, Decision, Rule
-from incident_commander.verification._outage.wording import explain_verdict
+from incident_commander.verification._outage.wording import describe_gain, explain_verdict
 from incident_commander.verification.cause import CAUSE_CHECK_PENDING, SERVICE_RESTORED, is_cause_check_requested
 from incident_commander.verification.observation import CHANGE_IN_PLACE, Observation
 
 _POLL_SECONDS = 10.0
 _REVERTED = Change.REVERTED | Change.PARTLY_REVERTED
 _EFFECTS = {
-    Effect.BETTER: (FixEffect.BETTER, "helped, but the service has not fully recovered"),
+    Effect.BETTER: (FixEffect.BETTER, "{gain}"),
     Effect.PODS_ONLY: (FixEffect.BETTER, "made the pods healthier, but the symptom is unchanged"),
     Effect.TEMPORARY: (FixEffect.UNCHANGED, "brought no lasting recovery"),
     Effect.UNCHANGED: (FixEffect.UNCHANGED, "did not help"),
@@ -170,10 +170,14 @@ def _finish_passed(view: View, draft: Draft, plan: Plan, state: OutageState, mes
     return finish_verified(view, draft, f"{message[:600]}. However, {untested}"[:1024] if untested else message)
 
 
+def _describe_effect(draft: Draft, effect: Effect) -> str:
+    return _EFFECTS[effect][1].format(gain=describe_gain(draft.fields["verification"].checks))
+
+
 def _request_undo(view: View, draft: Draft, state: OutageState, failure: str) -> Transition:
     draft.condition(ConditionType.VERIFIED, False, Reason.VERIFICATION_FAILED, failure)
     draft.record(Reason.VERIFICATION_FAILED, failure, event=False)  # The undo's result or timeout emits the Event.
-    result = "is not in effect" if state.change in _REVERTED else _EFFECTS[state.effect][1]
+    result = "is not in effect" if state.change in _REVERTED else _describe_effect(draft, state.effect)
     draft.conclude(f"the fix {result}")
     return roll_back(view, draft, f"the fix {result}: {failure[:700]}")
 
@@ -184,10 +188,11 @@ def _keep_failed_fix(draft: Draft, rule: UndoRule, effect: Effect, failure: str)
         revert_there="" if _EFFECTS[effect][0] is FixEffect.BETTER else "; revert it there",
         claim=claim and describe_claim(claim),
     )
-    draft.conclude(f"the fix {_EFFECTS[effect][1]}. {reason}{_warn_of_undo(draft.incident)}")
+    result = _describe_effect(draft, effect)
+    draft.conclude(f"the fix {result}. {reason}{_warn_of_undo(draft.incident)}")
     reason += "; fix what remains" * (rule is UndoRule.HELPS) + _offer_undo(draft.incident)
     draft.condition(ConditionType.VERIFIED, False, Reason.VERIFICATION_FAILED, failure)
-    return escalate(draft, Reason.VERIFICATION_FAILED, f"the fix {_EFFECTS[effect][1]}: {failure[:700]}. {reason}")
+    return escalate(draft, Reason.VERIFICATION_FAILED, f"the fix {result}: {failure[:700]}. {reason}")
 
 
 def _escalate_remaining_cause(draft: Draft, plan: Plan, findings: Findings) -> Transition:

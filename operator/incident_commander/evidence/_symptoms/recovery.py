@@ -24,6 +24,8 @@ class Course(enum.StrEnum):
 
     RECOVERED = "Recovered"
     BETTER = "Better"
+    MIXED = "Mixed"
+    """Only for a whole check: one series has improved or is falling, but a value is no better than before the fix."""
     RELAPSED = "Relapsed"
     UNCHANGED = "Unchanged"
     WORSE = "Worse"
@@ -36,6 +38,13 @@ class Recovery:
 
     course: Course
     message: str
+    has_gain: bool = True
+    """False if the value in the message is no better than the one before the fix."""
+
+
+def has_gain(symptom: Symptom, before: float, current: float) -> bool:
+    """Return True if a value has improved by enough to show in a message."""
+    return symptom.sign * (before - current) > 0 and symptom.format_value(before) != symptom.format_value(current)
 
 
 def assess_recovery(symptom: Symptom, fixed_at: datetime, settled_at: datetime, now: datetime) -> Recovery | None:
@@ -72,7 +81,8 @@ def assess_recovery(symptom: Symptom, fixed_at: datetime, settled_at: datetime, 
             return Recovery(Course.UNKNOWN, f"{message}, but only {flowing or 0:.3g} {symptom.unit}/s arrive")
     limit = step.scale(symptom.threshold) if symptom.threshold is not None else 0
     is_recovered = position <= (min(limit, _RECOVERED) if limit > 0 else _RECOVERED)
-    return Recovery(Course.RECOVERED if is_recovered else Course.BETTER, message)
+    course = Course.RECOVERED if is_recovered else Course.BETTER
+    return Recovery(course, message, has_gain(symptom, level.value, current))
 
 
 def is_improving(before: Points, after: Points, sign: int, *, is_backlog: bool = False) -> bool:

@@ -94,6 +94,7 @@ _BY_REASON: dict[str, dict[str | None, Signal]] = {
     SYMPTOM_RECOVERED: {
         Course.RECOVERED: Signal.SYMPTOM_RECOVERED,
         Course.BETTER: Signal.SYMPTOM_BETTER,
+        Course.MIXED: Signal.SYMPTOM_BETTER | Signal.SYMPTOM_UNCHANGED,
         Course.RELAPSED: Signal.SYMPTOM_RELAPSED,
         Course.UNCHANGED: Signal.SYMPTOM_UNCHANGED,
         Course.WORSE: Signal.SYMPTOM_WORSE,

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from incident_commander.api.incident import CheckResult
+from collections.abc import Iterable
+
+from incident_commander.api.incident import Check, CheckResult
 from incident_commander.api.stored_text import format_checks
 from incident_commander.evidence.health.course import RolloutProgress
 from incident_commander.evidence.health.custom import CANARY_RETAINED
@@ -58,6 +60,13 @@ def explain_verdict(rule: Rule, observation: Observation, findings: Findings) ->
         finding=objection and objection.message,
         objection=format_checks([objection] if objection else []),
     )
+
+
+def describe_gain(checks: Iterable[Check]) -> str:
+    """Describe a failed fix that improved something. It has only helped if no alert's series contradicts that."""
+    if read_checks(checks) & (Signal.SYMPTOM_UNCHANGED | Signal.SYMPTOM_WORSE):
+        return "shows some signs of improvement, but a symptom is no better than before"
+    return "helped, but the service has not fully recovered"
 
 
 def _format(observation: Observation, result: CheckResult) -> str:
