@@ -8,6 +8,7 @@ import pytest
 from incident_commander.api.incident import Alert
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_commander.verification._credit.steps import locate_symptom_steps
 from incident_commander.verification._symptom import FixTimes, find_new_failure, is_measurement_due, judge_symptoms
 
 FIX = datetime(2026, 1, 1, tzinfo=UTC)
@@ -59,6 +60,17 @@ def test_slow_rollout_does_not_fail_the_fix(delivered_at):
 def test_fix_of_one_of_two_symptoms_is_an_improvement():
     check = judge(build_symptom([BAD] * 10), build_symptom([0] * 10)).check
     assert (check.result, check.reason) == ("Fail", "Mixed")
+
+
+@pytest.mark.parametrize(
+    ("outage", "is_at_fix"), [([1] * 8 + [0.6] * 12, True), ([1 - n / 30 for n in range(20)], False)]
+)
+def test_an_earlier_fall_from_the_peak_dates_the_recovery_only_if_it_continued(outage, is_at_fix):
+    symptom = build_symptom([0] * 5)
+    values = [0] * 80 + outage + [0] * 20
+    symptom = replace(symptom, points=[(at, value) for (at, _), value in zip(symptom.points, values, strict=True)])
+    (step,) = locate_symptom_steps("Deployment/shop/web", [symptom], FIX, FIX + timedelta(minutes=5))
+    assert (step.onset[1] > FIX.timestamp()) is is_at_fix
 
 
 def test_backlog_is_left_to_its_alert():

@@ -25,6 +25,7 @@ _MINUTE, _SECOND = timedelta(minutes=1), timedelta(seconds=1)
 _BEGUN, _COMPLETE = 0.25, 0.75
 """Positions between the old and the new level."""
 _MAX_ABRUPT_SECONDS = 60
+_PLATEAU_SECONDS, _MAX_PLATEAU_RANGE = 60, 0.1
 _MAX_PROBE_DELAY = timedelta(minutes=1)
 """How long a pod's readiness and the poll that reads it may lag behind the pod's state."""
 _MAX_TURN_SECONDS = 120
@@ -74,9 +75,17 @@ def locate_symptom_steps(
             if symptom.queue and trend is Trend.BETTER:
                 yield from _locate_queue_recovery(workload, symptom, points, at)
                 continue
-            start = worst if trend is Trend.BETTER else before[-1]
+            is_from_peak = trend is Trend.BETTER and not _is_plateau(before, worst[1], points[-1][1])
+            start = worst if is_from_peak else before[-1]
             since = points[points.index(start) :]
             yield from _locate(workload, trend, since, start[1], points[-1][1], symptom.window_seconds)
+
+
+def _is_plateau(before: Points, peak: float, normal: float) -> bool:
+    """Return True if the series had settled at a failing level by the write. A fall from its peak was no recovery."""
+    recent = [value for at, value in before if at >= before[-1][0] - _PLATEAU_SECONDS]
+    levels = [(value - normal) / (peak - normal) for value in recent] if peak != normal else []
+    return len(levels) > 2 and min(levels) >= _BEGUN and max(levels) - min(levels) <= _MAX_PLATEAU_RANGE * min(levels)
 
 
 def _locate_queue_recovery(workload: str, symptom: Symptom, points: Points, written_at: float) -> Iterator[ServiceStep]:
