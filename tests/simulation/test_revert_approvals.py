@@ -6,6 +6,7 @@ import pytest
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
+from incident_commander.views._summary import summarise
 from incident_rehearsal.behaviour import Behaviour
 from incident_rehearsal.dataplane._monitoring import RequestMonitoring
 from incident_rehearsal.scenarios.scenario import Service
@@ -22,6 +23,33 @@ async def test_a_change_stays_under_a_caller_that_was_released_after_it(change):
     shop = Shop(monitoring=lambda: RequestMonitoring(for_seconds=180), revert_harmful_edits=True)
     status = await shop.run(lambda _: (change(shop), shop.world.clock.after(110, lambda: shop.web.roll_out(tag="2"))))
     assert_waits(status, "the caller Deployment/shop/web was released since")
+
+
+async def test_a_recovery_after_a_databases_restart_confirms_no_cause():
+    shop = Shop()
+    database = Service(shop.world, "shop", "postgres", lambda _: Behaviour(), ("1", "2"), 1, port=5432)
+    database.deploy()
+    client = replace(shop.web, env={**shop.web.env, "DATABASE": "postgres:5432"})
+    shop.patch(kinds.DEPLOYMENT, "web", spec=client.build_deployment()["spec"])
+
+    def delay(seconds):
+        for _pod, container in shop.world.kubelet.running():
+            if container.name == "web":
+                container.behaviour = replace(container.behaviour, delay_seconds=seconds)
+
+    assert_waits(await shop.run(lambda _: (database.roll_out(tag="2"), delay(0.9))), "alone could explain it")
+    (waiting,) = shop.system.incidents()
+    approval = {"planDigest": waiting.status.plan.digest, "decision": "Approve", "approver": "kim"}
+    approval |= {key: value for key, value in waiting.status.approval.to_json().items() if key == "permissions"}
+    shop.patch(kinds.INCIDENT, waiting.metadata.name, spec={"approval": approval})
+    await shop.system.engine.run(seconds=60, until=lambda: bool(shop.system.incidents()[0].status.execution.attempts))
+    delay(0)
+    await shop.system.engine.run(seconds=1500, until=lambda: shop.system.incidents()[0].status.phase.terminal)
+    (incident,) = shop.system.incidents()
+    summary = summarise(incident)
+    assert (incident.status.outcome, summary.cause.partition(":")[0]) == ("Remediated", "Suspected")
+    assert summary.done.endswith("the restart of Deployment/postgres alone could explain the recovery.")
+    assert "released again" not in incident.status.message
 
 
 async def test_an_upgraded_cache_is_not_emptied_a_second_time():

@@ -8,6 +8,8 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.statement import MIN_CONFIDENCE, Certainty, Citation, CitationKind, Hypothesis
 from incident_commander.api.stored_text import split_confirming_command
 
+RESTARTED_DATASTORE = "restartedDatastore"
+"""The fact with which a recovery after a revert confirms no cause."""
 _MIN_SUSPECT_CONFIDENCE = 41
 """Earlier releases ranked findings that are unrelated to the target lower."""
 _WORDS = {

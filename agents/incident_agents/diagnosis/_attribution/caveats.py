@@ -63,13 +63,22 @@ def iter_change_caveats(case: Case, outage: Outage, change: Change) -> Iterator[
             yield f"it may be a mitigation of an earlier problem: {series} was already beyond its threshold"
         if _has_recovered_since(case, outage, reading, change.at):
             yield f"{series} also fell: requests may just fail earlier, or a revert may bring back an older problem"
-    restarted = {str(edit.object) for edit in change.edits if edit.revision and change.kind is not ChangeKind.RESTART}
-    for ref in sorted(restarted & outage.path & case.by_ref.keys()):
-        yield from _iter_restart_effects(outage, case.by_ref[ref])
+    for workload in _list_restarted(case, outage, change):
+        yield from _iter_restart_effects(outage, workload)
     yield from iter_refusals(outage, change)
     yield from _iter_newer_indirect_callers(case, change)
     if outage.symptom.may_be_one_scrape and not any(map(is_regression, case.source_alerts)):
         yield "one bad scrape could explain it, as in a brief warm-up"
+
+
+def find_restarted_datastore(case: Case, outage: Outage, change: Change) -> Workload | None:
+    """Return a datastore with ready pods that a revert restarts. That alone ends its locks and stuck sessions."""
+    return next((w for w in _list_restarted(case, outage, change) if w.ready and detect_datastore(w)), None)
+
+
+def _list_restarted(case: Case, outage: Outage, change: Change) -> list[Workload]:
+    restarted = {str(edit.object) for edit in change.edits if edit.revision and change.kind is not ChangeKind.RESTART}
+    return [case.by_ref[ref] for ref in sorted(restarted & outage.path & case.by_ref.keys())]
 
 
 def iter_refusals(outage: Outage, change: Change) -> Iterator[str]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from incident_agents.diagnosis._attribution.caveats import find_restarted_datastore
 from incident_agents.diagnosis._attribution.findings import build_change_finding, choose_workload
 from incident_agents.diagnosis._attribution.links import quotes_new_value
 from incident_agents.diagnosis._attribution.outages import Outage
@@ -18,6 +19,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.confidence import MAX_REMARK_CONFIDENCE, Basis, estimate
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.workload import Workload
+from incident_commander.api._certainty import RESTARTED_DATASTORE
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.evidence._attribution.facts import Harm, Link, Timing
 from incident_commander.evidence._attribution.table import Decision, Rule
@@ -78,6 +80,8 @@ def explain(
     facts |= {FAILURE_LINK: link} if suspect.link and (is_offer or not is_measured) else {}
     if not is_measured and (fit := assess_change_fit(case, suspect, is_quoted=bool(link))):
         facts[CHANGE_FIT] = fit.value
+    if isinstance(failure, Outage) and not link and (datastore := find_restarted_datastore(case, failure, change)):
+        facts[RESTARTED_DATASTORE] = datastore.short_ref
     facts |= finding.facts
     affected = finding.affected | ({failure.workload.ref} if failure.workload else set())
     comparison = _compare(case, suspect, chosen.citation if chosen else None)

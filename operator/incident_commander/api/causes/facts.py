@@ -146,6 +146,7 @@ SHARED_FACTS: Mapping[str, str] = {
     "replicasBefore": "the replica count before the scaling",
     "requested": "the requested amount of the resource",
     "resource": "the resource that is insufficient or, for RBACForbidden, the API resource that is denied",
+    "restartedDatastore": "a datastore that a revert restarts, so that a recovery does not confirm the cause",
     "restartedWorkloads": "the workloads (`Kind/name`) whose pods started with a ConfigMap in `editedObjects`",
     "revertCommand": "the `kubectl incident revert` command that previews and reverts the change",
     "revertResult": "`Unchanged` or `Lasting` (it may have left damage), if reverting the change did not help",

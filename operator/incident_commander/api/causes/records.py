@@ -608,7 +608,8 @@ class Cause(enum.StrEnum):
         facts=(
             "measuredHarm editedObjects releasedWorkloads restartedWorkloads inexactRevert changedBy remedy doubt "
             "revertResult remoteService changeSet failingWorkloads approverReverts helmRollbacks "
-            "lastWorkingState failureLink suspectedChange revertCommand revertEffects unusualEdit nextRemedy"
+            "lastWorkingState failureLink suspectedChange revertCommand revertEffects unusualEdit nextRemedy "
+            "restartedDatastore"
         ),
         explains=(
             "CrashAfterRollout ConfigurationChanged ReplicasChanged ApplicationError AppNotAnswering DependencyDown "

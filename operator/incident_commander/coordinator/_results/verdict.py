@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from incident_commander.actions._restore.span import is_retry
-from incident_commander.api._certainty import is_likely
+from incident_commander.api._certainty import RESTARTED_DATASTORE, is_likely
 from incident_commander.api._reverts import MAX_FAILED_REVERTS, FailedRevert
 from incident_commander.api.incident import Attempt, CheckResult, Verification
 from incident_commander.api.plan import Plan
@@ -34,7 +34,7 @@ def record_revert_result(view: View, draft: Draft, verification: Verification, s
     edits = view.reverted_edits or ()
     result = _assess_result(verification, state, attempt, view.observation or Observation(()))
     tested = find_tested(status.hypotheses, plan, edits) or build_change_hypothesis(plan, edits)
-    if result is FixResult.RECOVERED and tested is not None:
+    if result is FixResult.RECOVERED and tested is not None and RESTARTED_DATASTORE not in tested.facts:
         record_confirmed(draft, tested)
     if result is not FixResult.UNCHANGED:
         return

@@ -34,6 +34,7 @@ from incident_commander.forecasting.runway import format_runway
 from incident_commander.guards.past_attempts import may_have_written
 from incident_commander.guards.undone_by_person import describe_external_revert
 from incident_commander.history._attempts import find_overtaken_step, list_unwritten_steps
+from incident_commander.history.words._explanation import describe_restart_doubt
 from incident_commander.history.words.blast_radius import format_unreverted
 from incident_commander.history.words.plans import get_written_object
 from incident_commander.planning.prevention import is_preventive
@@ -211,7 +212,9 @@ def finish_verified(view: View, draft: Draft, message: str) -> Transition:
     rolled_back = (
         next((s.target for s in plan.steps if s.action is ActionName.ROLLBACK_ROLLOUT), None) if plan else None
     )
-    if plan is not None and rolled_back is not None and not plan.is_proposed_fix:
+    if doubt := describe_restart_doubt(view.incident):
+        message = f"{message}. However, {doubt}"
+    elif plan is not None and rolled_back is not None and not plan.is_proposed_fix:
         cause = next((h.summary for h in view.incident.status.hypotheses if h.cause is plan.cause), plan.cause.value)
         message = f"{message}. Fix the cause before {rolled_back.short_ref} is released again: {cause}"
     message = append_leftovers(_add_restart_gain(view.incident, message), view.incident)

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from incident_commander.api._certainty import RESTARTED_DATASTORE
 from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Incident
 from incident_commander.api.statement import Hypothesis
 from incident_commander.evidence._causes.facts import FixResult
 from incident_commander.evidence._causes.table import explain_result
@@ -21,6 +23,14 @@ def describe_revert_result(hypothesis: Hypothesis) -> str:
     """Return what a revert has shown about the cause, or an empty string. Other links only restate the certainty."""
     explanation = hypothesis.explanation
     return explanation.link if explanation and explanation.reason in _REVERT_REASONS else ""
+
+
+def describe_restart_doubt(incident: Incident) -> str:
+    """Return why a recovery after the plan does not prove its cause, or an empty string."""
+    plan = incident.status.plan
+    restarted = {step.target.short_ref for step in plan.steps if step.changes_pod_template} if plan else set()
+    names = (hypothesis.facts.get(RESTARTED_DATASTORE) for hypothesis in incident.status.hypotheses)
+    return next((f"the restart of {name} alone could explain the recovery" for name in names if name in restarted), "")
 
 
 def list_explanation_rows(hypothesis: Hypothesis, shown: str) -> list[tuple[str, str]]:

@@ -34,7 +34,7 @@ from incident_commander.history.reports.verdicts import (
     has_shared_fix,
     is_mitigated,
 )
-from incident_commander.history.words._explanation import name_cause
+from incident_commander.history.words._explanation import describe_restart_doubt, name_cause
 from incident_commander.history.words.differences import list_changes
 from incident_commander.history.words.plans import describe_changes
 from incident_commander.history.words.text import format_count, split_camel_case
@@ -252,6 +252,8 @@ def _describe_remainder(incident: Incident) -> str:
     if status.outcome is Outcome.PREVENTED:
         return "the failure was prevented"
     if status.outcome is Outcome.REMEDIATED:
+        if doubt := describe_restart_doubt(incident):
+            return f"the service has recovered, but {doubt}"
         is_rollback = not describe_correction(incident) and any(
             step.action is ActionName.ROLLBACK_ROLLOUT for step in _list_written_steps(incident)
         )
