@@ -37,6 +37,17 @@ async def trigger(mode=Mode.APPROVE):
     return await shop.wait(90)
 
 
+@pytest.mark.parametrize("is_enabled", [True, False])
+async def test_the_first_page_says_that_an_investigation_is_running(monkeypatch, is_enabled):
+    settings = CoordinatorSettings(investigation_seconds=WAIT_SECONDS * is_enabled, investigator_proposes=True)
+    monkeypatch.setattr("incident_rehearsal.system.Coordinator", partial(Coordinator, settings=settings))
+    shop = await Shop().escalate()
+    assert ("A language model is investigating" in shop.pager.notices[0].summary.done) is is_enabled
+    await reconcile(shop, ScriptedModel(READ, ANSWER))
+    assert shop.incident.status.investigation
+    assert shop.incident.status.investigation_due_at is None
+
+
 async def test_without_an_investigator_it_closes_as_healthy():
     assert (await trigger()).incident.status.outcome is Outcome.SELF_HEALED
 

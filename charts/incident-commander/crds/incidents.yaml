@@ -6426,6 +6426,11 @@ spec:
                         Identifies the investigated failure, so that further alerts about it start no other investigation.
                       type: string
                       maxLength: 256
+                investigationDueAt:
+                  description: >-
+                    When the automatic investigation of an escalated Incident should have ended. It is only displayed.
+                  type: string
+                  format: date-time
                 memory:
                   description: The result of searching the configured memory store. It is only displayed.
                   type: object

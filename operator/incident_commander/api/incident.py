@@ -933,6 +933,8 @@ class IncidentStatus(Model):
     follow_up: FollowUp | None = None
     explanation: Explanation | None = None
     investigation: Investigation | None = None
+    investigation_due_at: Timestamp | None = None
+    """When the automatic investigation of an escalated Incident should have ended. It is only displayed."""
     memory: MemorySearch | None = None
     problem: Problem | None = None
     failure: CurrentFailure | None = None

@@ -26,6 +26,7 @@ from incident_commander.coordinator._fix_proposals.transitions import (
     yield_to_alert,
     yield_to_claim,
 )
+from incident_commander.coordinator._investigation_due import add_investigation_deadline
 from incident_commander.coordinator._late_detection import add_late_detection
 from incident_commander.coordinator._paging.unconfirmed import close_if_unconfirmed
 from incident_commander.coordinator._relations.intent import find_intent
@@ -91,6 +92,7 @@ def decide(view: View) -> Transition:
     step = _choose_step(view)
     step = replace(step, lacks=step.lacks or _find_missing_read(view, step))
     step = add_baseline(view, add_final_check(view, add_interruption(view, step)))
+    step = add_investigation_deadline(view, step)
     return add_attention(view, add_severe_harm(view, add_late_detection(view, step)))
 
 

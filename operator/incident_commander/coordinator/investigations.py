@@ -1,7 +1,7 @@
 """Automatic investigation of Incidents whose cause is uncertain, or for which the investigator may propose a fix.
 
 It starts once on-call has the Incident or is asked to approve a plan, or the rules find no failure in a triggered one.
-It has its own queue, and writes only ``status.investigation``, so it cannot delay a fix, a page or an approval.
+It has its own queue, and writes only its own status fields, so it cannot delay a fix, a page or an approval.
 """
 
 from __future__ import annotations
@@ -14,11 +14,9 @@ import structlog
 from pydantic import ValidationError
 
 from incident_commander.api import kinds
-from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.investigation import DEFAULT_QUESTION, MAX_TRANSCRIPT_LENGTH
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.api.plan import ActionName
 from incident_commander.api.reasons import Reason
 from incident_commander.coordinator._failure.investigated import (
     compute_failure_digest,
@@ -33,14 +31,13 @@ from incident_commander.coordinator._fix_proposals.investigator import (
     read_max_attempts,
 )
 from incident_commander.coordinator._fix_proposals.second_opinion import needs_second_opinion
+from incident_commander.coordinator._investigation_due import needs_investigation as needs_investigation
 from incident_commander.coordinator._triggered import is_awaiting_investigation
 from incident_commander.coordinator.explanations import BUSY_SECONDS, RETRY_INTERVAL, get_insight_window
 from incident_commander.coordinator.status_patch import status_patch
 from incident_commander.errors import ClusterError, NotAnswered, NotFound
 from incident_commander.evidence.kube import fields
-from incident_commander.history._triggered import is_triggered
 from incident_commander.history.audience import redact_for_audience
-from incident_commander.planning.stakes import STAKES
 from incident_commander.ports import Clock, Cluster
 from incident_commander.ports._status import write_incident_status
 from incident_commander.ports.investigator import Investigator
@@ -49,23 +46,6 @@ _RECURRENCE_POLL_SECONDS = 60.0
 _NO_ATTEMPT_LEFT = "the policy's limits.maxAttempts is reached, or an earlier proposed fix was applied or rejected"
 _NO_ACTING_POLICY = "no policy in mode Approve or Auto allows a proposed fix for the target"
 _log = structlog.get_logger(__name__)
-
-
-def needs_investigation(incident: Incident) -> bool:
-    """Return True if the Incident ended unresolved, with a cause that is unknown or too uncertain for a plan.
-
-    A triggered Incident without a plan is investigated whatever the rules found.
-    """
-    status = incident.status
-    if is_awaiting_investigation(incident):
-        return not is_investigated(incident)
-    is_handed_over = status.phase is Phase.ESCALATED or status.outcome in (Outcome.RECOMMENDED, Outcome.INCONCLUSIVE)
-    if not is_handed_over or not status.hypotheses or is_investigated(incident):
-        return False
-    top = status.hypotheses[0]
-    has_fix = status.plan is not None and any(step.action is not ActionName.ESCALATE for step in status.plan.steps)
-    is_doubted = is_triggered(incident) or top.confidence < max(s.min_confidence for s in STAKES)
-    return top.cause is Cause.UNKNOWN or (not has_fix and is_doubted)
 
 
 class Investigations:
@@ -149,7 +129,7 @@ class Investigations:
         text = transcript.model_dump_json(by_alias=True)
         attached = {"transcript": text} if len(text) <= MAX_TRANSCRIPT_LENGTH else {}
         details |= {**attached, "failure_digest": compute_failure_digest(incident)}
-        update = {"investigation": transcript.investigation.model_copy(update=details)}
+        update = {"investigation": transcript.investigation.model_copy(update=details), "investigation_due_at": None}
         patch = status_patch(incident.status, incident.status.model_copy(update=update))
         stored = await write_incident_status(self._cluster, incident, patch or {})
         if not fields.mapping(stored, "status", "investigation"):

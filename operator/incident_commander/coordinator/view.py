@@ -68,6 +68,7 @@ class CoordinatorSettings:
     investigation_seconds: int = 0
     """How long a triggered Incident with a healthy target waits for its investigation; 0 if there is none."""
     detector_off: frozenset[DetectorValue] = frozenset()
+    investigator_proposes: bool = False
 
 
 @dataclass(frozen=True, slots=True)

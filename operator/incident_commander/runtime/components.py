@@ -76,6 +76,7 @@ def add_coordinator(process: Process) -> None:
             operator_namespace=process.settings.namespace,
             fix_proposals=process.settings.fix_proposals,
             investigation_seconds=_compute_investigation_wait(process.settings),
+            investigator_proposes=process.settings.investigator_proposes and process.settings.fix_proposals,
             detector_off=frozenset(value for value, is_on in detector.items() if not is_on),
         ),
         telemetry=process.telemetry,

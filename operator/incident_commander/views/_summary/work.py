@@ -13,7 +13,7 @@ from incident_commander.api.stored_text import strip_step_name
 from incident_commander.guards._blockers import SOURCES
 from incident_commander.history._current import list_rejected_plans
 from incident_commander.history.attention import list_follow_ups
-from incident_commander.history.reports.verdicts import get_closure, has_changes
+from incident_commander.history.reports.verdicts import get_closure, get_root_incident, has_changes
 from incident_commander.history.words._writes import get_written_object
 from incident_commander.history.words.headline import describe_operator_change, describe_state
 from incident_commander.verification.cause import SERVICE_RESTORED
@@ -41,6 +41,8 @@ def describe_work(subject: Subject) -> list[str]:
     change = describe_operator_change(incident, "", with_fields=True) or "the operator changed nothing"
     if status.phase is Phase.ESCALATED and get_closure(incident) is None:
         sentences = _describe_stop(subject, change)
+        if due_at := status.investigation_due_at:
+            sentences.append(f"a language model is investigating, and its result is due by {due_at:%H:%M} UTC")
         if status.pending_interruption is not None:
             sentences.append("unless claimed, it resumes when its components return")
     elif subject.is_reopened:
@@ -82,6 +84,8 @@ def _describe_details(subject: Subject) -> list[str]:
             f"the operator has not confirmed that {change} will help",
             describe_blind_spot(plan),
         ]
+    if status.phase is Phase.PENDING and get_root_incident(incident):
+        return []  # The state already names the Incident that it waits for.
     is_claimed = incident.spec.claim is not None and status.phase.before_acting
     is_doubtful = status.phase is Phase.CLOSED and subject.reason in (Reason.VERIFICATION_INCONCLUSIVE, Reason.UNDONE)
     return _read_conclusion(subject) if is_doubtful or (status.phase in _EXPLAINED_PHASES and not is_claimed) else []
@@ -139,5 +143,6 @@ def _explain_missing_fix(subject: Subject, change: str) -> list[str]:
         return [f"{change}, because only a user may revert this change"]
     is_unsure = subject.reason == Reason.CAUSE_UNKNOWN or (subject.coincidence and not subject.is_cause_likely)
     doubt = "it is not sure of the cause" if subject.suspect else "it has found no cause to fix"
+    doubt = "the cause is probably that of the related Incident" if incident.status.related else doubt
     why = doubt if is_unsure else "it has no fix that it may apply"
     return [f"{change}, because {why}"]
