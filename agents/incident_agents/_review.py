@@ -228,8 +228,8 @@ def find_supporting_hypothesis(plan: Plan, diagnosis: Diagnosis, case: Case) -> 
     if matching := filter_by_plan_object(plan, top_ranked, case):
         return next((h for h in matching if h.cause is plan.cause), matching[0])
     message = (
-        f"the evidence does not support {plan.cause} of {plan.object}; it indicates {top.cause} ({top.confidence}): "
-        f"{top.summary}"
+        f"the evidence does not support the cause '{plan.cause.label}' for {plan.object}; "
+        f"it indicates '{top.cause.label}': {top.summary}"
     )
     return Ballot(Decision.REJECT, VoteReason.CAUSE_NOT_SUPPORTED, message, tuple(top.evidence[:6]))
 

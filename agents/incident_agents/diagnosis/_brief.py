@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from incident_agents.diagnosis._attribution.outages import Outage, find_outages, list_dependants
+from incident_agents.diagnosis._attribution.outages import Outage, build_request_graph, find_outages, list_dependants
 from incident_agents.diagnosis._attribution.stage import describe_lead, list_extent
 from incident_agents.diagnosis._attribution.traffic import find_traffic_change
 from incident_agents.diagnosis.case import Case
@@ -12,6 +12,7 @@ from incident_agents.diagnosis.localise.ranking import localise
 from incident_agents.diagnosis.onset import list_preceding_changes
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.failure_rate import find_failure_origin
+from incident_agents.diagnosis.topology.calls import transitive_callees
 from incident_commander.api.statement import LOCALISER, Brief
 from incident_commander.evidence import citing
 from incident_commander.evidence._symptoms.symptom import Quantity
@@ -73,8 +74,12 @@ def _assemble(case: Case, outage: Outage | None, cause: str) -> Brief:
 def _describe_symptom(case: Case, outage: Outage) -> str:
     """State whose requests fail, by how much, which of them, and which workloads make them."""
     workload, symptom = outage.workload, outage.symptom
-    failure = _FAILURES.get(symptom.quantity, "at {},").format(outage.location)
-    refs = list_dependants(case, frozenset({workload.ref})) - {workload.ref}
+    is_down = outage.forwarded is None and not workload.ready  # Its failures may show only as timeouts.
+    quantity = Quantity.ERROR_RATIO if is_down and symptom.quantity in _FAILURES else symptom.quantity
+    failure = _FAILURES.get(quantity, "at {},").format(outage.location)
+    # A backend that knows its public URL seems to call its proxy, so calls in both directions show no dependant.
+    callees = transitive_callees(build_request_graph(case), workload.ref)
+    refs = list_dependants(case, frozenset({workload.ref})) - callees - {workload.ref}
     callers = sorted(w.ref for w in case.workloads if w.ref in refs and w.namespace == workload.namespace)
     dependants = f"it serves {format_names(callers, _MAX_CALLERS)}" if callers else ""
     return "; ".join(filter(None, (f"{failure} {symptom.describe()}", *list_extent(outage), dependants)))

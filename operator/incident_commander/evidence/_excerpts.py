@@ -29,6 +29,30 @@ def shorten(text: str, limit: int) -> str:
     return _cut(text, 0, 0, limit)
 
 
+def shorten_value(text: str, limit: int) -> str:
+    """Shorten a value. A JSON object or list keeps the whole entries that fit, and counts the others."""
+    try:
+        value = json.loads(text) if len(text) > limit else None
+    except ValueError:
+        value = None
+    if isinstance(value, list) and len(value) == 1 and isinstance(value[0], dict):
+        value = value[0]
+    if not isinstance(value, dict | list):
+        return shorten(text, limit)
+    if isinstance(value, dict):
+        entries = [f"{key}: {item if isinstance(item, str) else json.dumps(item)}" for key, item in value.items()]
+    else:
+        entries = _join_flags(value)
+    shown: list[str] = []
+    for entry in sorted(entries, key=len) if isinstance(value, dict) else entries:
+        if len(", ".join((*shown, entry))) > limit:
+            break
+        shown.append(entry)
+    if not shown:
+        return shorten(text, limit)
+    return ", ".join(shown) + (f" and {len(entries) - len(shown)} more" if len(shown) < len(entries) else "")
+
+
 def _cut(text: str, start: int, first: int, limit: int) -> str:
     end = start + limit
     if end < len(text):

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT
 from incident_commander.evidence import citing
-from incident_commander.evidence._excerpts import describe_edit, shorten
+from incident_commander.evidence._excerpts import describe_edit, shorten_value
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.revisions import CHECKSUM_ANNOTATION, RESTART_ANNOTATIONS
 from incident_commander.evidence.lines import MAX_LINE
@@ -63,9 +63,9 @@ class Difference(NamedTuple):
     def _format_values(self, label: str) -> str:
         old, new = (citing.format_setting(self.path, value, MAX_LINE) for value in (self.before, self.after))
         if self.before is None:
-            text = f"{shorten(new, MAX_TEXT)} (new)"
+            text = f"{shorten_value(new, MAX_TEXT)} (new)"
         elif self.after is None:
-            text = f"removed, it was {shorten(old, MAX_TEXT)}"
+            text = f"removed, it was {shorten_value(old, MAX_TEXT)}"
         elif old == new and len(old) > MAX_TEXT:
             text = _NOT_SHOWN
         elif old == new and "[REDACTED:" in old:

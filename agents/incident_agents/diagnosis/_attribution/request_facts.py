@@ -30,7 +30,7 @@ from incident_commander.api._forwarding import describe_caller_report
 from incident_commander.evidence._attribution.facts import Alternative, Harm, Link, Reach, Timing
 from incident_commander.evidence._attribution.timing import PROPAGATION_SECONDS, compare_with_step, is_loaded_by_pods
 from incident_commander.evidence._change_sets import Basis
-from incident_commander.evidence._symptoms.symptom import Quantity
+from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.evidence._workloads.changes import Change, ChangeKind
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.revisions import pods_of_revision
@@ -96,10 +96,20 @@ def _iter_timing(outage: Outage, change: Change, timing: Timing, rollouts: Seque
         relapse = _find_relapse(outage)
         if relapse and compare_with_step(change, relapse, is_abrupt=True) is Timing.AT_ONSET:
             yield from ((Timing.AT_ONSET, ""), (Harm.DOUBTFUL, "the service had failed briefly before"))
-        yield timing, "the symptom began before that"
+        yield timing, describe_late_change(outage.symptom, change)
     elif timing is Timing.AT_ONSET and any(replicas.began_healthy(new_pods) for replicas, new_pods in rollouts):
         yield Timing.DELAYED, _WAS_HEALTHY
     yield timing, _WAS_HEALTHY
+
+
+def describe_late_change(symptom: Symptom, change: Change) -> str:
+    """Say why a change came too late, without contradicting the reported times of the change and the symptom."""
+    began_at = symptom.step.first_bad_at if symptom.step else 0
+    if began_at < change.at.timestamp():
+        return "the symptom began before that"
+    if not change.effective or began_at < change.effective[0].start.timestamp():
+        return "no pod had loaded it when the symptom began"
+    return "another series on the requests' path had already got worse"
 
 
 def _find_relapse(outage: Outage) -> tuple[float, float] | None:

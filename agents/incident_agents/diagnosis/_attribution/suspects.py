@@ -35,6 +35,7 @@ from incident_commander.evidence.kube.authors import CREATION_WINDOW
 from incident_commander.planning._change_steps import SUSPECTED_CHANGE
 
 _REPORTED = "the agents that read logs suspect it"
+_TOGETHER = "these changes took effect together"
 _REVERT_BY_RESULT = {FixResult.UNCHANGED: Revert.USELESS, FixResult.LASTING: Revert.TOO_LATE}
 
 
@@ -183,6 +184,10 @@ def _describe_rival(change: Change, other: Suspect) -> str:
     if _is_loaded_together(change, rival := other.change):
         first, second = sorted(each.main_edit.object.short_ref for each in (change, rival))
         return f"either {first} or {second} may be at fault"
+    return _describe_coincidence(rival)
+
+
+def _describe_coincidence(rival: Change) -> str:
     return f"{rival.main_edit.object.short_ref} was {rival.main_edit.verb} at about the same time"
 
 
@@ -222,7 +227,9 @@ def _widen(case: Case, suspect: Suspect, suspects: Sequence[Suspect]) -> Suspect
         return suspect
     is_loaded = any(_is_loaded_together(other, suspect.change) for other in others)
     merged = replace(suspect, change=merge_changes((suspect.change, *others)), includes_earlier_setting=is_loaded)
-    return merged.observe([(Harm.DOUBTFUL, "these changes took effect together"), *_describe(case, merged)])
+    if suspect.notes.get(Alternative.POSSIBLE) in map(_describe_coincidence, others):  # It is no rival of itself.
+        merged = replace(merged, notes={**merged.notes, Alternative.POSSIBLE: _TOGETHER})
+    return merged.observe([(Harm.DOUBTFUL, _TOGETHER), *_describe(case, merged)])
 
 
 def _is_part_of(other: Suspect, suspect: Suspect) -> bool:

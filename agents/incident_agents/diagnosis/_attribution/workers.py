@@ -135,8 +135,8 @@ def _blame_dependency(worker: Workload, dependency: Workload | None, health: Que
 
 
 def _build_stall(worker: Workload, health: QueueHealth, cited: Citation) -> Finding:
-    lost = " but have lost consumers at the broker" if health.has_lost_consumers else ""
-    cause = f"its pods are ready{lost}, and no change explains that"
+    lost = " and have lost their connection to the broker" if health.has_lost_consumers else ""
+    cause = f"its consumers have stalled{lost}, although its pods are ready and no change explains it"
     finding = build_workload_finding(
         Cause.CONSUMER_STALLED,
         worker,

@@ -114,7 +114,8 @@ def build_unknown(
     if verdict is not Verdict.HEALTHY and (failure is None or not failure.is_chronic):
         unknown = add_symptom(case, _add_failing_caller(case, add_location(case, unknown)))
     if verdict is Verdict.HEALTHY:
-        brief = Brief(cause=citing.redact_and_truncate(f"it looks healthy: {message}", 1024))
+        state = f"no failure is measured ({message}), but {weak[0].summary}" if weak else f"it looks healthy: {message}"
+        brief = Brief(cause=citing.redact_and_truncate(state, 1024))
         return unknown, brief, Explanation(certainty=Certainty.NOT_IDENTIFIED)
     quoted = best_lead if best_lead and is_new_error(case, best_lead.error) else None
     explanation = explain_unknown(case, quoted.error.citation if quoted else None)

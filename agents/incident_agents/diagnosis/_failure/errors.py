@@ -13,7 +13,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.complaints._relevance import list_actionable, list_relevant, score_message
 from incident_agents.diagnosis.complaints.collection import Complaint, Source
 from incident_agents.diagnosis.complaints.signs import extract_features
-from incident_agents.diagnosis.symptoms.log_highlights import is_uninformative
+from incident_agents.diagnosis.symptoms.log_highlights import is_follow_up_error, is_uninformative
 from incident_agents.diagnosis.topology.calls import transitive_callees
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -106,6 +106,7 @@ def _rank_message(case: Case, message: Message, failed: FailedRequests) -> tuple
     return (
         not (parse_http_status(line) and not has_error_wording(line)) and not line[:1].isspace(),
         ratio >= _MIN_RATE_RATIO,
+        not is_follow_up_error(line),
         is_exception or is_error_line(line),
         -len(transitive_callees(build_request_graph(case), message.workload.ref)),
         not (is_uninformative(line) or line.startswith("Traceback ")),

@@ -23,10 +23,12 @@ _MAX_CHANGES = 3
 def add_location(case: Case, unknown: Finding) -> Finding:
     """Add the workload that changed most to the ``Unknown`` finding. The result authorises no write.
 
-    Unhealthy pods are a better lead than any measurement. Without traces, a quoted error is better than a weak one.
+    Unhealthy pods, or a target without a ready pod, are a better lead than any measurement. Without traces, a quoted
+    error is better than a weak one.
     """
     top = next(iter(localise(case)), None)
-    if top is None or any(case.is_in_scope(w.ref, w.namespace) for w, _ in case.unhealthy_pods):
+    down = (w for w in case.workloads if w.ref in case.target_refs and w.active_pods and not w.ready)
+    if top is None or any(case.is_in_scope(w.ref, w.namespace) for w in (*down, *(w for w, _ in case.unhealthy_pods))):
         return unknown
     changes = top.changes[:_MAX_CHANGES]
     # The summary opens with the alert's own measurement, and a second figure for those requests would contradict it.

@@ -64,5 +64,5 @@ def format_age(case: Case, at: datetime) -> str:
     """Format the time since ``at`` in minutes, hours or days, such as ``5 min ago``."""
     minutes = max(0, round((case.now - at).total_seconds() / 60))
     if minutes < 120:
-        return f"{minutes} min ago"
+        return f"{minutes} min ago" if minutes else "less than a minute ago"
     return f"{minutes // 60} h ago" if minutes < 2880 else f"{minutes // 1440} days ago"

@@ -29,6 +29,7 @@ _STACK = re.compile(
 """Distinguishes stack traces from banners and tables, which are also indented."""
 
 _SHUTDOWN, _WRAPPER = get_phrases("Farewell"), get_phrases("StartFailed")
+_FOLLOW_UP = get_phrases("FollowUpError")
 _BARE_FAILURE = re.compile(r"(?i)\b(?:fail(?:ed|ure)|error \w+ing|unable to|could ?n[o']t|exit(?:ed|ing)?)\b")
 _MAX_VAGUE_WORDS = 8
 
@@ -195,8 +196,13 @@ def is_harmless_warning(line: str) -> bool:
 
 
 def is_wrapper_error(line: str) -> bool:
-    """Return True if the line reports a failed start without giving the reason."""
-    return _WRAPPER.search(line) is not None
+    """Return True if the line reports a failed start, or the effect of an earlier error, without giving the reason."""
+    return _WRAPPER.search(line) is not None or is_follow_up_error(line)
+
+
+def is_follow_up_error(line: str) -> bool:
+    """Return True if the line only reports the effect of an earlier error, such as an aborted transaction."""
+    return _FOLLOW_UP.search(extract_message(line)) is not None
 
 
 def is_vague_error(line: str) -> bool:

@@ -197,7 +197,9 @@ class Symptom:
             return f"since {since:%H:%M}Z, {self.queue.describe()}" if since else self.queue.describe()
         if self.step is None or self.level is None:
             return f"{self.noun} is {self.format_value(self.points[-1][1])}"
-        before, level = self.format_value(self.step.before), self.level.value
+        # A check's mean since the step includes the samples in which it was still falling.
+        is_down = self.quantity is Quantity.AVAILABILITY and self.is_total_failure and not self.traffic
+        before, level = self.format_value(self.step.before), 0 if is_down else self.level.value
         after = f"about {self.format_value(round(level, 2))}" if self.estimate else self.format_value(level)
         at = datetime.fromtimestamp(self.step.first_bad_at, UTC)
         return f"{self.noun} {'rose' if self.sign > 0 else 'fell'} from {before} to {after} at {at:%H:%M}Z"

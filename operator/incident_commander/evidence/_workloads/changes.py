@@ -10,6 +10,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
+from incident_commander.evidence._excerpts import shorten
 from incident_commander.evidence._workloads.dependents import MAX_APPLY_GAP
 from incident_commander.evidence._workloads.edits import UNREVERTED_KINDS, ChangeKind, EditReader, Interval, ObjectEdit
 from incident_commander.evidence.changes import WINDOW
@@ -103,7 +104,17 @@ class Change:
         for index, edit in reversed([*enumerate(self.edits)][1:]):  # Omit whole details rather than cut one.
             if len(" and ".join(clauses)) > _MAX_DESCRIPTION_LENGTH:
                 clauses[index] = f"{edit.object.short_ref} was {edit.verb}"
-        return citing.redact_and_truncate(" and ".join(clauses), _MAX_DESCRIPTION_LENGTH)
+        shown, rest = len(clauses), ""
+        while shown > 1 and len(" and ".join(clauses[:shown]) + rest) > _MAX_DESCRIPTION_LENGTH:
+            shown -= 1
+            rest = f" and {len(clauses) - shown} more {'edit was' if len(clauses) - shown == 1 else 'edits were'} made"
+        if len(clauses[0] + rest) > _MAX_DESCRIPTION_LENGTH:
+            first = self.edits[0]
+            opening = f"{first.object.short_ref} was {first.verb}"
+            clauses[0] = (
+                f"{opening} ({shorten(first.detail, max(0, _MAX_DESCRIPTION_LENGTH - len(opening + rest) - 4))})"
+            )
+        return citing.redact_and_truncate(" and ".join(clauses[:shown]) + rest, _MAX_DESCRIPTION_LENGTH)
 
 
 def list_changes(evidence: Evidence, window: timedelta = WINDOW) -> list[Change]:

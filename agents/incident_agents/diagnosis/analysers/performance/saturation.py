@@ -37,6 +37,7 @@ _MAX_LISTED_NAMES = 5
 _HIGH_THROTTLED_RATIO = 0.25
 """The threshold of the Kubernetes mixin's CPUThrottlingHigh alert."""
 _MAX_IDLE_CORES = 0.25
+_MIN_USUAL_REQUESTS_PER_SECOND = 0.05
 _MAX_STARTUP_CORES = 0.5
 """CPU usage that is normal shortly after startup."""
 
@@ -120,6 +121,13 @@ def _is_nearly_idle(metrics: Sequence[Movement]) -> bool:
     return bool(rates) and sum(rates) < MIN_LOAD_PER_SECOND and not is_busy
 
 
+def _describe_rise(rate: Movement, possessive: str) -> str:
+    """State a request rate as a multiple of the usual one, unless that is too low to divide by."""
+    if rate.before is not None and rate.before < _MIN_USUAL_REQUESTS_PER_SECOND:
+        return f"{rate.after:,.1f} requests per second, after almost none before"
+    return f"{rate.rise_factor:.1f} times {possessive} usual requests"
+
+
 def _check_surges(
     case: Case, candidates: Sequence[Surge], by_subject: Mapping[str, Sequence[Movement]]
 ) -> Iterator[Finding]:
@@ -139,14 +147,11 @@ def _check_surges(
     names = sorted({m.subject.rsplit("/", 1)[-1] for m in overload})
     more = f" and {len(names) - _MAX_LISTED_NAMES} more" if len(names) > _MAX_LISTED_NAMES else ""
     description = (
-        f"{surge.workload.ref} gets {request_rate.rise_factor:.1f} times its usual requests, and "
+        f"{surge.workload.ref} gets {_describe_rise(request_rate, 'its')}, and "
         f"{', '.join(names[:_MAX_LISTED_NAMES])}{more}"
     )
     if workload is not surge.workload:
-        description = (
-            f"{len(harmful)} workloads get up to {request_rate.rise_factor:.1f} times their usual requests, and "
-            f"{workload.ref}"
-        )
+        description = f"{len(harmful)} workloads get up to {_describe_rise(request_rate, 'their')}, and {workload.ref}"
     is_overloaded = any(m.subject == workload.ref for m in overload)
     confidence = estimate(Basis.OBSERVED, request_rate.rise_factor >= _MIN_RISE_FACTOR, is_overloaded, gaps=1)
     yield build_workload_finding(

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
+from incident_agents.diagnosis._failure.timing import find_onset
 from incident_agents.diagnosis.analysers.routing.edited_services import (
     find_callers_of_removed_port,
     find_retargeted_callers,
@@ -34,6 +35,8 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing
+from incident_commander.evidence.addresses import LoggedConnectionError
+from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import selects
@@ -183,7 +186,18 @@ def _find_intended_workload(case: Case, service: Object, selector: dict[str, str
     return next((w for w in workloads if {*selector.values()} <= {*_get_pod_labels(w).values()}), None)
 
 
+_MAX_STARTUP_SECONDS = 60
 _DATABASE_ERRORS = get_phrases(*CAUSES)
+
+
+def _has_ended_with_startup(case: Case, caller: Workload, error: LoggedConnectionError) -> bool:
+    """Return True if a healthy caller last logged the error as it started, well before the failure."""
+    pod, onset = case.find(kinds.POD, error.log.namespace, error.log.pod), find_onset(case)
+    times = [at for line, at in zip(error.log.lines, error.log.times or (), strict=False) if line == error.line and at]
+    if not (pod and onset and times) or case.list_unhealthy_pods(caller):
+        return False
+    ready_at = (readiness_changed_at(pod) or case.now).timestamp()
+    return max(times) < min(ready_at + _MAX_STARTUP_SECONDS, onset - _MAX_STARTUP_SECONDS)
 
 
 def _check_ports(case: Case, service: Object, selected: list[Object]) -> Iterator[Finding]:
@@ -194,8 +208,8 @@ def _check_ports(case: Case, service: Object, selected: list[Object]) -> Iterato
     # A DNS failure is unrelated to the port, and a database error shows that the port was reached.
     errors = (
         c
-        for _, c in case.connection_errors_by_service.get(reference(service), ())
-        if not bypasses_service(case, service, c.address)
+        for caller, c in case.connection_errors_by_service.get(reference(service), ())
+        if not bypasses_service(case, service, c.address) and not _has_ended_with_startup(case, caller, c)
     )
     failed_ports = [
         requested_port(c) for c in errors if not c.is_dns_failure and _DATABASE_ERRORS.search(c.line) is None
