@@ -54,4 +54,7 @@ def render_row(row: Row, assessment: Assessment, result: str) -> CitedRow:
 def _render_value(value: object) -> str:
     if isinstance(value, list):
         return "; ".join(map(_render_value, value))
-    return disarm(str(value))
+    flat, lines = disarm(str(value)), str(value).splitlines()
+    indented = "\n".join(" " * (len(line) - len(line.lstrip(" "))) + disarm(line) for line in lines if line.strip())
+    # A manifest keeps its lines, unless a link or command spans two of them.
+    return indented if len(lines) > 1 and " ".join(indented.split()).startswith(flat.removesuffix("…")) else flat

@@ -36,7 +36,7 @@ class OutcomeText:
 OUTCOMES: Mapping[Outcome, OutcomeText] = {
     Outcome.REMEDIATED: OutcomeText("Fixed", "Fixed; verification passed", Tone.GOOD),
     Outcome.PREVENTED: OutcomeText("Prevented", "Prevented: fixed before the predicted failure", Tone.GOOD),
-    Outcome.NO_HARM: OutcomeText("Did no harm", "Nothing was failing, and the change did no harm", Tone.GOOD),
+    Outcome.NO_HARM: OutcomeText("Did no harm", "No failure was measured before or after the change", Tone.GOOD),
     Outcome.SELF_HEALED: OutcomeText("Recovered", "Recovered without a fix", Tone.GOOD, applies_no_fix=True),
     Outcome.RECOMMENDED: OutcomeText("Fix recommended", "A fix was recommended", Tone.PLAIN, applies_no_fix=True),
     Outcome.REJECTED: OutcomeText("Plan rejected", "The plan was rejected", Tone.PLAIN, applies_no_fix=True),

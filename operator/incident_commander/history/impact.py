@@ -17,6 +17,8 @@ LOOKBACK = timedelta(minutes=30)
 """How far before the first alert to look for user impact."""
 _MINUTE = 60.0
 _MAX_ESTIMATE = 999_999_999_999_999.0
+_UNCOUNTED = "Failed requests are not counted, because no known request metric covers this workload and period."
+"""An alert's own series may still be plotted beside the impact, so this must not deny all metrics."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,8 +55,8 @@ def estimate_impact(
     samples = _select_incident_samples(_build_samples(signals, profile), started_at.timestamp(), until.timestamp())
     if not samples:
         minutes = _estimate_unmeasured_minutes(started_at, until, alerted=alerted)
-        caveat = "No request or pod metrics are available, so the failure rate is unknown."
-        return Impact(since=started_at, until=until, minutes=minutes, profile=name, by_hand=by_hand, unknown=[caveat])
+        unknown = [_UNCOUNTED]
+        return Impact(since=started_at, until=until, minutes=minutes, profile=name, by_hand=by_hand, unknown=unknown)
     affected = [sample for sample in samples if sample.affected]
     expected = max(len(samples), int((until.timestamp() - samples[0].at) / signals.step))
     missing = (expected - len(samples)) * signals.step / _MINUTE
@@ -78,9 +80,7 @@ def estimate_impact(
     )
     error_ratios = [sample.lost for sample in samples if sample.lost is not None]
     if not error_ratios:
-        return result.model_copy(
-            update={"unknown": ["No request metrics are available, so the failure rate is unknown."]}
-        )
+        return result.model_copy(update={"unknown": [_UNCOUNTED]})
     worst = max(samples, key=lambda sample: (sample.lost or 0.0, sample.has_requests))
     peak_text = f"{max(error_ratios):.0%} of requests failed" if worst.has_requests else "no pod was ready"
     result = _add_estimates(result, error_ratios, signals.step, missing, profile, peak_text)

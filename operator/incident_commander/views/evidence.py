@@ -7,9 +7,11 @@ from collections.abc import Sequence
 from incident_commander.api.impact import Impact
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import Timestamp
+from incident_commander.api.plan import Verb
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.redaction.outbound import redact
+from incident_commander.history._attempts import select_written_steps
 from incident_commander.history.audience import redact_for_audience, select_related_edits
 from incident_commander.history.reports.curves import build_plots
 from incident_commander.history.reports.surroundings import ReportContext
@@ -124,7 +126,7 @@ def build_changes(incident: Incident, edits: Sequence[ObjectChange], gaps: Seque
     related = {edit.ref for edit in select_related_edits(edits, incident)}
     selected = sorted(edits, key=lambda edit: edit.ref not in related)[:_MAX_ITEMS]
     items = [
-        _build_change(edit, advise_on_change(edit, edits, incident), is_related=edit.ref in related)
+        _build_change(edit, advise_on_change(edit, edits, incident), [incident], is_related=edit.ref in related)
         for edit in sorted(selected, key=lambda edit: edit.version.at, reverse=True)
     ]
     return redact_for_audience(ChangeList(items=items, gaps=[*gaps, *_note_omitted(edits, "changes")]), incident)
@@ -135,19 +137,35 @@ def build_namespace_changes(
 ) -> ChangeList:
     """Build a namespace's redacted timeline, with what its ``incidents`` know against each revert."""
     omitted = [f"showing the newest {_MAX_CHANGES} of {len(edits)} changes"] if len(edits) > _MAX_CHANGES else []
-    items = [_build_change(e, ChangeAdvice(True, describe_revert_risks([e], incidents))) for e in edits[:_MAX_CHANGES]]
+    items = [
+        _build_change(edit, ChangeAdvice(True, describe_revert_risks([edit], incidents)), incidents)
+        for edit in edits[:_MAX_CHANGES]
+    ]
     return redact(ChangeList(items=items, gaps=[*gaps, *omitted]))
 
 
-def _build_change(edit: ObjectChange, advice: ChangeAdvice, *, is_related: bool = False) -> ChangeView:
+def _find_deleting_incident(edit: ObjectChange, incidents: Sequence[Incident]) -> str:
+    """Return the name of the Incident whose fix made a deletion. Kubernetes records no author for one."""
+    for incident in incidents if edit.version.is_deletion else ():
+        steps = (step for attempt in incident.status.execution.attempts for step in select_written_steps(attempt))
+        if any(step.verb is Verb.DELETE and step.target.uid == edit.version.uid for step in steps):
+            return incident.metadata.name
+    return ""
+
+
+def _build_change(
+    edit: ObjectChange, advice: ChangeAdvice, incidents: Sequence[Incident], *, is_related: bool = False
+) -> ChangeView:
+    fixer = _find_deleting_incident(edit, incidents)
+    summary = f"deleted by Incident Commander, as the fix of Incident {fixer}" if fixer else edit.summary
     return ChangeView(
         at=edit.version.at,
         object=edit.ref,
-        description=edit.summary if edit.version.confirmed else f"{edit.summary} (recorded by only one journal)",
+        description=summary if edit.version.confirmed else f"{summary} (recorded by only one journal)",
         differences=_list_differences(edit),
         is_related=is_related,
         id=edit.id,
-        revert_command=edit.revert_command if advice.is_suspect else "",
+        revert_command=edit.revert_command if advice.is_suspect and not fixer else "",
         caution=advice.caution,
         obstacle=edit.obstacle,
         is_withheld=bool(edit.version.withheld),

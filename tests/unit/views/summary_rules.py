@@ -3,17 +3,48 @@
 import re
 import shlex
 
+from incident_commander.api._certainty import read_certainty
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Incident, Outcome
+from incident_commander.api.incident import CheckResult, Incident, Outcome
 from incident_commander.api.plan import Verb
 from incident_commander.api.reasons import Reason, VoteReason
+from incident_commander.api.statement import Certainty
+from incident_commander.history.words.headline import build_headline
 from incident_commander.views._summary import summarise
 
 CODES = {code.value for code in (*Cause, *Reason, *VoteReason) if re.search("[a-z][A-Z]", code.value)}
 NEVER_STARTS = ("Unschedulable", "Image", "Quota", "ConfigMissing", "VolumeMountFailed")
+FIGURES = re.compile(r"(availability|ratio[\w ]*?) is ([\d.]+)% \(([\d.]+)% before the fix")
+
+
+def read_text(incident: Incident) -> str:
+    summary = summarise(incident)
+    return " ".join((build_headline(incident), summary.problem, summary.cause, summary.done, incident.status.message))
+
+
+def check_claims(incident: Incident) -> None:
+    """Compare the words of a verdict with the figures and the checks of the same Incident."""
+    status, text = incident.status, read_text(incident).lower()
+    checks = status.verification.checks if status.verification else []
+    figures = FIGURES.findall(" ".join(check.message for check in checks))
+    gains = [(float(now) - float(before)) * (1 if noun == "availability" else -1) for noun, now, before in figures]
+    failed = {check.name for check in checks if check.result is CheckResult.FAIL}
+    if "fix helped" in text or "recovery is verified" in text:
+        assert all(gain > 0 for gain in gains), text
+    if "made the service worse" in text:
+        assert failed - {"SymptomRecovered"} or any(gain < 0 for gain in gains), text
+    if re.search("did no harm|no harm was measured|target is healthy|looks healthy", text):
+        assert not failed, text
+        assert all(gain >= 0 for gain in gains), text
+    if "(confirmed)" in text or "confirmed:" in text:
+        confirmed = [h for h in status.hypotheses if read_certainty(h) is Certainty.CONFIRMED]
+        assert confirmed, text
+        is_by_revert = confirmed[0].explanation.reason == "RevertVerified"
+        assert not (is_by_revert and (failed or "alone could explain" in text)), text
 
 
 def check_rules(incident: Incident) -> None:
+    check_claims(incident)
     status, summary = incident.status, summarise(incident)
     statements = (summary.problem, summary.cause, summary.done, summary.next)
     text = " ".join((*statements, *summary.options))

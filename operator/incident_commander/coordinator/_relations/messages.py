@@ -75,7 +75,9 @@ def summarise_related(other: Incident, now: datetime) -> RelatedIncident:
         else "",
         f"See Incident {other.metadata.name}",
     )
-    message = " ".join(f"{sentence.rstrip('.')}." for sentence in sentences if sentence)
+    message = " ".join(
+        sentence if sentence.endswith("…") else f"{sentence.rstrip('.')}." for sentence in sentences if sentence
+    )
     return RelatedIncident(
         name=other.metadata.name, message=message[:1024], revert_commands=list_revert_commands(other)
     )

@@ -21,6 +21,7 @@ from incident_commander.api.stored_text import parse_changed_object
 from incident_commander.history._attempts import select_written_steps
 from incident_commander.history._current import describe_correction, list_blocking_reasons
 from incident_commander.history._request import find_approver, find_wait, is_blocked_by_claim, is_report
+from incident_commander.history._triggered import is_triggered
 from incident_commander.history.attention import list_follow_ups, needs_attention
 from incident_commander.history.reports.verdicts import (
     get_applied_attempt,
@@ -243,6 +244,8 @@ def _describe_remainder(incident: Incident) -> str:
         return f"{closure.by} closed the Incident"
     if needs_attention(incident):
         return _describe_manual_work(incident)
+    if status.outcome is Outcome.NO_HARM and is_triggered(incident):
+        return "no harm was measured, but no measurement shows the reported problem"
     if ending := next((_ENDINGS[c.reason] for c in status.conditions if c.reason in _ENDINGS), ""):
         return ending
     if status.outcome is Outcome.ROLLED_BACK:

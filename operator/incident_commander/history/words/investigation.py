@@ -51,5 +51,7 @@ def _describe_evidence(claim: CheckedClaim) -> Iterator[tuple[str, str]]:
         yield "Quotation", f'{claim.result} {claim.source}: "{claim.quote}"'
     for row in claim.evidence or ():
         count = "" if row.count is None else "once" if row.count == 1 else f"{row.count} times"
-        yield "Evidence", f"{row.id} {row.source}: {f'“{row.text}”' if count else row.text}"
+        first, *rest = [f"“{' '.join(row.text.split())}”"] if count else row.text.split("\n")
+        yield "Evidence", f"{row.id} {row.source}: {first}"
+        yield from (("", f"| {line}") for line in rest)
         yield "", " · ".join(filter(None, [row.finding, count, row.time, row.health]))

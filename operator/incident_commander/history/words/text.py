@@ -66,7 +66,7 @@ def shorten_clauses(text: str, limit: int) -> str:
     end = max((end for end in ends if text.count("`", 0, end) % 2 == 0), default=0)
     if end >= limit // 4:
         return f"{text[:end]}."
-    words = text[: limit - 1].rsplit(" ", 1)[0]
+    words = text[: limit - 1].rsplit(" ", 1)[0].rstrip(",")
     return f"{words.rpartition('`')[0] if words.count('`') % 2 else words}…"  # Part of a command may do harm.
 
 

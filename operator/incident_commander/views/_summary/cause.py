@@ -18,7 +18,9 @@ from incident_commander.history._current import describe_correction
 from incident_commander.history.reports.verdicts import get_root_incident
 from incident_commander.history.words._explanation import describe_revert_result, name_cause
 from incident_commander.history.words.citations import find_error, quote_error
+from incident_commander.ports.recording import UNNAMED
 from incident_commander.views._summary.clauses import read_cause, split_clauses
+from incident_commander.views._summary.problem import WORKLOAD_KINDS
 from incident_commander.views._summary.subject import Subject
 
 _BROAD_CAUSES = (Cause.APP_NOT_ANSWERING, Cause.MEMORY_LEAK)
@@ -85,7 +87,11 @@ def _describe_error(hypothesis: Hypothesis, sentences: list[str]) -> str:
     """Quote the failure's error, unless one of the sentences does."""
     if (error := find_error(hypothesis, " ".join(sentences))) is None:
         return ""
-    return f"{'the log shows' if error.kind is CitationKind.LOG else 'Kubernetes reports'} {quote_error(error)}"
+    if error.kind is not CitationKind.LOG:
+        return f"Kubernetes reports {quote_error(error)}"
+    pod, suspect = error.source.name, hypothesis.object
+    is_foreign = suspect and suspect.kind in WORKLOAD_KINDS and pod != UNNAMED and not pod.startswith(suspect.name)
+    return f"the log {f'of pod {pod} ' if is_foreign else ''}shows {quote_error(error)}"
 
 
 def _describe_trigger(subject: Subject) -> str:

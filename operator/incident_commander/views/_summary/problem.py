@@ -7,7 +7,8 @@ import re
 from incident_commander.api._attention import FinalCheckResult
 from incident_commander.api._certainty import find_suspect
 from incident_commander.api._failure import OutageMode
-from incident_commander.api.incident import AlertStatus, Incident, Phase
+from incident_commander.api.detection import DetectedFailure, is_detected
+from incident_commander.api.incident import Alert, AlertStatus, Incident, Phase
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Hypothesis
 from incident_commander.api.stored_text import read_brief
@@ -17,7 +18,7 @@ from incident_commander.intake._subjects.record import RESOLVED_BY
 from incident_commander.views._summary.subject import Subject
 
 _ROUTING_KINDS = frozenset({"Service", "Ingress"})
-_WORKLOAD_KINDS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "Rollout", "Pod"})
+WORKLOAD_KINDS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "Rollout", "Pod"})
 _FINAL_CHECKS = {
     FinalCheckResult.READY: "its pods are ready ({pods}), but the alert is still firing",
     FinalCheckResult.HEALTHY: "it may have recovered, because it was healthy just before this escalation ({pods})",
@@ -47,7 +48,8 @@ def _describe_symptom(subject: Subject) -> list[str]:
     measured = next(filter(None, (read_brief(hypothesis).symptom for hypothesis in status.hypotheses)), "")
     symptom = _name_target(incident, measured or _describe_alert(incident))
     if outage := subject.overdue[0]:
-        return [outage] if status.execution.attempts else [symptom, outage]
+        is_stated = not measured and _reports_no_ready_pod(incident)
+        return [outage] if status.execution.attempts else [symptom, "" if is_stated else outage]
     # After a fix that failed or is not yet verified, a resolved alert may only be the pause before a relapse.
     is_settled = status.phase in (Phase.RESOLVED, Phase.CLOSED) or is_mitigated(incident) or not has_changes(incident)
     if end := (status.problem and status.problem.recovered_at) or (is_settled and get_outage_end(incident)):
@@ -69,10 +71,13 @@ def _name_target(incident: Incident, symptom: str) -> str:
     return f"{target.short_ref}: {symptom}"
 
 
+def _select_alert(incident: Incident) -> Alert | None:
+    return min(incident.spec.alerts, key=lambda alert: alert.status is not AlertStatus.FIRING, default=None)
+
+
 def _describe_alert(incident: Incident) -> str:
     spec = incident.spec
-    alert = min(spec.alerts, key=lambda alert: alert.status is not AlertStatus.FIRING, default=None)
-    if alert is None:
+    if (alert := _select_alert(incident)) is None:
         forecast = spec.prediction and f"{spec.prediction.resource} exhaustion was forecast"
         return spec.description.partition("\n")[0] or forecast or "this Incident was opened without an alert"
     annotations = alert.annotations
@@ -86,7 +91,7 @@ def _describe_impact(incident: Incident, *, is_measured: bool) -> str:
     if target is None:  # The resolution of a backlog alert names the workloads that may consume the queue.
         backlogs = (alert for alert in incident.spec.alerts if read_backlog(alert))
         return next((alert.annotations.get(RESOLVED_BY, "") for alert in backlogs), "")
-    suspect, is_workload = find_suspect(status.hypotheses), target.kind in _WORKLOAD_KINDS
+    suspect, is_workload = find_suspect(status.hypotheses), target.kind in WORKLOAD_KINDS
     if suspect and target.kind in ("Job", "CronJob") and get_applied_attempt(incident) is None:
         return "the job does not complete, so its results may be missing or out of date"
     own = (h for h in status.hypotheses if h.object is None or h.object.namespace == target.namespace)
@@ -100,7 +105,8 @@ def _describe_impact(incident: Incident, *, is_measured: bool) -> str:
     if status.execution.attempts:
         return f"before the fix, {subject} was down: no pod was ready" if ready == "0" else ""
     if ready == "0":
-        return f"{subject} is down: no pod is ready"
+        is_stated = is_workload and not is_measured and _reports_no_ready_pod(incident)
+        return "" if is_stated else f"{subject} is down: no pod is ready"
     if is_counted and int(ready) < int(desired):
         return f"{subject} runs at reduced capacity: {ready} of {desired} pods are ready"
     if not is_measured and suspect and suspect.cause.record.effect == "slowdown":
@@ -118,6 +124,12 @@ def _describe_impact(incident: Incident, *, is_measured: bool) -> str:
     if target.kind == "Node":
         return "workloads with pods on this node may lose capacity, or be down if they have no other replica"
     return "the effect on users is not known"
+
+
+def _reports_no_ready_pod(incident: Incident) -> bool:
+    """Return True if the alert that is shown as the symptom is the detector's report that no pod is ready."""
+    alert = _select_alert(incident)
+    return alert is not None and is_detected(alert) and alert.name == DetectedFailure.NO_ENDPOINTS
 
 
 def _describe_ready_workload(hypothesis: Hypothesis, count: str) -> str:

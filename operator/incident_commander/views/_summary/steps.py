@@ -11,7 +11,7 @@ from incident_commander.api._certainty import (
     read_confirming_command,
 )
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Phase, StepOutcome
+from incident_commander.api.incident import Outcome, Phase, StepOutcome
 from incident_commander.api.meta import format_deadline
 from incident_commander.api.plan import ACTION_TRAITS, MANUAL_UNDO_NOTE, ActionName, Verb
 from incident_commander.api.policy import Mode
@@ -24,6 +24,7 @@ from incident_commander.api.stored_text import (
 )
 from incident_commander.history._attempts import has_undoable_change, list_unwritten_steps
 from incident_commander.history._request import find_wait, get_apply_time, is_report, is_unattended
+from incident_commander.history._triggered import is_triggered
 from incident_commander.history.reports.verdicts import has_changes
 from incident_commander.history.words.blast_radius import format_unreverted
 from incident_commander.history.words.commands import format_commands
@@ -181,6 +182,11 @@ def _follow_up(subject: Subject) -> list[str]:
     return list(dict.fromkeys((task, describe_unreverted(incident))))
 
 
+def _finish(subject: Subject) -> list[str]:
+    is_unmeasured = subject.incident.status.outcome is Outcome.NO_HARM and is_triggered(subject.incident)
+    return ["check that the reported problem has ended" if is_unmeasured else "no action is needed"]
+
+
 def _see_related(subject: Subject) -> list[str]:
     incident, verb = subject.incident, "approve" if subject.reason == Reason.SHARED_APPROVAL else "show"
     name = incident.status.related.name if incident.status.related else ""
@@ -307,7 +313,7 @@ _WORDINGS: dict[NextStep, Callable[[Subject], list[str]]] = {
     NextStep.FULFIL_REQUEST: _fulfil_request,
     NextStep.REVERT_MANUALLY: _revert_manually,
     NextStep.FOLLOW_UP: _follow_up,
-    NextStep.NOTHING: lambda _: ["no action is needed"],
+    NextStep.NOTHING: _finish,
     NextStep.FIX_REAL_CAUSE: lambda _: ["fix the real cause"],
     NextStep.SEE_RELATED: _see_related,
     NextStep.CHECK_DEPENDENCY: lambda subject: [
