@@ -239,7 +239,7 @@ async def stop_fixes(outage):
     outage.system.world.api.store.put(kinds.CONFIG_MAP, kinds.CONFIG_MAP.body(metadata=metadata, data=data))
 
 
-async def fix_manually(outage):
+async def begin_manual_fix(outage):
     world, target = outage.system.world, outage.incident.spec.target_ref
     deployment = world.api.store.get(kinds.DEPLOYMENT, target.namespace, target.name)
     owned = [
@@ -248,6 +248,10 @@ async def fix_manually(outage):
     healthy = next(rs for rs in owned if rs["metadata"]["ownerReferences"][0]["name"] == target.name)
     template = deployment["spec"]["template"] | {"spec": healthy["spec"]["template"]["spec"]}
     world.api.store.put(kinds.DEPLOYMENT, deployment | {"spec": deployment["spec"] | {"template": template}})
+
+
+async def fix_manually(outage):
+    await begin_manual_fix(outage)
     await outage.run(420)
 
 
@@ -261,7 +265,8 @@ async def wait_for_an_hour(outage):
 
 
 @pytest.mark.parametrize(
-    "event", [claim_and_release, close, stop_fixes, fix_manually, store_as_earlier_release, wait_for_an_hour]
+    "event",
+    [claim_and_release, close, stop_fixes, begin_manual_fix, fix_manually, store_as_earlier_release, wait_for_an_hour],
 )
 async def test_nothing_resumes_after(event):
     outage = await time_out("diagnosis")

@@ -15,13 +15,16 @@ from incident_commander.coordinator._severity.decision import may_escalate
 from incident_commander.notifier.policies import build_default_policy
 from incident_commander.notifier.schedule import Rules
 from incident_commander.views._summary import summarise
-from incident_rehearsal.behaviour import UNPUBLISHED_TAG
-from incident_rehearsal.campaign.steps import Behave, Edit, Release
+from incident_rehearsal.behaviour import UNPUBLISHED_TAG, Behaviour
+from incident_rehearsal.campaign.steps import Behave, Edit, Release, ReplacePods
 from incident_rehearsal.campaign.workload import fail_probes
 from incident_rehearsal.detection import DETECTOR
+from incident_rehearsal.objects import kube_time
+from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.system import build_policy
 from tests.simulation import test_release_watch as releases
 from tests.simulation.test_detection import CRASHING, OOM, Shop
+from tests.unit.gateway.harness import alert, webhook
 
 
 def build_shop(*traits, escalates=True, policies=()):
@@ -117,3 +120,28 @@ async def test_a_preventive_incident_leaves_the_page_to_the_incident_of_the_outa
     preventive = incident.status.model_copy(update={"cause": Cause.EXHAUSTION_PREDICTED})
     assert may_escalate(incident)
     assert not may_escalate(incident.model_copy(update={"status": preventive}))
+
+
+async def test_a_first_deployment_that_never_served_stays_a_warning():
+    shop, pager = build_shop()
+    await shop.wait(660)
+    unpublished = Service(shop.world, "shop", "new", lambda _: Behaviour(), ("1",), 1)
+    shop.world.apply(kinds.DEPLOYMENT, "shop", unpublished.build_deployment())
+    await shop.wait(120)
+    await _fire_not_ready(shop, "new")
+    assert ({incident.severity for incident in await shop.wait(120)}, pager.notices) == ({Severity.WARNING}, [])
+
+
+@pytest.mark.parametrize(("down_seconds", "severity"), [(60, Severity.CRITICAL), (4000, Severity.WARNING)])
+async def test_replacing_the_pods_of_a_long_broken_workload_is_no_new_outage(down_seconds, severity):
+    shop, _ = build_shop("recreate")
+    shop.system.engine.stop(DETECTOR)
+    await shop.inject([Release(UNPUBLISHED_TAG)], down_seconds)
+    await shop.inject([ReplacePods()], 120)
+    await _fire_not_ready(shop, "web")
+    assert {incident.severity for incident in await shop.wait(60)} == {severity}
+
+
+async def _fire_not_ready(shop, name):
+    labels = {"alertname": "KubeDeploymentReplicasMismatch", "deployment": name, "severity": "warning"}
+    await shop.system.receive(webhook(alert(1, at=kube_time(shop.world.clock.now()), namespace="shop", **labels)))

@@ -357,3 +357,20 @@ async def test_a_restarted_detector_resolves_its_alert():
     shop.queue.hung.clear()
     incident = await shop.reach(Phase.RESOLVED, Phase.CLOSED)
     assert (incident.status.outcome, shop.writes) == (Outcome.SELF_HEALED, [])
+
+
+async def pause(shop, seconds):
+    shop.hang()
+    await shop.wait(seconds)
+    shop.queue.hung.clear()
+
+
+@pytest.mark.parametrize(("seconds", "alerts"), [(150, 1), (330, 2)])
+async def test_a_pause_that_has_healed_by_itself_is_reported_again_only_if_it_lasts_longer(seconds, alerts):
+    shop = await start(workers={"detection": True})
+    await pause(shop, 150)
+    await shop.wait(1900)
+    shop.system.engine.stop(DETECTOR)
+    shop.system.engine.start(DETECTOR)
+    await pause(shop, seconds)
+    assert len(await shop.wait(60)) == alerts

@@ -15,7 +15,7 @@ from incident_commander.api.role import Role
 from incident_commander.api.statement import Diagnosis
 from incident_commander.coordinator._approval.revote import is_revote_requested
 from incident_commander.coordinator._attention.decision import add_attention
-from incident_commander.coordinator._attention.final_check import add_final_check
+from incident_commander.coordinator._attention.final_check import add_final_check, await_lingering_alerts
 from incident_commander.coordinator._failure.baseline import add_baseline
 from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator._failure.rule import follow_failure
@@ -89,7 +89,7 @@ def decide(view: View) -> Transition:
     The phase's step decides the phase, outcome and message. Each later part adds only a status field of its own.
     """
     step = _choose_step(view)
-    step = replace(step, lacks=step.lacks or _find_missing_read(view, step))
+    step = await_lingering_alerts(view, replace(step, lacks=step.lacks or _find_missing_read(view, step)))
     step = add_baseline(view, add_final_check(view, add_interruption(view, step)))
     return add_attention(view, add_severe_harm(view, add_late_detection(view, step)))
 

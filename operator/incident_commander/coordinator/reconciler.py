@@ -15,6 +15,7 @@ from pydantic import ValidationError
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, IncidentStatus, Phase
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, LABEL_ARCHIVED
+from incident_commander.coordinator._attention.lingering import has_failure_ended
 from incident_commander.coordinator._attention.watch import OutageWatch
 from incident_commander.coordinator._failure.tracking import read_related
 from incident_commander.coordinator._partial_reverts import describe_partial_reverts
@@ -183,6 +184,7 @@ class Coordinator:
     async def _extend(self, view: View, provisional: Transition, locks: AsyncExitStack) -> View:
         """Return the view with the data that a provisional transition lacks. ``locks`` last until it is stored."""
         context, incident = self._context, view.incident
+        decided = incident.model_copy(update={"status": provisional.status})
         history = Memory(context.cluster, context.clock.now, context.settings.operator_namespace)
         match provisional.lacks:
             case Read.FRESH_SERIES:
@@ -196,7 +198,10 @@ class Coordinator:
             case Read.REVERTED_EDITS:
                 return replace(view, reverted_edits=tuple(await read_reverted_edits(history, incident)))
             case Read.FINAL_CHECK:
-                return await recheck_health(context, view)
+                view = await recheck_health(context, view)
+                return replace(view, has_failure_ended=await has_failure_ended(context, view))
+            case Read.SEVERE_HARM:
+                return replace(view, severe_harm=await self._harm.refresh(view, decided), has_fresh_harm=True)
             case Read.HOLD:
                 return replace(view, hold=await locks.enter_async_context(self._relations.read_hold(view, provisional)))
             case Read.READINESS if interruption := incident.status.pending_interruption:
@@ -207,7 +212,6 @@ class Coordinator:
                 is_new = incident.status.started_at is None
                 released_at = self._detectable_release(target, related, view.now) if is_new else None
                 return replace(view, target_pods=related, detectable_release=released_at)
-        decided = incident.model_copy(update={"status": provisional.status})
         return replace(view, outage=await self._outages.read(view, decided))
 
     def _build_bookkeeping_patch(self, incident: Incident, after: IncidentStatus) -> dict[str, Any]:

@@ -172,10 +172,15 @@ class Draft:
         )
 
     def _keeps_page(self) -> bool:
-        """Return True while a resumed or proposed fix is planned and voted on, which is no response to an open page."""
-        fix, run = (self.fields.get(name, getattr(self.incident.status, name)) for name in ("fix_proposal", "fix_run"))
-        has_page = bool(fix and run and run.interrupted) or self.incident.status.is_resuming
-        return has_page and self.fields["phase"] in (Phase.PLANNING, Phase.VOTING)
+        """Return True while another fix is sought under an open page, and if that ends as the last search did."""
+        status, phase = self.incident.status, self.fields["phase"]
+        fix, run = (self.fields.get(name, getattr(status, name)) for name in ("fix_proposal", "fix_run"))
+        page = next((entry for entry in reversed(status.timeline) if entry.phase), None)
+        is_reopened = page is not None and page.phase is Phase.ESCALATED and status.phase.before_acting and not fix
+        if page is not None and is_reopened and phase is Phase.ESCALATED and not status.is_resuming:
+            return status.phase is not Phase.DIAGNOSING and self.fields["timeline"][-1].reason == page.reason
+        has_page = bool(fix and run and run.interrupted) or status.is_resuming or is_reopened
+        return has_page and phase in (Phase.PLANNING, Phase.VOTING)
 
     def _withdraw_recovery(self) -> None:
         """Withdraw the condition Recovered if the Incident is diagnosed again, undone or left unresolved."""

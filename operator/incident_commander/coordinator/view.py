@@ -127,6 +127,10 @@ class View:
     """True if series were completed with the samples of earlier polls."""
     target_pods: Objects | None = None
     """The target's revisions and pods; read only for the baseline of its failure."""
+    has_failure_ended: bool = False
+    """True if the final check measured that the firing alerts only linger."""
+    has_fresh_harm: bool = False
+    """True if ``severe_harm`` was measured for this decision."""
     outage: OutageReading | None = None
     """Read only once the page deadline has passed."""
     severe_harm: str = ""

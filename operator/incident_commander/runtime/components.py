@@ -225,7 +225,8 @@ def add_agent(
         regain_lease=lease.regain,
     )
     interest = agent_interest(name, role.value, agent.speaks_in)
-    process.add(component, runner.reconcile, interest, lease, use_snapshot=True, only_open=True)
+    # A finished Incident asks for a diagnosis of new symptoms without reopening.
+    process.add(component, runner.reconcile, interest, lease, use_snapshot=True, only_open=role is not Role.DIAGNOSIS)
     if role is Role.VERIFICATION and process.settings.fix_proposals:
         _add_previews(process, process.cluster(component), lease)
     if role in WRITERS and process.settings.changes:

@@ -14,6 +14,7 @@ CASES = {
     Rule.FIXED_BY_OTHER: (Decision.CREDIT, *SAME_WRITE, Peer.FIXED, Step.CLOSE),
     Rule.SHARED_FIX: (Decision.SHARE_FIX, *SAME_WRITE, Peer.FIXING),
     Rule.WRITE_STARTING: (Decision.AWAIT_WRITE, *SAME_WRITE, Peer.STARTING, Step.ASK),
+    Rule.SHARED_REQUEST: (Decision.WAIT, *SAME_WRITE, Peer.COVERING, Step.ASK),
     Rule.SHARED_APPROVAL: (Decision.SHARE_APPROVAL, *SAME_WRITE, Peer.ASKING, Step.ASK),
     Rule.ROOT: (Decision.WAIT, Kind.SAME_SUSPECT, Scope.NAMESPACE, Peer.FIXING),
     Rule.FEW_PEERS: (Decision.PROCEED, Fix.OTHER),

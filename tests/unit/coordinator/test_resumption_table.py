@@ -21,13 +21,14 @@ def test_an_incident_resumes_only_if_nothing_stands_against_it():
         values: row.decision for values, row in ROWS.items() if row.decision in (Decision.DIAGNOSE, Decision.VERIFY)
     }
     assert resuming == {
-        (work, Users.PASSIVE, alerts, Timing.DUE, Readiness.READY): decision
+        (work, users, alerts, Timing.DUE, Readiness.READY): decision
         for work, alerts, decision in (
             (Work.FIX, Alerts.FIRING, Decision.DIAGNOSE),
             (Work.FIX, Alerts.NONE, Decision.DIAGNOSE),
             (Work.VERIFICATION, Alerts.RESOLVED, Decision.VERIFY),
             (Work.VERIFICATION, Alerts.NONE, Decision.VERIFY),
         )
+        for users in (Users.PASSIVE if work is Work.FIX else ~Users.INVOLVED)
     }
 
 

@@ -1,9 +1,16 @@
-"""What a process imports before it knows what it runs."""
+"""What a process imports before it knows what it runs, and what its agents watch."""
 
 from __future__ import annotations
 
 import subprocess
 import sys
+from unittest.mock import MagicMock, Mock
+
+import pytest
+
+from incident_commander.api.role import Role
+from incident_commander.runtime.components import add_agent
+from incident_commander.settings import Settings
 
 
 def test_no_process_pays_for_what_others_run() -> None:
@@ -18,3 +25,11 @@ def test_no_process_pays_for_what_others_run() -> None:
     }
     assert "incident_commander.runtime.components" in loaded
     assert not heavy & set(loaded)
+
+
+@pytest.mark.parametrize("role", Role)
+def test_only_the_diagnosis_agent_watches_finished_incidents(role: Role, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("incident_agents.assembly.build_agent", Mock())
+    process = MagicMock(settings=Settings(changes=False, fix_proposals=False))
+    add_agent(process, role, role.value, Mock(), [], Mock())
+    assert process.add.call_args.kwargs["only_open"] is (role is not Role.DIAGNOSIS)

@@ -81,8 +81,9 @@ class Outage(Flag):
     UNREAD = auto()
     """It has not been measured, because the deadline is ahead or an earlier row decides."""
     ABSENT = auto()
-    """None of the below. While only a release without traffic fails, two kinds of alert apply: those on errors or
-    latency, and those from before the release for which no fix has been tried."""
+    """None of the below, or the failure [has ended](paging.md#ended-failures) and its alerts only linger. While only
+    a release without traffic fails, two kinds of alert apply: those on errors or latency, and those from before the
+    release for which no fix has been tried."""
     BRIEF = auto()
     """It began after the deadline or just after a cover ended, has no new alert, and adds up to under three minutes."""
     ALERTED = auto()

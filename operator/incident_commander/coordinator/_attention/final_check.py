@@ -1,19 +1,37 @@
-"""Record that a target looked better than its diagnosis just before it was escalated. Pure."""
+"""Act on the check just before an escalation: wait if the failure has ended, or record what looked better. Pure."""
 
 from __future__ import annotations
 
 from dataclasses import replace
+from datetime import timedelta
 
 from incident_commander.api._attention import FinalCheck, FinalCheckResult
 from incident_commander.api._cited_fields import CitedField
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import CheckResult, IncidentStatus, Phase
+from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import CitationKind, Hypothesis
 from incident_commander.coordinator._failure.identity import list_firing
-from incident_commander.coordinator.transition import Transition
+from incident_commander.coordinator._relations.failure import find_current_entry
+from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.history.attention import get_phase_serial
 from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY
+
+_MAX_ALERT_LAG, _POLL_SECONDS = timedelta(minutes=15), 15.0
+_BEFORE_REQUEST = (Phase.DIAGNOSING, Phase.PLANNING, Phase.VOTING)
+
+
+def await_lingering_alerts(view: View, step: Transition) -> Transition:
+    """Postpone an escalation while the failure is measured to have ended. The alerts' end closes the Incident."""
+    is_escalating = view.incident.status.phase in _BEFORE_REQUEST and step.status.phase is Phase.ESCALATED
+    if not (view.has_failure_ended and is_escalating) or step.lacks or step.quarantines:
+        return step
+    draft, wait = Draft(view.incident, view.now), find_current_entry(view.incident, Reason.FAILURE_ENDED)
+    if wait is None:
+        message = "the failure has ended; waiting for its alerts to resolve"
+        return draft.set(message=message).record(Reason.FAILURE_ENDED, message).build(_POLL_SECONDS)
+    return draft.build(_POLL_SECONDS) if view.now - wait.at < _MAX_ALERT_LAG else step
 
 
 def add_final_check(view: View, step: Transition) -> Transition:

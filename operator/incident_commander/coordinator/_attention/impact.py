@@ -14,14 +14,15 @@ from incident_commander.coordinator._attention.facts import Outage
 from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator.phases.execution import find_running_job
 from incident_commander.evidence._promql_syntax import PromQLError
-from incident_commander.evidence._service.comparison import Trend, compare_service
+from incident_commander.evidence._service.comparison import Aspect, Trend, compare_service
 from incident_commander.evidence._service.history import ServiceHistory
 from incident_commander.evidence._service.recovery import LOOKBACK
 from incident_commander.evidence._symptoms.rules import find_alert_rules
 from incident_commander.evidence._symptoms.signals import derive_signal, is_about_application, iter_conditions
 from incident_commander.verification._service.harm import measure_latest
 
-_BASELINE_WINDOW = timedelta(minutes=5)
+_BASELINE_WINDOW, _OUTAGE_WINDOW = timedelta(minutes=5), timedelta(minutes=1)
+_LATEST_WINDOW = timedelta(seconds=30)
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,6 +55,25 @@ def measure_impact(history: ServiceHistory | None, alerted_at: datetime, *, has_
     is_measured = any(comparison.trend is not Trend.UNKNOWN for comparison in comparisons)
     is_contained = has_capacity or (bool(pods.failure) and not pods.updated_serving)
     return Impact("", is_measured, (history.target.released_at or alerted_at) if is_contained else None)
+
+
+def has_service_recovered(history: ServiceHistory, start: datetime) -> bool:
+    """Return True if the target's requests were worse at some time after ``start``, and are now as good as before it.
+
+    The measure must have shown the failure, because it says nothing about one that it cannot see.
+    """
+    pods, latest_at = history.target.pods, history.now - _LATEST_WINDOW
+    if pods.failure or pods.serving < pods.desired:
+        return False
+    present = history.measure(latest_at, history.now)
+    usual = list(iter_periods(history, start - LOOKBACK, start, _BASELINE_WINDOW))
+    if not usual or any(compare_service(before, present).trend in (Trend.WORSE, Trend.UNKNOWN) for before in usual):
+        return False
+    return any(
+        (difference.workload, difference.aspect is Aspect.PODS) == (history.target.name, False)
+        for period in iter_periods(history, start, latest_at, _OUTAGE_WINDOW)
+        for difference in compare_service(present, period).select(Trend.WORSE)
+    )
 
 
 def assess_outage(incident: Incident, impact: Impact) -> Outage:

@@ -12,6 +12,7 @@ from incident_commander.coordinator._attention.deadline import MIN_WORKING_TIME
 from incident_commander.coordinator._attention.facts import POLL_INTERVAL, Cover, Outage, OutageReading
 from incident_commander.coordinator._attention.impact import assess_outage, measure_impact
 from incident_commander.coordinator._attention.later_alerts import describe_overdue_alert
+from incident_commander.coordinator._attention.lingering import has_failure_ended
 from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator._paging.gather import try_read_service
 from incident_commander.coordinator._relations.facts import Kind
@@ -61,6 +62,8 @@ class OutageWatch:
             reading = OutageReading(Outage.MEASURED, Cover.EARLIER_FIX if cover is Cover.FIX else cover, alert)
         elif failure.fixed_at and not (view.observation and view.observation.relapsed_at):
             reading = OutageReading(Outage.ABSENT, cover)  # The verdict judges the failure that the fix was for.
+        elif cover in Cover.NONE | Cover.EARLIER_FIX and await has_failure_ended(context, view):
+            reading = OutageReading(Outage.ABSENT, cover)
         elif cover in Cover.NONE | Cover.EARLIER_FIX:
             history = await try_read_service(
                 context.cluster, context.metrics, target, began - LOOKBACK, now, with_callers=True

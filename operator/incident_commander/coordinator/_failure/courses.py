@@ -17,6 +17,7 @@ _BREACH_RANGES, _MIN_BREACH_RATIO = 2, 2 / 3
 """One bad scrape raises a rate for one range, which is less than this part of two."""
 _TREND_SECONDS = (90, 180)
 """The short period shows a series that has just turned, and the long one a slow or noisy decline."""
+_MAX_SAMPLE_AGE_SECONDS = 90
 _POD_STATE = re.compile(r"kube_(?:pod|deployment|statefulset|daemonset|replicaset)_")
 
 
@@ -57,6 +58,16 @@ def is_subsiding(symptom: Symptom, now: datetime) -> bool:
         if is_normal or is_improving(before, after, symptom.sign):
             return True
     return False
+
+
+def is_draining(symptom: Symptom, now: datetime) -> bool:
+    """Return True if a series about requests is back within its threshold, or has improved with the last scrape."""
+    if not symptom.quantity.is_service_level or now.timestamp() - symptom.points[-1][0] > _MAX_SAMPLE_AGE_SECONDS:
+        return False
+    at, latest = symptom.points[-1]
+    before = [value for sampled_at, value in symptom.points if sampled_at <= at - symptom.scrape_seconds]
+    is_normal = symptom.threshold is not None and not _is_bad(symptom, latest)
+    return is_normal or (bool(before) and symptom.sign * (before[-1] - latest) > 0)
 
 
 def _is_bad(symptom: Symptom, value: float) -> bool:

@@ -290,7 +290,7 @@ def _describe_diagnosed_change(
         return ""
     # A rejection acknowledges the page too, and only a higher severity would trigger it again.
     has_spread = status.outcome is Outcome.REJECTED and suspected.mode.rank > known.mode.rank
-    if is_worse(suspected, known) and (is_acknowledged or has_spread or not is_same_cause):
+    if _exceeds_report(view.incident, known, suspected) and (is_acknowledged or has_spread or not is_same_cause):
         return "the failure has become more severe"
     if harm and (is_acknowledged or status.phase.terminal):
         return f"the failure has become more severe: {harm}"
@@ -306,8 +306,13 @@ def _describe_diagnosed_change(
 def _confirms_detection(incident: Incident, known: FailureIdentity, suspected: FailureIdentity) -> bool:
     """Return True if the team's first alerts only report what the detector has, at a severity that was reported."""
     detected = {short_hash(alert.name) for alert in incident.spec.alerts if is_detected(alert)}
+    return bool(known.alerts) and detected.issuperset(known.alerts) and not _exceeds_report(incident, known, suspected)
+
+
+def _exceeds_report(incident: Incident, known: FailureIdentity, suspected: FailureIdentity) -> bool:
+    """Return True if the symptoms are worse than the known failure, which severe harm has made Critical."""
     reported = known.model_copy(update={"severity": Severity.CRITICAL}) if incident.status.severe_harm else known
-    return bool(known.alerts) and detected.issuperset(known.alerts) and not is_worse(suspected, reported)
+    return is_worse(suspected, reported)
 
 
 def _keeps_request(view: View, known: FailureIdentity, suspected: FailureIdentity, top: Hypothesis | None) -> bool:

@@ -1,7 +1,8 @@
-"""Link an Incident to another one that deals with the same deployment. Pure."""
+"""Link an Incident to another one that deals with the same deployment or suspected change. Pure."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 
 from incident_commander.api.causes import Cause
@@ -18,7 +19,7 @@ from incident_commander.evidence import dependencies
 from incident_commander.intake.cascade import Effect
 from incident_commander.planning._approval.onset import is_revert
 from incident_commander.planning._approval.writes import find_source
-from incident_commander.planning._change_steps import CHANGE_SET, decode_failing
+from incident_commander.planning._change_steps import CHANGE_SET, SUSPECTED_CHANGE, decode_failing
 from incident_commander.planning._failed_reverts import is_refuted
 
 _MIN_CONFIDENCE = 50
@@ -26,7 +27,7 @@ _MIN_CONFIDENCE = 50
 
 
 def iter_deployment_links(intent: Intent, others: Sequence[Incident], audience: Audience) -> Iterator[Link]:
-    """Yield the ongoing Incidents whose plan or page covers this target's part of a deployment."""
+    """Yield the ongoing Incidents whose plan or page covers this target's part of a deployment, or its suspect."""
     incident, member = intent.incident, build_member(intent.incident)
     if member is None or intent.stage is not Stage.NEW:
         return
@@ -35,11 +36,13 @@ def iter_deployment_links(intent: Intent, others: Sequence[Incident], audience: 
         if root is None or root.target == member.target or not _leads(other):
             continue
         reason = _explain_revert(other, member.target, intent.plan) or _explain_blame(other, intent, member.target)
-        if reason := reason or _explain_new_diagnosis(other, incident):
+        reason = reason or _explain_new_diagnosis(other, incident)
+        kind = Kind.SAME_DEPLOYMENT if reason else Kind.SAME_SUSPECT
+        if reason := reason or _explain_suspect(other, intent):
             peer = summarise_failure(other, audience)
             state = classify_peer(peer, summarise_failure(incident, audience), intent.view.now)
             step = dependencies.Link(member.target, root.target, dependencies.Relation.FAILS_WITH, reason)
-            yield Link(Kind.SAME_DEPLOYMENT, Scope.NAMESPACE, state, peer, Effect(member, root, (step,)))
+            yield Link(kind, Scope.NAMESPACE, state, peer, Effect(member, root, (step,)))
 
 
 def _leads(other: Incident) -> bool:
@@ -70,6 +73,23 @@ def _explain_blame(other: Incident, intent: Intent, target: str) -> str:
         is_revert(intent.plan) and _list_written(intent.plan) <= _list_written(their_plan)
     )
     return theirs.facts[CHANGE_SET] if is_same and is_covered else ""
+
+
+def _explain_suspect(other: Incident, intent: Intent) -> str:
+    """Name the other Incident's suspect if this one suspects it too or is about that Job, and has no other fix."""
+    theirs, target = _get_suspected_change(other), intent.incident.spec.target_ref
+    is_pursued = not other.status.phase.terminal and includes_writes(other.status.plan, intent.plan)
+    if not theirs or target is None or not (intent.plan is None or is_pursued):
+        return ""
+    pattern = {"Job": re.escape(target.name), "CronJob": rf"{re.escape(target.name)}-\d+"}.get(target.kind)
+    is_its_job = pattern is not None and re.match(rf"Job/{pattern} ", theirs) is not None
+    return f"suspected change: {theirs}" if is_its_job or theirs == _get_suspected_change(intent.incident) else ""
+
+
+def _get_suspected_change(incident: Incident) -> str:
+    """Return the change that the Incident's page reports as its cause, or an empty string."""
+    likely = (h for h in incident.status.hypotheses[:1] if h.confidence >= _MIN_CONFIDENCE and not is_refuted(h))
+    return next((hypothesis.facts.get(SUSPECTED_CHANGE, "") for hypothesis in likely), "")
 
 
 def _explain_new_diagnosis(other: Incident, incident: Incident) -> str:

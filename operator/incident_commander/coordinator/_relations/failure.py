@@ -219,6 +219,13 @@ def summarise_failure(incident: Incident, audience: Audience) -> Failure:
     )
 
 
+def has_paged_request(incident: Incident) -> bool:
+    """Return True from the page for an approval until its plan is applied."""
+    status = incident.status
+    is_asking = status.phase is Phase.AWAITING_APPROVAL and status.plan is not None and not status.plan.is_only_reported
+    return is_asking or _is_acting_on_request(incident)
+
+
 def _is_acting_on_request(incident: Incident) -> bool:
     """Return True if a plan for which a user was paged is being voted on again or applied."""
     status, acting = incident.status, (Phase.VOTING, Phase.EXECUTING)

@@ -3,19 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import timedelta
 
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import MAX_ROUNDS, Incident, Phase
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Diagnosis
+from incident_commander.coordinator._failure.identity import is_held
 from incident_commander.coordinator._relations.deployments import iter_deployment_links
 from incident_commander.coordinator._relations.facts import Kind, Peer, Scope, Step
 from incident_commander.coordinator._relations.failure import (
     Audience,
     find_specific_cause,
     get_onset,
+    has_paged_request,
+    notifies_for,
     summarise_failure,
 )
 from incident_commander.coordinator._relations.hold import Link, SharedFix
@@ -24,6 +27,7 @@ from incident_commander.coordinator._relations.messages import summarise_related
 from incident_commander.coordinator._relations.peers import CORRELATION_SECONDS, Peers, iter_peer_links
 from incident_commander.coordinator._relations.roots import (
     NamespaceTopology,
+    build_member,
     drop_outdated_roots,
     is_ongoing,
     iter_root_links,
@@ -31,9 +35,12 @@ from incident_commander.coordinator._relations.roots import (
 from incident_commander.coordinator._relations.writes import (
     find_preceding_fix,
     find_shared_fix,
+    includes_fix,
     includes_writes,
     loads_fix,
 )
+from incident_commander.evidence import dependencies
+from incident_commander.intake.cascade import Effect
 
 MAX_UNHEALTHY_WAIT = timedelta(minutes=8)
 """Counted from the fix: the kubelet's sync (1 min), its longest restart backoff (5 min), and 2 min without a crash."""
@@ -64,6 +71,7 @@ def find_links(intent: Intent, around: Surroundings, audience: Audience) -> list
     return [
         *_iter_applied_fixes(intent, around, audience),
         *_iter_pending_fixes(intent, ongoing),
+        *_iter_paged_requests(intent, ongoing, audience),
         *iter_deployment_links(intent, ongoing, audience),
         *_iter_roots(intent, around, audience),
         *(iter_peer_links(intent, around.peers) if around.peers is not None else ()),
@@ -108,6 +116,21 @@ def _iter_pending_fixes(intent: Intent, others: Sequence[Incident]) -> Iterator[
     for other in others:
         if (peer := states.get(other.status.phase)) and includes_writes(other.status.plan, intent.plan):
             yield Link(Kind.SAME_WRITE, Scope.NAMESPACE, peer, detail=summarise_related(other, intent.view.now))
+
+
+def _iter_paged_requests(intent: Intent, others: Sequence[Incident], audience: Audience) -> Iterator[Link]:
+    """Yield the Incidents that have paged this one's audience for an approval of its fix, until that is applied."""
+    incident, member = intent.view.incident, build_member(intent.incident)
+    awaited = incident.status.cascade.incident if incident.status.cascade and is_held(incident) else ""
+    for other in others:
+        root = build_member(other)
+        if not (member and root and has_paged_request(other)):
+            continue
+        peer = replace(summarise_failure(other, audience), escalated=True)
+        is_same = other.key == awaited or includes_fix(other.status.plan, intent.plan)
+        if is_same and notifies_for(peer, summarise_failure(incident, audience), intent.view.now):
+            step = dependencies.Link(member.target, root.target, dependencies.Relation.FAILS_WITH, "one fix for both")
+            yield Link(Kind.SAME_WRITE, Scope.NAMESPACE, Peer.COVERING, peer, Effect(member, root, (step,)))
 
 
 def _iter_roots(intent: Intent, around: Surroundings, audience: Audience) -> Iterator[Link]:

@@ -150,7 +150,7 @@ def _match_diagnoses(
             continue
         # Readers of a shared ConfigMap must each restart their own pods, so only a workload's fix covers the others.
         is_workload = is_workload_ref(shared)
-        if not other.status.hypotheses:
+        if not other.status.hypotheses or (shared == root.target and _may_find_cause(other, other_cause)):
             covers = shared == root.target and (fix is None or is_workload)
         elif is_workload and shared == other_subject and other.status.phase in _PHASES_WITH_FIX:
             covers = fix is None or shared != member.target or cause is other_cause
@@ -159,6 +159,13 @@ def _match_diagnoses(
         if covers:
             affected = root.target if shared == member.target else member.target
             yield Effect(member, root, (Link(affected, shared, Relation.FAILS_WITH, f"diagnosis: {cause}"),))
+
+
+def _may_find_cause(incident: Incident, cause: Cause) -> bool:
+    """Return True if an Incident without a cause is being diagnosed again, and may then offer the fix itself."""
+    status = incident.status
+    is_checking = status.failure is not None and status.failure.suspected is not None
+    return cause is Cause.UNKNOWN and (is_checking or status.phase is Phase.DIAGNOSING)
 
 
 def _match_urgent_callers(

@@ -35,8 +35,9 @@ class Rule(enum.Enum):
     FIXED_BY_OTHER = "The target recovered after the other Incident's fix, so that fix gets the credit."
     SHARED_FIX = "One fix repairs both workloads, so this one gets time to recover."
     WRITE_STARTING = "The same write is about to be made, and then becomes a shared fix."
-    SHARED_APPROVAL = "One fix needs only one approval."
     ROOT = "The other Incident deals with the cause, and this one is its effect."
+    SHARED_REQUEST = "This audience has been paged for the same fix."
+    SHARED_APPROVAL = "One fix needs only one approval, but that request has not paged this audience."
     CHANCE = "This many unrelated workloads are usually failing, so they say nothing about the cause."
     FEW_PEERS = "A fix that takes no change back is stopped only by two workloads that fail alike."
     SHARED_OUTAGE_COVERED = "The common cause is being fixed, or this audience has been paged for it."
@@ -60,9 +61,10 @@ HOLD_TABLE: tuple[Row[Rule, Decision], ...] = (
     Row(Rule.FIXED_BY_OTHER, Decision.CREDIT, *_SAME_WRITE, Peer.FIXED, Step.CLOSE, _UNHANDLED),
     Row(Rule.SHARED_FIX, Decision.SHARE_FIX, *_SAME_WRITE, Peer.FIXING, _ACTING | Step.ASK, _UNHANDLED),
     Row(Rule.WRITE_STARTING, Decision.AWAIT_WRITE, *_SAME_WRITE, Peer.STARTING, Step.ASK),
-    Row(Rule.SHARED_APPROVAL, Decision.SHARE_APPROVAL, *_SAME_WRITE, Peer.ASKING, Step.ASK),
     Row(Rule.ROOT, Decision.WAIT,
         Kind.DEPENDENCY | Kind.SAME_SUSPECT | Kind.SAME_DEPLOYMENT, Scope.NAMESPACE, _HANDLING, _ACTING, Stage.NEW),
+    Row(Rule.SHARED_REQUEST, Decision.WAIT, *_SAME_WRITE, Peer.COVERING, Step.OFFER | Step.ASK | Step.PAGE, _UNHANDLED),
+    Row(Rule.SHARED_APPROVAL, Decision.SHARE_APPROVAL, *_SAME_WRITE, Peer.ASKING, Step.ASK),
     Row(Rule.CHANCE, Decision.PROCEED, Kind.TIMING, Scope.CLUSTER, Breadth.USUAL),
     Row(Rule.FEW_PEERS, Decision.PROCEED, Kind.SHARED_ERROR | Kind.TIMING, Fix.OTHER, Breadth.ISOLATED | Breadth.PAIR),
     Row(Rule.SHARED_OUTAGE_COVERED, Decision.GROUP, _SHARED, Scope.CLUSTER, _HANDLING, _ACTING, _UNHANDLED),

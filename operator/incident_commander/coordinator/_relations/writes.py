@@ -10,7 +10,8 @@ from incident_commander.api.incident import Incident, Phase, StepOutcome
 from incident_commander.api.kinds import CONFIG_MAP
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
-from incident_commander.coordinator._relations.failure import get_onset
+from incident_commander.api.reasons import Reason
+from incident_commander.coordinator._relations.failure import find_current_entry, get_onset
 from incident_commander.coordinator._relations.hold import SharedFix
 
 _MAX_ALERT_LAG = timedelta(minutes=5)
@@ -47,18 +48,20 @@ def find_shared_fix(
 
 
 def find_preceding_fix(incident: Incident, others: Iterable[Incident]) -> SharedFix | None:
-    """Return the latest fix during this Incident's outage whose blast radius includes the target.
+    """Return the latest fix during this Incident's outage that affects the target, or after which its failure ended.
 
     That is enough to name the fix after a recovery, but not to wait for it.
     """
     began = get_onset(incident)
     if began is None or (target := incident.spec.target_ref) is None:
         return None
+    ended = find_current_entry(incident, Reason.FAILURE_ENDED)
     fixes = [
         SharedFix(other.key, step.target, attempt.started_at, applied=True)
         for other in others
-        if other.key != incident.key and began <= (other.status.finished_at or began) and _affects(other, target)
+        if other.key != incident.key and began <= (other.status.finished_at or began)
         for attempt in other.status.current_attempts[-1:]
+        if _affects(other, target) or (ended and timedelta() <= ended.at - attempt.started_at <= _MAX_ALERT_LAG)
         if attempt.outcome is StepOutcome.APPLIED and began <= attempt.started_at + _MAX_ALERT_LAG
         for step in attempt.steps
         if step.verb is not Verb.NONE and step.outcome is StepOutcome.APPLIED
@@ -89,6 +92,12 @@ def includes_writes(first: Plan | None, second: Plan | None) -> bool:
         return False
     wanted, written = ({_identify_write(s) for s in plan.steps if s.verb is not Verb.NONE} for plan in (second, first))
     return bool(wanted) and wanted <= written
+
+
+def includes_fix(first: Plan | None, second: Plan | None) -> bool:
+    """Return True if the first plan makes the second one's changes, apart from the restarts that load them."""
+    changes = [step for step in second.steps if step.action is not ActionName.RESTART_ROLLOUT] if second else []
+    return includes_writes(first, second.model_copy(update={"steps": changes}) if second and changes else second)
 
 
 def _identify_write(step: Step) -> tuple[object, ...]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from incident_commander.api._decision_table import find_row
+from incident_commander.api._failure import OutageMode
 from incident_commander.api._interruption import InterruptedStep, Interruption, InterruptionState
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import Consensus, Incident, Phase, RoundDecision, Verification
@@ -64,8 +65,7 @@ def resume_incident(view: View, idle: Transition) -> Transition:
 
 def assess_resumption(view: View, interruption: Interruption) -> ResumptionFacts:
     """Return the facts of the resumption table."""
-    spec, waited = view.incident.spec, view.now - interruption.at
-    is_rejected = spec.approval is not None and spec.approval.decision != "Approve"
+    waited = view.now - interruption.at
     if interruption.resumptions >= MAX_RESUMPTIONS:
         timing = Timing.EXHAUSTED
     elif waited < MIN_BACKOFF * BACKOFF_FACTOR**interruption.resumptions:
@@ -74,11 +74,22 @@ def assess_resumption(view: View, interruption: Interruption) -> ResumptionFacts
         timing = Timing.DUE if waited < MAX_WAIT else Timing.EXPIRED
     return ResumptionFacts(
         Work.VERIFICATION if interruption.step is InterruptedStep.VERIFICATION else Work.FIX,
-        Users.INVOLVED if spec.claim or spec.closure or spec.undo or is_rejected else Users.PASSIVE,
+        _assess_users(view),
         _assess_alerts(view.incident),
         timing,
         view.readiness,
     )
+
+
+def _assess_users(view: View) -> Users:
+    spec, failure, symptoms = view.incident.spec, view.incident.status.failure, view.symptoms
+    if spec.claim or spec.closure or spec.undo or (spec.approval is not None and spec.approval.decision != "Approve"):
+        return Users.INVOLVED
+    if failure is None or symptoms is None:
+        return Users.PASSIVE
+    is_released = symptoms.identity.revision not in (failure.identity.revision, failure.fix_revision)
+    has_recovered = failure.identity.mode is not OutageMode.ALERT_ONLY and symptoms.is_ready
+    return Users.REPAIRING if is_released or has_recovered else Users.PASSIVE
 
 
 def _assess_alerts(incident: Incident) -> Alerts:

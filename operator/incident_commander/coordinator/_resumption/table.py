@@ -27,6 +27,7 @@ class Rule(Enum):
     EXPIRED = "The timeout was too long ago."
     SILENCED = "A silence may cover maintenance."
     NO_SYMPTOM = "There is nothing to fix unless an alert fires again."
+    REPAIRING = "A user may be repairing it, and the alerts lag behind."
     FAILING = "An alert fires, so the fix cannot be confirmed."
     BACKOFF = "A component that holds its Lease but does not respond gets more time before each retry."
     UNREAD = "Only a component's return can change the result."
@@ -44,6 +45,7 @@ RESUMPTION_TABLE = (
     Row(Rule.EXPIRED, Decision.ABANDON, Timing.EXPIRED),
     Row(Rule.SILENCED, Decision.WAIT, Alerts.SILENCED),
     Row(Rule.NO_SYMPTOM, Decision.WAIT, Work.FIX, Alerts.RESOLVED),
+    Row(Rule.REPAIRING, Decision.WAIT, Work.FIX, Users.REPAIRING),
     Row(Rule.FAILING, Decision.WAIT, Work.VERIFICATION, Alerts.FIRING),
     Row(Rule.BACKOFF, Decision.WAIT, Timing.BACKOFF),
     Row(Rule.UNREAD, Decision.READ, Readiness.UNREAD),

@@ -13,6 +13,7 @@ from incident_commander.coordinator._attention.facts import POLL_INTERVAL
 from incident_commander.coordinator._failure.baseline import is_failure_followed
 from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator._paging.unconfirmed import is_awaiting_start
+from incident_commander.coordinator._snapshot.reads import Read
 from incident_commander.coordinator.transition import Transition
 from incident_commander.coordinator.view import View
 
@@ -25,7 +26,14 @@ def add_severe_harm(view: View, step: Transition) -> Transition:
     status = step.status.model_copy(update={"escalate_severe_harm": is_enabled(view) or None, "severe_harm": harm})
     step = replace(step, status=status)
     is_watched = is_enabled(view) and may_escalate(view.incident.model_copy(update={"status": status}))
+    if is_watched and not view.has_fresh_harm and view.target_object is not None and _asks_for_user(view, step):
+        return replace(step, lacks=step.lacks or Read.SEVERE_HARM)
     return step.requeue_within(POLL_INTERVAL.total_seconds()) if is_watched else step
+
+
+def _asks_for_user(view: View, step: Transition) -> bool:
+    phase = step.status.phase
+    return phase is not view.incident.status.phase and (phase.awaits_user or phase.terminal)
 
 
 def is_enabled(view: View) -> bool:

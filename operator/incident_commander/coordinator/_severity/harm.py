@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from datetime import datetime, timedelta
 
 from incident_commander.api._effect import RequestCounts
@@ -19,17 +20,19 @@ from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.healthy_runs import estimate_healthy_run
 from incident_commander.evidence.kube.owners import Objects, list_pods
 from incident_commander.history.words.story import opened_at
+from incident_commander.planning._change_steps import LAST_WORKING_STATE
 from incident_commander.ports import Object
 from incident_commander.verification._service.harm import measure_latest
 
 _MAX_ERROR_RATIO, _MIN_REQUESTS = 0.5, 20
 _MIN_PROBES, _TOTAL_FAILURE_WINDOW = 2, timedelta(seconds=75)
 _BASELINE_WINDOW = timedelta(minutes=5)
+_FIRST_STATUS_DELAY = timedelta(seconds=10)
 CHRONIC_AFTER = timedelta(hours=1)
 
 
 def describe_outage(incident: Incident, target: Object, related: Objects, now: datetime) -> str:
-    """Describe a target that has no ready pod, unless its pods are only starting or have long been down."""
+    """Describe a target that has no ready pod, unless it is only starting, has never served or has long been down."""
     name, kind = f"{fields.text(target, 'kind')}/{fields.name(target)}", fields.text(target, "kind")
     detected = {alert.name for alert in list_firing(incident) if is_detected(alert) and not is_regression(alert)}
     # The detector has ruled out routine churn, but its alert lingers while a fix replaces the pods.
@@ -42,9 +45,8 @@ def describe_outage(incident: Incident, target: Object, related: Objects, now: d
     failure = incident.status.failure
     is_reported = bool(detected) and (failure is None or failure.identity.mode is OutageMode.DOWN)
     is_down = is_reported or observe_symptoms(incident, target, related, now).identity.mode is OutageMode.DOWN
-    down_since = max((_estimate_failure_start(pod, now) for pod in list_pods(target, related)), default=now)
-    is_chronic = down_since < (opened_at(incident) or now) - CHRONIC_AFTER
-    return f"{name} had 0 of {state.desired} pods serving" if is_down and not is_chronic else ""
+    is_new = is_down and _has_served_recently(incident, target, list_pods(target, related), now)
+    return f"{name} had 0 of {state.desired} pods serving" if is_new else ""
 
 
 def describe_failing_requests(history: ServiceHistory, start: datetime) -> str:
@@ -88,6 +90,18 @@ def _measure_rates(counts: RequestCounts) -> ResponseRates:
     return ResponseRates((failures + counts.client_errors) / seconds, (counts.requests - failures) / seconds)
 
 
-def _estimate_failure_start(pod: Object, now: datetime) -> datetime:
-    run = estimate_healthy_run(pod)
-    return run.end if run else fields.created(pod) or now
+def _has_served_recently(incident: Incident, target: Object, members: Sequence[Object], now: datetime) -> bool:
+    """Return False if the workload was down from its creation, or long before the Incident.
+
+    A pod that never served only shows that the outage is at least as old. A Deployment's condition outlasts its pods.
+    """
+    chronic_at = (opened_at(incident) or now) - CHRONIC_AFTER
+    if runs := [run for run in map(estimate_healthy_run, members) if run]:
+        return max(run.end for run in runs) >= chronic_at
+    available = fields.condition(target, "Available")
+    lost_at = fields.moment(available, "lastTransitionTime") if available.get("status") == "False" else None
+    down_since = lost_at or max(filter(None, map(fields.created, members)), default=now)
+    created = fields.created(target)
+    is_first = created is not None and down_since - created < _FIRST_STATUS_DELAY
+    was_recreated = any(LAST_WORKING_STATE in hypothesis.facts for hypothesis in incident.status.hypotheses)
+    return down_since >= chronic_at and (was_recreated or not is_first)

@@ -41,9 +41,13 @@ class HarmWatch:
         uid = view.incident.metadata.uid
         if view.target_object is None or not (is_enabled(view) and may_escalate(view.incident)):
             return ""
-        if (harm := self._readings.get(uid)) is None:
-            harm = await self._measure(view.incident, view.target_object, view.now)
-            self._readings.put(uid, harm, view.now + POLL_INTERVAL)
+        harm = self._readings.get(uid)
+        return await self.refresh(view, view.incident) if harm is None else harm
+
+    async def refresh(self, view: View, incident: Incident) -> str:
+        """Measure the harm now. ``incident`` may have a status that is about to be stored."""
+        harm = await self._measure(incident, view.target_object or {}, view.now)
+        self._readings.put(incident.metadata.uid, harm, view.now + POLL_INTERVAL)
         return harm
 
     async def _measure(self, incident: Incident, target: Object, now: datetime) -> str:

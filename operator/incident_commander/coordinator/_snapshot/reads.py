@@ -17,7 +17,9 @@ class Read(Enum):
     REVERTED_EDITS = auto()
     """The edits that a proposed fix reverted, which its verdict confirms or refutes as the cause."""
     FINAL_CHECK = auto()
-    """The target's health and alerts, because an unchanged target may have been fixed externally."""
+    """The target's health, alerts and requests, because an unchanged target may have been fixed externally."""
+    SEVERE_HARM = auto()
+    """The present harm, so that a page has its final severity and is not repeated seconds later."""
     HOLD = auto()
     """The links to other Incidents. They must not change until the decision is stored."""
     PODS = auto()

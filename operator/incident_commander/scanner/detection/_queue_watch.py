@@ -26,6 +26,7 @@ from incident_commander.intake.silences import find_silence
 from incident_commander.planning.policy import is_worker_detection_enabled, parse_stored_policy
 from incident_commander.ports import Metrics, Object
 from incident_commander.scanner.detection._alerts import build_alert, build_webhook, iter_firing_alerts
+from incident_commander.scanner.detection._pauses import is_known_pause
 from incident_commander.scanner.detection.detector import Detector
 from incident_commander.scanner.detection.store import WORKLOAD_KINDS
 from incident_commander.scanner.detection.symptoms import Symptom
@@ -117,8 +118,8 @@ class QueueWatch:
             health = assess_queue(queue, intervals, now.timestamp() - source.family.delay_seconds)
             if alert and health.state.is_served and health.consumed_rate:
                 await self._resolve(worker)
-            elif alert or _is_reportable(health, intervals, workload):
-                await self._send(worker, alert or self._build_alert(workload, health))
+            elif due := alert or await self._find_new_alert(workload, source, health, intervals):
+                await self._send(worker, due)
                 return
 
     async def _discover(self, worker: _Worker, workload: Workload, objects: Sequence[Object]) -> None:
@@ -130,9 +131,15 @@ class QueueWatch:
             worker.sources = retained | {source.queue: (source, now) for source in sources}
         worker.discovered_at = now
 
-    def _build_alert(self, workload: Workload, health: QueueHealth) -> Alert:
+    async def _find_new_alert(
+        self, workload: Workload, source: QueueSource, health: QueueHealth, intervals: Sequence[QueueInterval]
+    ) -> Alert | None:
+        if not _is_reportable(health, intervals, workload):
+            return None
         symptom = Symptom(DetectedFailure.BACKLOG, workload.object, health.describe(), pods=workload.pods)
-        return build_alert(symptom, {**self.detector.cluster_labels, QUEUE_LABEL: health.queue}, workload.now)
+        alert = build_alert(symptom, {**self.detector.cluster_labels, QUEUE_LABEL: health.queue}, workload.now)
+        is_known = await is_known_pause(self.detector.cluster, self.metrics, workload, source, alert, health)
+        return None if is_known else alert
 
     async def _send(self, worker: _Worker, alert: Alert) -> None:
         """Send an alert until the gateway has acknowledged it, unless a silence covers it."""
