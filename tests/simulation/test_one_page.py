@@ -84,7 +84,7 @@ async def test_an_alert_that_fires_after_its_failure_closes_without_a_page_and_n
     await site.fail(1, 1180 - site.world.clock.elapsed())
     await site.fail(0, 800)
     assert (site.pages, site.incident.status.outcome) == ([], Outcome.SELF_HEALED), describe(site.system)
-    assert list_reasons(site.incident)[-2:] == [Reason.FAILURE_ENDED, Reason.SHARED_FIX]
+    assert list_reasons(site.incident)[-2:] == [Reason.HARM_ENDED, Reason.SHARED_FIX]
 
 
 async def test_a_failure_that_has_only_become_milder_pages():
@@ -96,7 +96,7 @@ async def test_a_failure_that_has_only_become_milder_pages():
 async def test_a_failure_that_returns_while_its_alert_lingers_pages():
     site = await fail_until_just_before_the_alert()
     await site.fail(0, 180)
-    assert (site.pages, list_reasons(site.incident)[-1]) == ([], Reason.FAILURE_ENDED), describe(site.system)
+    assert (site.pages, list_reasons(site.incident)[-1]) == ([], Reason.HARM_ENDED), describe(site.system)
     await site.fail(1, 75)
     assert len(site.pages) == 1, describe(site.system)
 
@@ -173,8 +173,9 @@ async def test_the_teams_alert_does_not_page_again_for_an_outage_that_is_critica
 
 
 async def test_a_start_that_never_ends_pages_as_critical_at_once():
-    shop = await PresetShop(lambda c: {"ready_after": 9999 if c.tag == "2" else 1}, strategy="Recreate",
-                            policy={"mode": "Observe"}).settle()
+    shop = await PresetShop(
+        lambda c: {"ready_after": 9999 if c.tag == "2" else 1}, strategy="Recreate", policy={"mode": "Observe"}
+    ).settle()
     shop.web.roll_out(tag="2")
     assert await shop.run(600, lambda: shop.pages)
     await shop.run(45)

@@ -95,8 +95,6 @@ class Reason(enum.StrEnum):
     """Helm or a canary controller may still roll the release back by itself."""
     AWAITING_START = "AwaitingStart"
     """New pods may only be starting or warming up."""
-    FAILURE_ENDED = "FailureEnded"
-    """The failure was measured to have ended, and its alerts have yet to resolve."""
     UNCONFIRMED = "Unconfirmed"
     """The detector's finding may be no fault, and has no fix. It is left to the team's alerts."""
     RELATED = "RelatedIncident"

@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 from types import SimpleNamespace
+from unittest.mock import AsyncMock
 from urllib.parse import quote
 
 import pytest
@@ -182,9 +183,9 @@ async def test_an_intermittent_outage_adds_up_to_a_page(monkeypatch, serving, pa
         return measure_pods(next(counts), 0)
 
     monkeypatch.setattr(watch, "try_read_service", read)
-    clock = SimpleNamespace(now=lambda: now)
+    clock, cluster = SimpleNamespace(now=lambda: now), SimpleNamespace(get=AsyncMock(return_value={}))
     outages = watch.OutageWatch(
-        SimpleNamespace(clock=clock, cluster=None, metrics=None, audience=lambda _: frozenset())
+        SimpleNamespace(clock=clock, cluster=cluster, metrics=None, audience=lambda _: frozenset())
     )
     enter(board, Phase.PLANNING)
     for seconds in range(240, 240 + 30 * len(serving), 30):

@@ -29,14 +29,15 @@ def test_escalation_steps_continue_while_the_fix_is_delayed():
 
 
 @pytest.mark.parametrize(
-    ("action", "written", "phase"),
+    ("action", "written", "team", "phase"),
     [
-        ("RestartRollout", "web", Phase.ESCALATED),
-        ("RestartRollout", "db", Phase.AWAITING_APPROVAL),
-        ("SetResources", "web", Phase.AWAITING_APPROVAL),
+        ("RestartRollout", "web", "shop", Phase.PENDING),
+        ("RestartRollout", "web", "platform", Phase.ESCALATED),
+        ("RestartRollout", "db", "shop", Phase.AWAITING_APPROVAL),
+        ("SetResources", "web", "shop", Phase.AWAITING_APPROVAL),
     ],
 )
-def test_one_fix_asks_for_one_approval(action, written, phase):
+def test_one_fix_asks_for_one_approval(action, written, team, phase):
     first, second = Board(Mode.APPROVE), Board(Mode.APPROVE)
     first.voting(
         a_plan(
@@ -49,11 +50,11 @@ def test_one_fix_asks_for_one_approval(action, written, phase):
     second.voting()
     view = second.view(vote_envelopes=second.ballots(6))
     intent = find_intent(view, decide(view))
-    links = find_links(intent, Surroundings([other]), lambda _: frozenset())
+    links = find_links(intent, Surroundings([other]), lambda i: frozenset({team if i is other else "shop"}))
     hold = decide_hold(links, intent.step, intent.fix, intent.stage)
     status = second.step(vote_envelopes=view.vote_envelopes, hold=hold).status
     assert status.phase is phase
-    assert ("kubectl incident approve first -n shop" in status.message) == (status.approval is None)
+    assert ("kubectl incident approve first -n shop" in status.message) == (phase is Phase.ESCALATED)
 
 
 @pytest.mark.parametrize("buttons", [False, True])

@@ -13,7 +13,7 @@ from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 
 _REPLAN_INTERVAL = timedelta(seconds=30)
-_MAX_WAIT = timedelta(minutes=15)
+MAX_ALERT_WAIT = timedelta(minutes=15)
 """An alert that still fires after this has another cause than its window."""
 _MESSAGE = "the requests are served normally again, so the fix is withdrawn; waiting for the alerts to resolve"
 
@@ -22,7 +22,7 @@ def await_alerts(view: View, draft: Draft, proposal: Proposal) -> Transition | N
     """Stay in Planning if the plan was withdrawn because its harm has ended. Otherwise return None."""
     status, entry = view.incident.status, find_current_entry(view.incident, Reason.HARM_ENDED)
     is_withdrawn = any(rejected.reason == Reason.HARM_ENDED for rejected in proposal.rejected or ())
-    if not is_withdrawn or (entry is not None and view.now - entry.at > _MAX_WAIT):
+    if not is_withdrawn or (entry is not None and view.now - entry.at > MAX_ALERT_WAIT):
         return None
     if entry is None:
         draft.condition(ConditionType.PLANNED, False, Reason.HARM_ENDED, _MESSAGE).record(Reason.HARM_ENDED, _MESSAGE)

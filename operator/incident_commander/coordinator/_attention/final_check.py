@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from datetime import timedelta
 
 from incident_commander.api._attention import FinalCheck, FinalCheckResult
 from incident_commander.api._cited_fields import CitedField
@@ -11,6 +10,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import CheckResult, IncidentStatus, Phase
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import CitationKind, Hypothesis
+from incident_commander.coordinator._approval.withdrawal import MAX_ALERT_WAIT
 from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator._relations.failure import find_current_entry
 from incident_commander.coordinator.transition import Draft, Transition
@@ -18,7 +18,7 @@ from incident_commander.coordinator.view import View
 from incident_commander.history.attention import get_phase_serial
 from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY
 
-_MAX_ALERT_LAG, _POLL_SECONDS = timedelta(minutes=15), 15.0
+_POLL_SECONDS = 15.0
 _BEFORE_REQUEST = (Phase.DIAGNOSING, Phase.PLANNING, Phase.VOTING)
 
 
@@ -27,11 +27,11 @@ def await_lingering_alerts(view: View, step: Transition) -> Transition:
     is_escalating = view.incident.status.phase in _BEFORE_REQUEST and step.status.phase is Phase.ESCALATED
     if not (view.has_failure_ended and is_escalating) or step.lacks or step.quarantines:
         return step
-    draft, wait = Draft(view.incident, view.now), find_current_entry(view.incident, Reason.FAILURE_ENDED)
+    draft, wait = Draft(view.incident, view.now), find_current_entry(view.incident, Reason.HARM_ENDED)
     if wait is None:
         message = "the failure has ended; waiting for its alerts to resolve"
-        return draft.set(message=message).record(Reason.FAILURE_ENDED, message).build(_POLL_SECONDS)
-    return draft.build(_POLL_SECONDS) if view.now - wait.at < _MAX_ALERT_LAG else step
+        return draft.set(message=message).record(Reason.HARM_ENDED, message).build(_POLL_SECONDS)
+    return draft.build(_POLL_SECONDS) if view.now - wait.at < MAX_ALERT_WAIT else step
 
 
 def add_final_check(view: View, step: Transition) -> Transition:

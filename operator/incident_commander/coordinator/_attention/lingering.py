@@ -34,7 +34,12 @@ async def has_failure_ended(context: CoordinatorContext, view: View) -> bool:
         if fields.text(namespace, "metadata", "deletionTimestamp"):
             return True
     began, target = began_at(view.incident), view.target_object
-    if began is None or target is None or view.incident.spec.omitted_alerts or ready_pods(target) < desired_pods(target):
+    if (
+        began is None
+        or target is None
+        or view.incident.spec.omitted_alerts
+        or ready_pods(target) < desired_pods(target)
+    ):
         return False
     return await _are_alerts_draining(context, view) and await _have_requests_recovered(context, view, began)
 

@@ -55,7 +55,7 @@ def find_preceding_fix(incident: Incident, others: Iterable[Incident]) -> Shared
     began = get_onset(incident)
     if began is None or (target := incident.spec.target_ref) is None:
         return None
-    ended = find_current_entry(incident, Reason.FAILURE_ENDED)
+    ended = find_current_entry(incident, Reason.HARM_ENDED)
     fixes = [
         SharedFix(other.key, step.target, attempt.started_at, applied=True)
         for other in others
