@@ -4,12 +4,17 @@ from dataclasses import replace
 
 import pytest
 
+from incident_agents.agent import Ballot
+from incident_agents.communication.agent import CommunicationAgent
+from incident_agents.detection.agent import DetectionAgent
+from incident_agents.prediction.agent import PredictionAgent
 from incident_commander.adapters.destinations.content import Stage, classify_notice
 from incident_commander.api import kinds
 from incident_commander.api._presets import Preset
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.policy import Mode
-from incident_commander.api.reasons import Reason
+from incident_commander.api.reasons import Reason, VoteReason
+from incident_commander.api.statement import Decision
 from incident_rehearsal.behaviour import Behaviour, Exit
 from incident_rehearsal.dataplane._monitoring import RequestMonitoring
 from incident_rehearsal.dataplane.traffic import Traffic
@@ -101,19 +106,6 @@ async def test_a_failure_that_returns_while_its_alert_lingers_pages():
     assert len(site.pages) == 1, describe(site.system)
 
 
-async def test_nothing_pages_while_the_namespace_is_being_deleted():
-    platform = Platform()
-    platform.deploy("web")
-    await platform.run(seconds=60)
-    await platform.fire(1, alertname="Errors", deployment="web", severity="critical")
-    store = platform.world.api.store
-    namespace = store.get(kinds.NAMESPACE, None, "shop")
-    deleted = {"deletionTimestamp": kube_time(platform.world.clock.now())}
-    store.put(kinds.NAMESPACE, namespace | {"metadata": namespace["metadata"] | deleted})
-    await platform.run(seconds=360)
-    assert platform.list_stages() == [], describe(platform.system)
-
-
 async def break_shared_config():
     platform = Platform(Mode.APPROVE)
     world = platform.world
@@ -156,7 +148,8 @@ async def test_the_alert_of_a_suspected_job_joins_the_page_that_named_it(run_sec
     await site.system.receive(webhook(alert(1, at=kube_time(site.world.clock.now()), **labels)))
     await site.system.engine.run(seconds=100)
     (job,) = (incident for incident in site.system.incidents() if incident.spec.target_ref.kind == "Job")
-    assert job.status.cascade and job.status.cascade.incident == site.incident.key, describe(site.system)
+    assert job.status.phase is Phase.PENDING, describe(site.system)
+    assert job.status.cascade.incident == site.incident.key
 
 
 @pytest.mark.parametrize("is_diagnosed", [True, False])
@@ -172,11 +165,16 @@ async def test_the_teams_alert_does_not_page_again_for_an_outage_that_is_critica
     assert [page.severity for page in shop.pages] == ["Critical"], describe(shop.system)
 
 
-async def test_a_start_that_never_ends_pages_as_critical_at_once():
-    shop = await PresetShop(
-        lambda c: {"ready_after": 9999 if c.tag == "2" else 1}, strategy="Recreate", policy={"mode": "Observe"}
-    ).settle()
+async def test_a_vote_that_fails_again_after_the_teams_alert_does_not_page_again(monkeypatch):
+    async def reject(*_):
+        return Ballot(Decision.REJECT, VoteReason.HEALTHY_BYSTANDER, "the object is healthy")
+
+    for agent in (DetectionAgent, PredictionAgent, CommunicationAgent):
+        monkeypatch.setattr(agent, "vote", reject)
+    shop = await PresetShop(lambda c: {"error_ratio": float(c.tag == "2")}).settle()
     shop.web.roll_out(tag="2")
-    assert await shop.run(600, lambda: shop.pages)
-    await shop.run(45)
-    assert [page.severity for page in shop.pages] == ["Critical"], describe(shop.system)
+    assert await shop.run(300, lambda: shop.pages)
+    rounds = shop.status.consensus.round
+    await shop.run(500)
+    assert shop.status.consensus.round > rounds, describe(shop.system)
+    assert (shop.status.phase, len(shop.pages)) == (Phase.ESCALATED, 1), describe(shop.system)

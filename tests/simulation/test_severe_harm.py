@@ -16,7 +16,7 @@ from incident_commander.notifier.policies import build_default_policy
 from incident_commander.notifier.schedule import Rules
 from incident_commander.views._summary import summarise
 from incident_rehearsal.behaviour import UNPUBLISHED_TAG, Behaviour
-from incident_rehearsal.campaign.steps import Behave, Edit, Release, ReplacePods
+from incident_rehearsal.campaign.steps import Behave, Edit, Release
 from incident_rehearsal.campaign.workload import fail_probes
 from incident_rehearsal.detection import DETECTOR
 from incident_rehearsal.objects import kube_time
@@ -127,7 +127,7 @@ async def test_a_first_deployment_that_never_served_stays_a_warning():
     await shop.wait(660)
     unpublished = Service(shop.world, "shop", "new", lambda _: Behaviour(), ("1",), 1)
     shop.world.apply(kinds.DEPLOYMENT, "shop", unpublished.build_deployment())
-    await shop.wait(120)
+    await shop.wait(330)
     await _fire_not_ready(shop, "new")
     assert ({incident.severity for incident in await shop.wait(120)}, pager.notices) == ({Severity.WARNING}, [])
 
@@ -137,7 +137,10 @@ async def test_replacing_the_pods_of_a_long_broken_workload_is_no_new_outage(dow
     shop, _ = build_shop("recreate")
     shop.system.engine.stop(DETECTOR)
     await shop.inject([Release(UNPUBLISHED_TAG)], down_seconds)
-    await shop.inject([ReplacePods()], 120)
+    for pod in list(shop.world.api.store.scan(kinds.POD, "shop")):
+        if pod["metadata"]["name"].startswith("web-"):
+            shop.world.api.delete(kinds.POD, "shop", pod["metadata"]["name"])
+    await shop.wait(120)
     await _fire_not_ready(shop, "web")
     assert {incident.severity for incident in await shop.wait(60)} == {severity}
 

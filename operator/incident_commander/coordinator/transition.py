@@ -172,13 +172,13 @@ class Draft:
         )
 
     def _keeps_page(self) -> bool:
-        """Return True while another fix is sought under an open page, and if that ends as the last search did."""
+        """Return True while another fix is sought under an open page, and if none is found again."""
         status, phase = self.incident.status, self.fields["phase"]
         fix, run = (self.fields.get(name, getattr(status, name)) for name in ("fix_proposal", "fix_run"))
         page = next((entry for entry in reversed(status.timeline) if entry.phase), None)
         is_reopened = page is not None and page.phase is Phase.ESCALATED and status.phase.before_acting and not fix
         if page is not None and is_reopened and phase is Phase.ESCALATED and not status.is_resuming:
-            return status.phase is not Phase.DIAGNOSING and self.fields["timeline"][-1].reason == page.reason
+            return status.phase is not Phase.DIAGNOSING and {self.fields["timeline"][-1].reason, page.reason} <= _NO_FIX
         has_page = bool(fix and run and run.interrupted) or status.is_resuming or is_reopened
         return has_page and phase in (Phase.PLANNING, Phase.VOTING)
 
@@ -202,6 +202,8 @@ def _keep_certified_plan(status: IncidentStatus, previous: Plan | None) -> Incid
     return status.model_copy(update={"consensus": status.consensus.model_copy(update={"certified_plan": previous})})
 
 
+_NO_FIX = frozenset({Reason.ESCALATION_PLANNED, Reason.QUORUM_REJECTED, Reason.NO_PLAN})
+"""The reasons of an escalation with a cause, for which no fix was agreed."""
 _AGENT_REASONS = frozenset({Reason.AGENT_QUARANTINED, Reason.STATEMENT_REFUSED})
 _TRANSIENT_PHASES = frozenset({Phase.VOTING, Phase.EXECUTING})
 """Phases that last only seconds and are always followed by an Event."""

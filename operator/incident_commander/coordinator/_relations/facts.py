@@ -12,7 +12,7 @@ class Kind(Flag):
     DEPENDENCY = auto()
     """The target depends on the other workload or node, which is failing."""
     SAME_SUSPECT = auto()
-    """The diagnosis names an object or change that the other Incident deals with, or the target is a Job it suspects."""
+    """The diagnosis names an object or change that the other Incident deals with, or the target is its suspect."""
     SAME_DEPLOYMENT = auto()
     """Both began to fail with one [deployment](changes.md#change-sets), which the other Incident reverts or reports."""
     SAME_WRITE = auto()
