@@ -124,12 +124,11 @@ async def test_a_preventive_incident_leaves_the_page_to_the_incident_of_the_outa
 
 async def test_a_first_deployment_that_never_served_stays_a_warning():
     shop, pager = build_shop()
-    await shop.wait(660)
-    unpublished = Service(shop.world, "shop", "new", lambda _: Behaviour(), ("1",), 1)
-    shop.world.apply(kinds.DEPLOYMENT, "shop", unpublished.build_deployment())
-    await shop.wait(330)
+    unstartable = Behaviour(start_error='exec: "sevre": executable file not found in $PATH')
+    Service(shop.world, "shop", "new", lambda _: unstartable, ("1",), 1).deploy()
+    await shop.wait(120)
     await _fire_not_ready(shop, "new")
-    assert ({incident.severity for incident in await shop.wait(120)}, pager.notices) == ({Severity.WARNING}, [])
+    assert ({incident.severity for incident in await shop.wait(70)}, pager.notices) == ({Severity.WARNING}, [])
 
 
 @pytest.mark.parametrize(("down_seconds", "severity"), [(60, Severity.CRITICAL), (4000, Severity.WARNING)])

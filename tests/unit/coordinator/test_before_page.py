@@ -6,6 +6,7 @@ from unittest.mock import AsyncMock
 
 import pytest
 
+from incident_commander.api._failure import CurrentFailure, FailureIdentity, OutageMode
 from incident_commander.api.incident import Phase
 from incident_commander.api.statement import Severity
 from incident_commander.coordinator._attention.lingering import has_failure_ended
@@ -29,8 +30,11 @@ def test_the_severity_is_measured_again_for_a_step_that_pages(phase, read):
     board = Board()
     board.voting()
     view = board.view()
+    identity = FailureIdentity(observed_at=NOW, mode=OutageMode.DOWN, severity=Severity.WARNING)
     spec = view.incident.spec.model_copy(update={"severity": Severity.WARNING})
-    status = view.incident.status.model_copy(update={"escalate_severe_harm": True})
+    status = view.incident.status.model_copy(
+        update={"escalate_severe_harm": True, "failure": CurrentFailure(identity=identity)}
+    )
     incident = view.incident.model_copy(update={"spec": spec, "status": status})
     view = replace(view, incident=incident, policy=None, target_object={})
     step = Draft(incident, NOW).set(phase=phase).build()
