@@ -88,7 +88,7 @@ def _assess_users(view: View) -> Users:
     if failure is None or symptoms is None:
         return Users.PASSIVE
     is_released = symptoms.identity.revision not in (failure.identity.revision, failure.fix_revision)
-    has_recovered = failure.identity.mode is not OutageMode.ALERT_ONLY and symptoms.is_ready
+    has_recovered = failure.identity.mode is OutageMode.DOWN and symptoms.is_ready
     return Users.REPAIRING if is_released or has_recovered else Users.PASSIVE
 
 

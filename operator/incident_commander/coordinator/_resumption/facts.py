@@ -26,7 +26,7 @@ class Users(Flag):
     PASSIVE = auto()
     """No user has. An approval, a note and a snooze do not apply."""
     REPAIRING = auto()
-    """No user has, but the workload has had a release or its failing pods are ready again. If that release fails too,
+    """No user has, but the workload has had a release, or was down and is ready again. If that release fails too,
     it is a [new failure](lifecycle.md#new-failures)."""
     INVOLVED = auto()
     """A user has claimed or closed it, rejected a plan or requested an undo."""
