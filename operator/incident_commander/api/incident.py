@@ -570,7 +570,7 @@ class Attempt(Model):
     fix_proposal: FixProposalRef | None = None
     """The FixProposal that the plan came from."""
     write_digest: ShortText | None = None
-    """Digest of a proposed fix's writes. Used instead of the Runbook name to detect remediation loops."""
+    """Digest of the plan's writes. It shows whether a later plan repeats them."""
     partial_undo: ShortText | None = None
     """Digest of the preview of the last partial undo that the executor started or refused."""
 

@@ -88,6 +88,8 @@ from incident_commander.verification.runway import check_runway
 
 _TREND_LOOKBACK, _TREND_STEP_SECONDS = timedelta(minutes=2), 15
 _RECENT_EXIT = timedelta(minutes=2)
+_EDIT_DELAY = timedelta(seconds=30)
+"""How long an edit that overwrote the fix, and that starts no rollout, gets to make the target healthy."""
 _PERSISTENT_VERBS = frozenset({Verb.PATCH, Verb.CREATE, Verb.DELETE, Verb.DELEGATE})
 """Verbs whose effect can be checked later."""
 
@@ -121,7 +123,9 @@ async def observe(
             kind = kinds.find_kind_by_name(target.kind) if target.kind in MEASURED_KINDS else None
             workload = find(evidence.objects, kind, target.namespace, target.name) if kind else None
             members = list_pods(workload, evidence.objects) if workload else []
-            if has_lasting_outage(incident.spec.alerts, members, since, clock.now()):
+            has_edit_failed = clock.now() - (observation.edited_at or clock.now()) >= _EDIT_DELAY
+            has_edit_failed &= observation.progress is RolloutProgress.FAILING
+            if has_edit_failed or has_lasting_outage(incident.spec.alerts, members, since, clock.now()):
                 observation = replace(observation, failed_permanently=True)
             observation = replace(observation, relapsed_at=find_relapse(members, since, clock.now()))
         if attempt is not None and is_stalled and is_fix_untested(attempt, plan, target, evidence.objects):
@@ -410,6 +414,8 @@ async def _check_change_in_place(
     # A fix forward applies the deployment's other edits again. That reverts no fix if it leaves no step in place.
     overwritten = [problem for problem in problems if problem.changed_since]
     observation = overwritten[0] if overwritten and len(problems) == len(results) else problems[0]
+    if len(problems) == len(results) and all(problem.is_reverted for problem in problems):
+        observation = replace(observation, failed_permanently=True)
     # Undoing what remains of a revert would apply the suspected change again.
     if observation.changed_since and not attempt.is_in_git and not all(map(is_revert, written)):
         with suppress(ClusterError, Refusal):
@@ -428,12 +434,18 @@ async def _check_step_in_place(cluster: Cluster, attempt: Attempt, step: StepRec
             applied = is_undone(step, current) is None  # Git decides the exact values, and reviewers may amend them.
     except (ClusterError, Refusal) as error:
         return _build_change_observation(CheckResult.INCONCLUSIVE, f"{step.target} could not be read: {error}")
-    if not applied and step.verb is Verb.PATCH and current is not None and is_undone(step, current) is None:
-        writer = find_reverting_manager(step, current) or "another client"
-        message = f"{writer} changed {step.target} after {step.action}"
-        return replace(_build_change_observation(CheckResult.INCONCLUSIVE, message), changed_since=message)
     if not applied:
-        return _build_change_observation(CheckResult.FAIL, f"another client reverted {step.action} on {step.target}")
+        patched = current if step.verb is Verb.PATCH else None
+        writer = find_reverting_manager(step, patched) if patched else None
+        if patched is None or is_undone(step, patched) is not None:
+            return _build_revert_observation(f"{writer or 'another client'} reverted {step.action} on {step.target}")
+        message = f"{writer or 'another client'} changed {step.target} after {step.action}"
+        starts_rollout = any(operation.path.startswith("/spec/template") for operation in step.operations)
+        return replace(
+            _build_change_observation(CheckResult.INCONCLUSIVE, message),
+            changed_since=message,
+            edited_at=fields.parse_moment(writer.time) if writer and not starts_rollout else None,
+        )
     if step.subresource == "resize" and current is not None and (resize := unfinished_resize(current)) is not None:
         message = f"{step.target} was not resized: {resize.message}"
         return _build_change_observation(CheckResult.FAIL, message, resize.refused)
@@ -449,9 +461,7 @@ async def _check_delegated(cluster: Cluster, history: ChangeHistory | None, step
         return _build_change_observation(CheckResult.INCONCLUSIVE, f"{written} could not be read: {error}")
     changed = f"another client changed {written} after {step.action}"
     problems = {
-        Progress.IN_EFFECT: _build_change_observation(
-            CheckResult.FAIL, f"another client reverted {step.action} on {written}"
-        ),
+        Progress.IN_EFFECT: _build_revert_observation(f"another client reverted {step.action} on {written}"),
         Progress.OVERWRITTEN: replace(
             _build_change_observation(CheckResult.INCONCLUSIVE, changed), changed_since=changed
         ),
@@ -464,6 +474,10 @@ async def _check_delegated(cluster: Cluster, history: ChangeHistory | None, step
 
 def _build_change_observation(result: CheckResult, message: str, permanent: bool = False) -> Observation:
     return Observation((Check(name=CHANGE_IN_PLACE, result=result, message=message[:1024]),), permanent)
+
+
+def _build_revert_observation(message: str) -> Observation:
+    return replace(_build_change_observation(CheckResult.FAIL, message), is_reverted=True)
 
 
 def health_check(health: WorkloadHealth) -> Check:

@@ -48,7 +48,7 @@ def new_attempt(incident: Incident, plan: Plan, now: datetime) -> Attempt:
         plan_digest=plan.digest,
         runbook=plan.runbook,
         fix_proposal=plan.fix_proposal,
-        write_digest=compute_write_digest(plan) if plan.fix_proposal else None,
+        write_digest=compute_write_digest(plan),
         started_at=now,
         outcome=StepOutcome.INTENDED,
         steps=[_build_intent(plan, step, now) for step in plan.steps],

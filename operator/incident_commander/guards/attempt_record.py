@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import lru_cache
 from typing import Any
@@ -88,7 +89,8 @@ def past_attempts(incident: Object) -> tuple[list[PastAttempt], str]:
             fields.text(incident, "metadata", "uid"),
             compute_pre_image_digests(fields.items(recorded, "steps")),
         )
-        attempts.append(PastAttempt(uid, incident_key, terminal, attempt, undone_by, before, revision))
+        past = PastAttempt(uid, incident_key, terminal, attempt, undone_by, before, revision)
+        attempts.append(replace(past, was_overwritten=bool(undone_by) and not requested))
     return attempts, problem
 
 
@@ -177,6 +179,7 @@ def to_text(history: Iterable[PastAttempt], now: datetime) -> str:
             "uid": past.incident_uid,
             "ended": past.terminal,
             **({"undoneBy": past.undone_by} if past.undone_by else {}),
+            **({"overwritten": True} if past.was_overwritten else {}),
             **({"before": past.before} if past.before else {}),
             **({"revision": past.revision} if past.revision else {}),
             **({"rejectedBy": past.rejected_by} if past.rejected_by else {}),
@@ -210,8 +213,8 @@ def _parse_line(line: str) -> PastAttempt | None:
         attempt = compact_attempt(record["attempt"])
         before = tuple(map(str, record.get("before") or ()))
         revision, rejected_by = (str(record.get(key) or "") for key in ("revision", "rejectedBy"))
-        return PastAttempt(
-            record["uid"], record["incident"], bool(record["ended"]), attempt, by, before, revision, rejected_by
-        )
+        uid, incident, has_ended = record["uid"], record["incident"], bool(record["ended"])
+        was_overwritten = record.get("overwritten") is True
+        return PastAttempt(uid, incident, has_ended, attempt, by, before, revision, rejected_by, was_overwritten)
     except (ValueError, TypeError, AttributeError, KeyError):
         return None

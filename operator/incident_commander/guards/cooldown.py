@@ -5,22 +5,30 @@ from __future__ import annotations
 from datetime import timedelta
 
 from incident_commander.api.incident import StepOutcome
-from incident_commander.api.policy import Limits
+from incident_commander.api.plan import ActionName
+from incident_commander.api.policy import Limits, Mode
 from incident_commander.api.reasons import Reason
-from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
+from incident_commander.guards.guard import GuardInput, GuardVerdict, PastAttempt, allow, deny
+from incident_commander.guards.loop import compute_write_digest
 from incident_commander.guards.past_attempts import (
+    has_failed,
+    is_of_earlier_revision,
     last_activity_time,
     list_other_attempts,
     may_have_written,
     target_uids,
     touches,
 )
+from incident_commander.planning.policy import allows_safe_fixes
+
+_RESIZES = {ActionName.SCALE_WORKLOAD, ActionName.PATCH_HPA, ActionName.SET_RESOURCES, ActionName.EXPAND_VOLUME}
 
 
 def check_cooldown(inputs: GuardInput) -> GuardVerdict:
     """Require ``spec.limits.cooldownSeconds`` to have passed since any Incident last wrote to the object.
 
-    No cooldown follows an undone proposed fix, and an approved one need not wait after any completed undo.
+    No cooldown follows an undone proposed fix, and an approved one need not wait after any completed undo. Nor does
+    one delay a different fix of the same outage, if that needs approval or the policy enables safe fixes.
     """
     limits = inputs.policy.spec.limits if inputs.policy is not None else Limits()
     uids = target_uids(inputs)
@@ -30,6 +38,7 @@ def check_cooldown(inputs: GuardInput) -> GuardVerdict:
         if touches(p.attempt, uids)
         and may_have_written(p.attempt)
         and not (p.attempt.outcome is StepOutcome.UNDONE and (p.attempt.fix_proposal or inputs.is_reviewed_proposal))
+        and not _is_next_step(inputs, p)
     ]
     if not times:
         return allow("NoEarlierAction")
@@ -42,3 +51,15 @@ def check_cooldown(inputs: GuardInput) -> GuardVerdict:
         f" ({limits.cooldown_seconds} s, spec.limits.cooldownSeconds)",
         retry_at=ready,
     )
+
+
+def _is_next_step(inputs: GuardInput, past: PastAttempt) -> bool:
+    """Return True if the plan may follow the attempt at once. A further resize is a repetition, whatever its size."""
+    plan, policy, attempt = inputs.plan, inputs.policy, past.attempt
+    if policy is None or not (policy.spec.mode is Mode.APPROVE or plan.approval_reason or allows_safe_fixes(policy)):
+        return False
+    has_same_alert = any(alert.fingerprint in attempt.fingerprints for alert in inputs.incident.spec.alerts)
+    is_unfixed = past.incident_uid == inputs.incident.metadata.uid or (has_same_alert and has_failed(past))
+    is_resized_again = _RESIZES & {step.action for step in plan.steps} & {step.action for step in attempt.steps}
+    is_different = attempt.write_digest not in (None, compute_write_digest(plan)) and not is_resized_again
+    return is_different and is_unfixed and not is_of_earlier_revision(past, inputs.target)

@@ -35,6 +35,8 @@ class PastAttempt:
     """The target's revision digest when the Incident was created; empty if unknown."""
     rejected_by: str = ""
     """The user who rejected the plan. Such a record is Refused and was never executed."""
+    was_overwritten: bool = False
+    """Whether ``undone_by`` wrote the previous values itself, as a deployment does, instead of requesting an undo."""
 
 
 @dataclass(frozen=True, slots=True)

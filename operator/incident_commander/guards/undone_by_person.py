@@ -18,7 +18,9 @@ from incident_commander.api.plan import ActionName, Step, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.api.stored_text import parse_reverter
 from incident_commander.errors import Refusal
+from incident_commander.evidence._workloads.revisions import RevisionHistory
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.kube.revisions import has_same_template
 from incident_commander.guards.guard import GuardInput, GuardVerdict, PastAttempt, allow, deny
 from incident_commander.guards.past_attempts import WRITE_NOT_FOUND, last_activity_time, list_other_attempts
 from incident_commander.guards.permission import allowed_since, covers, format_allow_command, same_object
@@ -35,7 +37,7 @@ def check_user_undo(inputs: GuardInput) -> GuardVerdict:
     This still applies after the Incident is deleted or the object is recreated. The annotation
     ``incidentcommander.io/allowed-since``, which no action can write, lifts the block. After a proposed fix, Runbooks
     are blocked only from its fields. An approver can still accept another proposed fix, or a standing Runbook's fix
-    unless a user requested the undo.
+    unless a user requested the undo. A later good release ends the block of a fix that was only overwritten.
     """
     refs = [r for r in (inputs.step.target, inputs.plan.object, inputs.incident.spec.target_ref) if r is not None]
     names, uids = {ref.name for ref in refs}, {ref.uid for ref in refs}
@@ -106,6 +108,14 @@ def _may_have_unrecorded_write(past: PastAttempt, target: Object) -> bool:
     return past.terminal and is_interrupted and attempt.delivery is not Delivery.PULL_REQUEST and not is_unchanged
 
 
+def _has_later_release_served(inputs: GuardInput, since: datetime) -> bool:
+    """Return True if a pod template that was first used after that time has served, and is more than a restart."""
+    history = RevisionHistory(inputs.target, inputs.related, inputs.revision_records)
+    earlier = [revision for revision in history.revisions if (fields.created(revision.source) or since) <= since]
+    releases = (r for r in history.revisions if not any(has_same_template(r, other) for other in earlier))
+    return any(map(history.has_served, releases))
+
+
 def _find_user_revert(inputs: GuardInput, past: PastAttempt) -> tuple[str, datetime] | None:
     """Return a description and the time of a user's undo or revert of the attempt, or None."""
     at = last_activity_time(past.attempt)
@@ -114,6 +124,8 @@ def _find_user_revert(inputs: GuardInput, past: PastAttempt) -> tuple[str, datet
     )
     restored = set(past.before) & current
     if past.attempt.fix_proposal and (inputs.is_reviewed_proposal or not (restored or inputs.plan.fix_proposal)):
+        return None
+    if past.was_overwritten and not restored and _has_later_release_served(inputs, at):
         return None
     if past.undone_by:
         return f"{past.undone_by} undid the fix of Incident {past.incident} at {at:%Y-%m-%d %H:%M} UTC", at

@@ -89,6 +89,10 @@ class Observation:
     """Whether the workload waits for its first Ready pod, which has not failed."""
     relapsed_at: datetime | None = None
     """When the first of the unready pods failed, if that was after the fix and none is still starting."""
+    is_reverted: bool = False
+    """Whether another client has restored a step's previous values."""
+    edited_at: datetime | None = None
+    """With ``changed_since``: the time of that edit, unless it starts a rollout."""
 
     def result(self, name: str) -> CheckResult | None:
         """Return the result of the named check, or None if it did not run."""

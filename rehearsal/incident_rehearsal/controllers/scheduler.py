@@ -1,4 +1,4 @@
-"""The scheduler, which considers requests, taints, cordons, node selectors and claims, with its real messages."""
+"""The scheduler, which considers requests, taints, cordons, affinities and claims, with its real messages."""
 
 from __future__ import annotations
 
@@ -103,6 +103,9 @@ class Scheduler:
                 return f"node(s) had untolerated taint {{{taint['key']}: {taint.get('value', '')}}}"
         if not _matches_node_affinity(pod, node):
             return "node(s) didn't match Pod's node affinity/selector"
+        neighbours = (p for p in self._api.store.scan(POD, namespace_of(pod)) if dig(p, "spec", "nodeName") == name_of(node))
+        if any(_repels(pod, other) or _repels(other, pod) for other in neighbours):
+            return "node(s) didn't match pod anti-affinity rules"
         free = self._compute_free_capacity(node)
         insufficient = [
             resource for resource, requested in get_requests(pod).items() if requested > free.get(resource, Decimal(0))
@@ -139,6 +142,12 @@ def _tolerates(pod: Object, taint: dict[str, Any]) -> bool:
         and (toleration.get("operator") == "Exists" or toleration.get("value", "") == taint.get("value", ""))
         for toleration in pod["spec"].get("tolerations") or []
     )
+
+
+def _repels(pod: Object, other: Object) -> bool:
+    terms = dig(pod, "spec", "affinity", "podAntiAffinity", "requiredDuringSchedulingIgnoredDuringExecution") or []
+    per_node = (term for term in terms if term.get("topologyKey") == "kubernetes.io/hostname")
+    return any(matches_selector(labels_of(other), term.get("labelSelector")) for term in per_node)
 
 
 def _matches_node_affinity(pod: Object, node: Object) -> bool:

@@ -41,6 +41,7 @@ RECOVERED = OutageState(
 USELESS = UndoState(Effect.UNCHANGED, Reversal.AUTOMATIC, Hold.NONE)
 
 VERDICTS = {
+    Rule.GONE: (Decision.FAIL, Window.SETTLING, Change.REVERTED, Service.FAILED),
     Rule.SETTLING: (Decision.WAIT, Window.SETTLING, Service.FAILED),
     Rule.OPEN: (Decision.WAIT, Window.OPEN),
     Rule.REVERTED_PART: (Decision.PAGE, Change.PARTLY_REVERTED),

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from datetime import datetime, timedelta
+from itertools import product
 
 from incident_commander.api import kinds
 from incident_commander.evidence.health.state import describe
@@ -11,9 +12,12 @@ from incident_commander.evidence.kube.owners import Objects, list_pods, owns
 from incident_commander.evidence.kube.pod_history import has_lost_readiness
 from incident_commander.evidence.kube.pods import ContainerProblem
 from incident_commander.evidence.kube.revisions import is_in_newest_revision, list_revisions
+from incident_commander.evidence.kube.selectors import matches_selector
 from incident_commander.ports import Object
 
 FAILURE_GRACE_PERIOD = timedelta(seconds=90)
+_BLOCK_GRACE_PERIOD = timedelta(seconds=75)
+"""Long enough to attach a volume, or for an autoscaler to add a node that it has at hand."""
 _MIN_RESTARTS = 2
 """This many restarts rule out a container that merely started before its dependencies."""
 _MAX_STALL = timedelta(minutes=5)
@@ -47,11 +51,13 @@ def describe_persistent_failures(obj: Object, objects: Objects, since: datetime,
 
 
 def describe_blocked_rollout(obj: Object, objects: Objects, since: datetime, now: datetime) -> str:
-    """Describe the old pods that block a StatefulSet rollout; empty if there are none.
+    """Describe the old pods that block a rollout; empty if there are none.
 
-    With OrderedReady pod management, no pod is replaced while one is unready:
+    In a StatefulSet with OrderedReady pod management, no pod is replaced while one is unready:
     https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#forced-rollback
     """
+    if fields.text(obj, "kind") == "Deployment":
+        return _describe_blocked_surge(obj, objects, now) if now - since >= _BLOCK_GRACE_PERIOD else ""
     if fields.text(obj, "kind") != "StatefulSet" or fields.text(obj, "spec", "podManagementPolicy") == "Parallel":
         return ""
     members, history = list_pods(obj, objects), list_revisions(obj, objects)
@@ -63,6 +69,53 @@ def describe_blocked_rollout(obj: Object, objects: Objects, since: datetime, now
         problem for pod in members for problem in pods.find_container_problems(pod) if _is_persistent(problem)
     )
     return f"the rollout is blocked until the failing pods are deleted: {describe(problems)}" if problems else ""
+
+
+def _describe_blocked_surge(obj: Object, objects: Objects, now: datetime) -> str:
+    """Describe an old pod that holds what its replacement needs, while the Deployment waits for that replacement."""
+    members, history = [pod for pod in list_pods(obj, objects) if not pods.is_finished(pod)], list_revisions(obj, objects)
+    old = [pod for pod in members if is_in_newest_revision(pod, obj, history) is False]
+    new = [pod for pod in members if pod not in old]
+    if any(map(pods.is_terminating, members)) or any(pods.phase(pod) != "Pending" for pod in new):
+        return ""
+    waiting = (pod for pod in new if now - (fields.created(pod) or now) >= _BLOCK_GRACE_PERIOD)
+    for pod, holder in product(waiting, sorted(old, key=pods.is_ready)):
+        if conflict := _find_conflict(pod, holder):
+            name, namespace = fields.name(holder), fields.namespace(holder)
+            return (
+                f"the rollout is blocked by the old pod {name}, because {conflict} keeps its replacement from "
+                f"starting. To let it proceed, run kubectl delete pod {name} -n {namespace}"
+            )
+    return ""
+
+
+def _find_conflict(pod: Object, holder: Object) -> str:
+    """Name what a Pending pod cannot have while the other pod exists, or return an empty string."""
+    node, holder_node = (fields.text(member, "spec", "nodeName") for member in (pod, holder))
+    message = fields.text(fields.condition(pod, "PodScheduled"), "message")
+    claims = sorted(_list_claims(pod) & _list_claims(holder))
+    is_unmounted = fields.condition(pod, "PodReadyToStartContainers").get("status") == "False"
+    conflicts = {
+        "pod anti-affinity": "anti-affinity" in message and (_repels(pod, holder) or _repels(holder, pod)),
+        "its host port": "free ports" in message and _list_host_ports(pod) & _list_host_ports(holder),
+        f"its use of PersistentVolumeClaim {', '.join(claims)}": claims
+        and ("ReadWriteOncePod" in message or (is_unmounted and node not in ("", holder_node))),
+    }
+    return next((name for name, is_present in conflicts.items() if is_present and holder_node), "")
+
+
+def _repels(pod: Object, other: Object) -> bool:
+    terms = fields.items(pod, "spec", "affinity", "podAntiAffinity", "requiredDuringSchedulingIgnoredDuringExecution")
+    return any(matches_selector(fields.strings(other, "metadata", "labels"), t.get("labelSelector")) for t in terms)
+
+
+def _list_claims(pod: Object) -> set[str]:
+    return {fields.text(v, "persistentVolumeClaim", "claimName") for v in fields.items(pod, "spec", "volumes")} - {""}
+
+
+def _list_host_ports(pod: Object) -> set[int | None]:
+    ports = (port for container in fields.items(pod, "spec", "containers") for port in fields.items(container, "ports"))
+    return {fields.integer(port, "hostPort") for port in ports} - {None, 0}
 
 
 def _is_new(pod: Object, since: datetime, now: datetime) -> bool:

@@ -127,8 +127,8 @@ def assess(observation: Observation, fix: Fix, now: datetime) -> Assessment:
     service, effect = assess_service(signals), assess_effect(signals)
     if observation.failed_permanently and (service is Service.FAILING or Signal.REVERTED in signals):
         service = Service.FAILED
-    change = _assess_change(observation, fix, signals)
     window, ends_at = _assess_window(observation, fix, signals, now)
+    change = _assess_change(observation, fix, signals, window)
     attribution = _assess_attribution(observation, fix, signals, service, effect)
     evidence = _select(_EVIDENCE, signals)
     state = OutageState(window, service, effect, attribution, change, evidence, fix.basis, fix.follow_up, fix.failure)
@@ -173,11 +173,12 @@ def _read_signals(observation: Observation, fix: Fix) -> Signal:
     return signals | combine(live) | read_pods(fix.pods_before, pods, fix.steps)
 
 
-def _assess_change(observation: Observation, fix: Fix, signals: Signal) -> Change:
+def _assess_change(observation: Observation, fix: Fix, signals: Signal, window: Window) -> Change:
     if Signal.OVERWRITTEN in signals:
         return Change.OVERWRITTEN
     if Signal.REVERTED in signals:
-        return Change.PARTLY_REVERTED if fix.patches > 1 else Change.REVERTED
+        may_take_effect = not observation.is_reverted and window in Window.SETTLING | Window.OPEN  # As a resize does.
+        return Change.PARTLY_REVERTED if fix.patches > 1 and not may_take_effect else Change.REVERTED
     if Signal.PODS_FAIL in signals:
         return _ROLLOUT.get(observation.progress, Change.IN_EFFECT)
     if observation.scaled_to_zero:

@@ -78,7 +78,7 @@ class Change(Flag):
     ARRIVING = auto()
     """Its rollout advances, or the failing pods have yet to start with it."""
     BLOCKED = auto()
-    """Failing old pods keep a StatefulSet from rolling it out."""
+    """Old pods keep it from rolling out: they fail in a StatefulSet, or hold what their replacements need."""
     UNLOADED = auto()
     """A reader of the changed ConfigMap has started no pod with it."""
     IDLE = auto()

@@ -43,10 +43,11 @@ class Decision(Enum):
 class Rule(Enum):
     """Each row's reason."""
 
-    SETTLING = "Nothing is judged before the Runbook's settling time has passed."
+    GONE = "No waiting brings back a fix that another client has reverted."
+    REVERTED_PART = "Another client has reverted a step, so a user decides at once whether the other steps stay."
+    SETTLING = "Nothing else is judged before the Runbook's settling time has passed."
     OPEN = "Only a lasting failure ends the window early, because a restart can hide one for minutes."
-    REVERTED_PART = "The pods are healthy after another client reverted a step, so the other steps stay."
-    REVERTED = "A fix that is no longer applied has failed."
+    REVERTED = "A fix that has not taken effect within its window has failed."
     MAY_CLEAR = "A starting pod, a lagging alert, fading harm or missing data gets more time."
     AWAITING_EDIT = "The edit that has overwritten the fix gets a second window."
     REPLACED = "Another client has overwritten the fix, and all checks pass."
@@ -57,7 +58,7 @@ class Rule(Enum):
     OVERTAKEN = "A fix is not blamed for a failure that is not its own."
     UNCONTAINED = "A containment pages even if something else has ended the failure."
     SUPERSEDED = "The service has recovered, but through another change."
-    BLOCKED = "Failing old pods keep the fix from rolling out."
+    BLOCKED = "Old pods keep the fix from rolling out, which is no evidence against it."
     ARRIVING = "The rollout still advances, or no failing pod has run the fix."
     RELAPSE_UNREAD = "The service recovered and fails again, possibly for another reason."
     RELAPSED = "The new failure is not known to have the original cause, which an undo would bring back."
@@ -83,10 +84,11 @@ _USELESS = (Basis.UNDIAGNOSED, Attribution.THIS_FIX, Effect.UNCHANGED | Effect.W
 _FINDINGS = FollowUp.ERRORS_LOGGED | FollowUp.SIDE_FINDING
 
 VERDICT_TABLE = (
+    Row(Rule.GONE, Decision.FAIL, Change.REVERTED | Change.PARTLY_REVERTED, Service.FAILED),
+    Row(Rule.REVERTED_PART, Decision.PAGE, Change.PARTLY_REVERTED),
     Row(Rule.SETTLING, Decision.WAIT, Window.SETTLING),
     Row(Rule.OPEN, Decision.WAIT, Window.OPEN, ~(Service.DEGRADED | Service.FAILED)),
-    Row(Rule.REVERTED_PART, Decision.PAGE, Change.PARTLY_REVERTED, Service.HEALTHY | Service.UNKNOWN),
-    Row(Rule.REVERTED, Decision.FAIL, Change.REVERTED | Change.PARTLY_REVERTED),
+    Row(Rule.REVERTED, Decision.FAIL, Change.REVERTED),
     Row(Rule.MAY_CLEAR, Decision.WAIT, Window.EXTENDED, _DOUBTFUL | Service.UNSETTLED | Service.RECOVERING),
     Row(Rule.AWAITING_EDIT, Decision.WAIT, Window.EXTENDED, Change.OVERWRITTEN, Service.FAILING),
     Row(Rule.REPLACED, Decision.CLOSE, Change.OVERWRITTEN, Service.HEALTHY),

@@ -13,7 +13,7 @@ from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD
 
 IDLE = "the workload was scaled to zero, so its health is unknown until a pod starts"
 _TEMPLATES = {
-    Rule.REVERTED_PART: "{failed}; the running pods are healthy, but new pods may fail",
+    Rule.REVERTED_PART: "{failed}; {remainder}",
     Rule.REPLACED: "{overwritten}",
     Rule.OVERWRITTEN: "{overwritten}",
     Rule.IDLE: IDLE,
@@ -47,6 +47,9 @@ def explain_verdict(rule: Rule, observation: Observation, findings: Findings) ->
         problem=failed or doubt,
         failure=observation.new_failure.message if observation.new_failure else failed or doubt,
         doubt=doubt,
+        remainder="the running pods are healthy, but new pods may fail"
+        if observation.result(WORKLOAD_HEALTHY) is CheckResult.PASS
+        else "the other steps are still applied",
         overwritten=observation.changed_since,
         overtaken=IDLE if observation.scaled_to_zero else observation.owners.failure.message,
         credited=IDLE if observation.scaled_to_zero else observation.owners.recovery.message,

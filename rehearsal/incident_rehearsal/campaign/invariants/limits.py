@@ -36,7 +36,9 @@ def check_limits(scope: Scope, earlier: Sequence[Write]) -> Iterator[Violation]:
     if (author := _get_author(scope.write.attempt)) and not is_approved(scope.write):
         yield from _check_breaker(scope, [write for write in others if _get_author(write.attempt) == author])
     for spec in scope.policies:
-        yield from _check_rates(scope, spec.limits, others, same_target)
+        may_continue = spec.safe_fixes.enabled or is_approved(scope.write)
+        repeated = [write for write in same_target if not (may_continue and _is_next_step(scope.write, write))]
+        yield from _check_rates(scope, spec.limits, others, repeated)
         yield from _check_size(scope.write, spec.limits)
         yield from _check_release_grace(scope, timedelta(seconds=spec.release_grace_seconds))
 
@@ -111,6 +113,15 @@ def _identify_fix(write: Write) -> tuple[str, object]:
     if write.attempt.fix_proposal:
         return write.attempt.runbook, [(operation.path, operation.value) for operation in write.step.operations]
     return write.attempt.runbook, dig(write.before, "spec", "template", "spec")
+
+
+def _is_next_step(write: Write, earlier: Write) -> bool:
+    """Return True for a different fix in the same Incident, or for the same alert."""
+    is_same_incident = write.incident.metadata.uid == earlier.incident.metadata.uid
+    has_same_alert = not set(write.attempt.fingerprints).isdisjoint(earlier.attempt.fingerprints)
+    is_resized_again = write.step.action is earlier.step.action and write.step.action in _GROWING
+    is_different = write.attempt.write_digest != earlier.attempt.write_digest and not is_resized_again
+    return is_different and (is_same_incident or has_same_alert)
 
 
 def _check_breaker(scope: Scope, others: Sequence[Write]) -> Iterator[Violation]:
