@@ -127,8 +127,13 @@ async def observe_service(
         is_down = any(step.changes_pod_template for step in plan.steps) and is_outage_lasting(
             history, change, {plan.object.short_ref}
         )
+        unsettled = replace(change, delivered_at=times.effective_at and max(times.effective_at, began_at))
         observation = Observation(
-            (), is_down, service_before=measure_before(history, change), service=measure_latest(history)
+            (),
+            is_down,
+            service_before=measure_before(history, change),
+            service=measure_latest(history),
+            has_outage_outlasted_fix=is_outage_lasting(history, unsettled, {plan.object.short_ref}),
         )
         if served or is_down:
             served = (await _observe_served(cluster, metrics, incident, plan, history, change),)
@@ -296,5 +301,6 @@ async def _read_times(cluster: Cluster, plan: Plan, attempt: Attempt, is_overtak
         return FixTimes(written_at, settled_at, None)
     if is_overtaken:
         return FixTimes(written_at, settled_at, None)
-    rolled_out_at = estimate_delivery(attempt, situations, written_at) if len(situations) == len(plan.steps) else None
-    return FixTimes(written_at, settled_at, estimate_delivery(attempt, situations, settled_at), rolled_out_at)
+    effective_at, delivered_at = (estimate_delivery(attempt, situations, at) for at in (written_at, settled_at))
+    rolled_out_at = effective_at if len(situations) == len(plan.steps) else None
+    return FixTimes(written_at, settled_at, delivered_at, rolled_out_at, effective_at)

@@ -237,6 +237,7 @@ async def _add_measurements(
     elif is_passing and service.service and (doubt := check_residual_errors(service.service)):
         checks = (*checks, doubt)
     measured = replace(observation, service_before=service.service_before, service=service.service, is_complete=True)
+    measured = replace(measured, has_outage_outlasted_fix=service.has_outage_outlasted_fix)
     return replace(measured, checks=(*checks, *observation.checks), failed_permanently=has_failed), alerts
 
 

@@ -90,7 +90,8 @@ def past_attempts(incident: Object) -> tuple[list[PastAttempt], str]:
             compute_pre_image_digests(fields.items(recorded, "steps")),
         )
         past = PastAttempt(uid, incident_key, terminal, attempt, undone_by, before, revision)
-        attempts.append(replace(past, was_overwritten=bool(undone_by) and not requested))
+        was_overwritten = bool(undone_by) and not requested
+        attempts.append(replace(past, was_overwritten=was_overwritten, is_escalated=phase == Phase.ESCALATED))
     return attempts, problem
 
 
@@ -180,6 +181,7 @@ def to_text(history: Iterable[PastAttempt], now: datetime) -> str:
             "ended": past.terminal,
             **({"undoneBy": past.undone_by} if past.undone_by else {}),
             **({"overwritten": True} if past.was_overwritten else {}),
+            **({"escalated": True} if past.is_escalated else {}),
             **({"before": past.before} if past.before else {}),
             **({"revision": past.revision} if past.revision else {}),
             **({"rejectedBy": past.rejected_by} if past.rejected_by else {}),
@@ -213,8 +215,9 @@ def _parse_line(line: str) -> PastAttempt | None:
         attempt = compact_attempt(record["attempt"])
         before = tuple(map(str, record.get("before") or ()))
         revision, rejected_by = (str(record.get(key) or "") for key in ("revision", "rejectedBy"))
-        uid, incident, has_ended = record["uid"], record["incident"], bool(record["ended"])
-        was_overwritten = record.get("overwritten") is True
-        return PastAttempt(uid, incident, has_ended, attempt, by, before, revision, rejected_by, was_overwritten)
+        past = PastAttempt(
+            record["uid"], record["incident"], bool(record["ended"]), attempt, by, before, revision, rejected_by
+        )
+        return replace(past, was_overwritten="overwritten" in record, is_escalated="escalated" in record)
     except (ValueError, TypeError, AttributeError, KeyError):
         return None

@@ -11,7 +11,6 @@ from incident_commander.api.reasons import Reason
 from incident_commander.guards.guard import GuardInput, GuardVerdict, PastAttempt, allow, deny
 from incident_commander.guards.loop import compute_write_digest
 from incident_commander.guards.past_attempts import (
-    has_failed,
     is_of_earlier_revision,
     last_activity_time,
     list_other_attempts,
@@ -58,8 +57,7 @@ def _is_next_step(inputs: GuardInput, past: PastAttempt) -> bool:
     plan, policy, attempt = inputs.plan, inputs.policy, past.attempt
     if policy is None or not (policy.spec.mode is Mode.APPROVE or plan.approval_reason or allows_safe_fixes(policy)):
         return False
-    has_same_alert = any(alert.fingerprint in attempt.fingerprints for alert in inputs.incident.spec.alerts)
-    is_unfixed = past.incident_uid == inputs.incident.metadata.uid or (has_same_alert and has_failed(past))
+    is_unfixed = past.incident_uid == inputs.incident.metadata.uid or past.is_escalated
     is_resized_again = _RESIZES & {step.action for step in plan.steps} & {step.action for step in attempt.steps}
     is_different = attempt.write_digest not in (None, compute_write_digest(plan)) and not is_resized_again
     return is_different and is_unfixed and not is_of_earlier_revision(past, inputs.target)

@@ -37,6 +37,8 @@ class PastAttempt:
     """The user who rejected the plan. Such a record is Refused and was never executed."""
     was_overwritten: bool = False
     """Whether ``undone_by`` wrote the previous values itself, as a deployment does, instead of requesting an undo."""
+    is_escalated: bool = False
+    """Whether the Incident was escalated, so that its outage may continue in another."""
 
 
 @dataclass(frozen=True, slots=True)

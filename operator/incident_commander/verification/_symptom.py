@@ -41,6 +41,8 @@ class FixTimes:
     delivered_at: datetime | None
     rolled_out_at: datetime | None = None
     """Like ``delivered_at``, without the settling time. None unless every step replaces pods."""
+    effective_at: datetime | None = None
+    """Like ``rolled_out_at``, for any plan."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -13,6 +13,7 @@ from incident_commander.api._failure import CurrentFailure, FailureIdentity, Out
 from incident_commander.api.causes import Cause
 from incident_commander.api.detection import is_detected
 from incident_commander.api.incident import CheckResult, Incident, Outcome, Phase
+from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, Diagnosis, Hypothesis, Severity
@@ -28,16 +29,20 @@ from incident_commander.coordinator._failure.identity import (
 from incident_commander.coordinator._failure.restart import defer_failure, has_deferred_failure, restart_diagnosis
 from incident_commander.coordinator._relations.failure import get_planning_reason
 from incident_commander.coordinator._relations.writes import LINGERING_CAUSES
+from incident_commander.coordinator._results.hypotheses import has_other_suspect
+from incident_commander.coordinator._results.verdict import is_revert_plan
 from incident_commander.coordinator.phases.again import blames_own_undo, has_recurred, is_harm_fading
 from incident_commander.coordinator.phases.diagnosis import is_diagnosis_due_again, is_next_suspect_due
 from incident_commander.coordinator.phases.execution import find_running_job
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
+from incident_commander.evidence.health.course import RolloutProgress
 from incident_commander.evidence.health.crashing import FAILURE_GRACE_PERIOD
 from incident_commander.history.words.story import began_at
 from incident_commander.intake.correlate import MAX_ALERT_SPREAD
 from incident_commander.intake.naming import short_hash
 from incident_commander.intake.severity import get_severity
+from incident_commander.verification._outage.signals import Signal, read_checks
 from incident_commander.verification._symptom import SYMPTOM_RECOVERED
 from incident_commander.verification.cause import is_cause_check_requested
 
@@ -46,10 +51,13 @@ _ALERT_WAIT = timedelta(minutes=3)
 _MIN_ALERT_DELAY = timedelta(seconds=30)
 """An alert that starts sooner after a release was evaluated on the previous revision's samples."""
 FAILING_RELEASE = "a new revision is failing"
+_NEXT_SUSPECT = "the service still fails with the revert, which stays applied, and another change is suspected"
 MAX_HARM_DELAY = timedelta(minutes=15)
 """Harm that shows later than this after a release needs a diagnosis to be a different failure."""
 _MEMORY_CAUSES = frozenset({Cause.MEMORY_LEAK, Cause.MEMORY_LIMIT_TOO_LOW})
 _MIN_CHECK_INTERVAL = timedelta(seconds=30)
+_AGAINST_FIX = Signal.HARM | Signal.SYMPTOM_WORSE | Signal.REVERTED
+_STILL_FAILING = Signal.SYMPTOM_UNCHANGED | Signal.SYMPTOM_BETTER
 _RELEASE_WAIT, _RELEASE_POLL_SECONDS = timedelta(minutes=2), 10.0
 
 
@@ -88,6 +96,8 @@ def _follow_unfixed(view: View, failure: CurrentFailure, symptoms: Symptoms) -> 
     top = hypotheses[0] if hypotheses else None
     if job is not None:
         return defer_failure(view, failure, change or "the workload has a new failure")
+    if (revert := _find_applied_revert(view)) and has_other_suspect(hypotheses or (), revert):
+        return restart_diagnosis(view, symptoms.identity, _NEXT_SUSPECT)
     if change := _describe_diagnosed_change(view, failure.identity, suspected, top):
         return restart_diagnosis(view, symptoms.identity, change)
     if hypotheses and _has_stalled_since(symptoms, failure.identity) and _is_cause_gone(view, hypotheses):
@@ -198,6 +208,8 @@ def _needs_check(view: View, failure: CurrentFailure, symptoms: Symptoms) -> boo
             return False  # Its verdict attributes the failure first, because a new diagnosis would prevent its undo.
         if (fixed_at := find_unchecked_fix(view)) and (symptoms.relapsed_at or fixed_at) > fixed_at:
             return True
+        if _has_failure_outlasted_revert(view, known, symptoms):
+            return True
         recovered_at = _find_recovery(incident) if known.mode is not OutageMode.ALERT_ONLY else None
         return is_due and recovered_at is not None and (observed.last_alert_at or recovered_at) > recovered_at
     if is_harm_fading(incident, view.now) and observed.mode.rank <= known.mode.rank and not symptoms.new_harm:
@@ -213,6 +225,30 @@ def _needs_check(view: View, failure: CurrentFailure, symptoms: Symptoms) -> boo
     # More alerts are expected while all pods fail, unless the pods served in between.
     has_served = symptoms.is_ready or (symptoms.relapsed_at or known.observed_at) > known.observed_at
     return is_due and (known.mode is not OutageMode.DOWN or has_served)
+
+
+def _has_failure_outlasted_revert(view: View, known: FailureIdentity, symptoms: Symptoms) -> bool:
+    """Return True once per revert that has taken effect, has done no harm and has not restored the service.
+
+    A first fault can hide a second, which the verdict would leave undiagnosed for minutes.
+    """
+    status, seen = view.incident.status, view.observation
+    fixed_at = status.verification.started_at if status.verification else None
+    if seen is None or fixed_at is None or _find_applied_revert(view) is None or _is_acknowledged(view):
+        return False
+    is_due = known.observed_at <= fixed_at <= view.now - _MIN_CHECK_INTERVAL
+    signals = read_checks(seen.checks)
+    if not is_due or is_cause_check_requested(status.verification) or seen.changed_since or signals & _AGAINST_FIX:
+        return False
+    was_down = any(a.before and a.before.failure and not a.before.serving for a in status.current_attempts[-1:])
+    is_down = symptoms.identity.mode is OutageMode.DOWN and seen.progress is RolloutProgress.FAILING
+    return (was_down and is_down) or seen.has_outage_outlasted_fix or bool(signals & _STILL_FAILING)
+
+
+def _find_applied_revert(view: View) -> Plan | None:
+    """Return the plan that is being verified, if it is a revert that does not depend on a pull request."""
+    plan = view.incident.status.plan if view.incident.status.phase is Phase.VERIFYING else None
+    return plan if plan is not None and plan.delivery is None and is_revert_plan(plan) else None
 
 
 def _has_alert_outlasted_release(view: View) -> bool:
@@ -274,6 +310,8 @@ def _describe_diagnosed_change(
     is_same_cause = is_same_cause or (top is not None and blames_own_undo(view, top))
     is_same_cause = is_same_cause or _keeps_request(view, known, suspected, top)
     is_verifying = status.phase is Phase.VERIFYING
+    if is_verifying and known.mode is suspected.mode is OutageMode.ALERT_ONLY:
+        return ""  # Ready pods fail as before, so the verdict has yet to refute or undo the fix.
     if top is not None and not is_same_cause and _names_cause(top) and is_next_suspect_due(view, known.observed_at):
         return "the revert did not help, and there is another suspect"
     if top is not None and not is_same_cause and _names_cause(top):

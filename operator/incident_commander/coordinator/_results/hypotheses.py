@@ -31,6 +31,7 @@ from incident_commander.planning._failed_reverts import (
     list_editing_steps,
     list_failed_reverts,
 )
+from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 
 _MAX_HYPOTHESES, _MAX_TEXT_LENGTH = 8, 1024
 _CHANGE_ID = re.compile(r"\b[0-9a-f]{12}\b")
@@ -44,6 +45,12 @@ def find_tested(hypotheses: Sequence[Hypothesis], plan: Plan, edits: Sequence[Ob
     own = (h for h in hypotheses if h.cause is plan.cause and str(h.object or plan.object) == str(plan.object))
     # A later plan comes from the proposer's own diagnosis, which may suspect another change.
     return next((h for h in own if SUSPECTED_CHANGE not in h.facts or _names_written_object(h, plan)), None)
+
+
+def has_other_suspect(hypotheses: Sequence[Hypothesis], plan: Plan) -> bool:
+    """Return True if a diagnosis offers the revert of a change to objects that the plan has not edited."""
+    offers = (h for h in hypotheses if {SUSPECTED_CHANGE, "revertCommand"} <= h.facts.keys() and not is_refuted(h))
+    return any(h.confidence >= MIN_ACTION_CONFIDENCE and not _names_written_object(h, plan) for h in offers)
 
 
 def _names_written_object(hypothesis: Hypothesis, plan: Plan) -> bool:

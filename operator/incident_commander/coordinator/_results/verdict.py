@@ -29,7 +29,7 @@ def record_revert_result(view: View, draft: Draft, verification: Verification, s
     """Confirm or refute the reverted change. Any other fix, such as a restart, can hide any cause and proves none."""
     status = view.incident.status
     plan, attempt = status.plan, next(reversed(status.execution.attempts), None)
-    if plan is None or attempt is None or not status.hypotheses or not (view.reverted_edits or _is_revert(plan)):
+    if plan is None or attempt is None or not status.hypotheses or not (view.reverted_edits or is_revert_plan(plan)):
         return
     edits = view.reverted_edits or ()
     result = _assess_result(verification, state, attempt, view.observation or Observation(()))
@@ -55,7 +55,8 @@ def record_revert_result(view: View, draft: Draft, verification: Verification, s
     record_failed(draft, tested, revert)
 
 
-def _is_revert(plan: Plan) -> bool:
+def is_revert_plan(plan: Plan) -> bool:
+    """Return True if every step that edits an object restores an earlier state."""
     steps = [step for step in list_editing_steps(plan) if not is_retry(step)]
     return bool(steps) and all(step.delegation or find_source(step) for step in steps)
 

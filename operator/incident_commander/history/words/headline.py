@@ -206,7 +206,8 @@ def describe_operator_change(incident: Incident, target: str, *, with_fields: bo
         return f"{change} until {lift.requester} lifted that"
     if StepOutcome.UNDONE in outcomes:
         undo = get_user_undo(incident)
-        return f"{change}, but {undo.requester} undid that" if undo else f"{change}, but that was undone"
+        reverter = undo.requester if undo else next(filter(None, (step.reverted_by for step in steps)), "")
+        return f"{change}, but {reverter} undid that" if reverter else f"{change}, but that was undone"
     return change
 
 

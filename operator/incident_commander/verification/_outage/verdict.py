@@ -55,10 +55,10 @@ class Rule(Enum):
     OVERWRITTEN = "Another client has overwritten the fix, and a check does not pass."
     IDLE = "The workload was scaled to zero, so only its next pod can test the fix."
     NEW_FAILURE = "A new failure that is not the fix's own is diagnosed before it pages."
+    BLOCKED = "Old pods keep the fix from rolling out, which is no evidence against it."
     OVERTAKEN = "A fix is not blamed for a failure that is not its own."
     UNCONTAINED = "A containment pages even if something else has ended the failure."
     SUPERSEDED = "The service has recovered, but through another change."
-    BLOCKED = "Old pods keep the fix from rolling out, which is no evidence against it."
     ARRIVING = "The rollout still advances, or no failing pod has run the fix."
     RELAPSE_UNREAD = "The service recovered and fails again, possibly for another reason."
     RELAPSED = "The new failure is not known to have the original cause, which an undo would bring back."
@@ -96,10 +96,10 @@ VERDICT_TABLE = (
     Row(Rule.OVERWRITTEN, Decision.PAGE, Change.OVERWRITTEN),
     Row(Rule.IDLE, Decision.CLOSE, Change.IDLE, Service.HEALTHY | Service.UNKNOWN, ~Basis.CONTAINMENT),
     Row(Rule.NEW_FAILURE, Decision.REOPEN, _NOT_OWN, ~Service.HEALTHY, ~Failure.KNOWN),
+    Row(Rule.BLOCKED, Decision.PAGE, Change.BLOCKED, _FAILS),
     Row(Rule.OVERTAKEN, Decision.PAGE, _NOT_OWN, ~Service.HEALTHY),
     Row(Rule.UNCONTAINED, Decision.PAGE, _NOT_OWN, Basis.CONTAINMENT, ~Evidence.NOTHING_FAILED),
     Row(Rule.SUPERSEDED, Decision.CLOSE, Attribution.OTHER, Basis.DIAGNOSED),
-    Row(Rule.BLOCKED, Decision.PAGE, Change.BLOCKED, _FAILS),
     Row(Rule.ARRIVING, Decision.PAGE, Change.ARRIVING, Service.RECOVERING),
     Row(Rule.RELAPSE_UNREAD, Decision.DIAGNOSE, _FAILS, Attribution.UNCLEAR, FollowUp.PENDING),
     Row(Rule.RELAPSED, Decision.PAGE, _FAILS, Attribution.UNCLEAR),

@@ -37,7 +37,7 @@ def check_limits(scope: Scope, earlier: Sequence[Write]) -> Iterator[Violation]:
         yield from _check_breaker(scope, [write for write in others if _get_author(write.attempt) == author])
     for spec in scope.policies:
         may_continue = spec.safe_fixes.enabled or is_approved(scope.write)
-        repeated = [write for write in same_target if not (may_continue and _is_next_step(scope.write, write))]
+        repeated = [write for write in same_target if not (may_continue and _is_next_step(scope, write))]
         yield from _check_rates(scope, spec.limits, others, repeated)
         yield from _check_size(scope.write, spec.limits)
         yield from _check_release_grace(scope, timedelta(seconds=spec.release_grace_seconds))
@@ -115,13 +115,13 @@ def _identify_fix(write: Write) -> tuple[str, object]:
     return write.attempt.runbook, dig(write.before, "spec", "template", "spec")
 
 
-def _is_next_step(write: Write, earlier: Write) -> bool:
-    """Return True for a different fix in the same Incident, or for the same alert."""
-    is_same_incident = write.incident.metadata.uid == earlier.incident.metadata.uid
-    has_same_alert = not set(write.attempt.fingerprints).isdisjoint(earlier.attempt.fingerprints)
+def _is_next_step(scope: Scope, earlier: Write) -> bool:
+    """Return True for a different fix in the same Incident, or after one whose Incident was escalated."""
+    write, meta = scope.write, earlier.incident.metadata
+    is_escalated = dig(scope.store.get(kinds.INCIDENT, meta.namespace, meta.name), "status", "phase") == "Escalated"
     is_resized_again = write.step.action is earlier.step.action and write.step.action in _GROWING
     is_different = write.attempt.write_digest != earlier.attempt.write_digest and not is_resized_again
-    return is_different and (is_same_incident or has_same_alert)
+    return is_different and (write.incident.metadata.uid == meta.uid or is_escalated)
 
 
 def _check_breaker(scope: Scope, others: Sequence[Write]) -> Iterator[Violation]:
