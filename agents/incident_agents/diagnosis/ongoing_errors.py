@@ -15,6 +15,7 @@ from datetime import datetime, timedelta
 from incident_agents.diagnosis.confidence import Basis, estimate
 from incident_agents.diagnosis.engine import build_case
 from incident_agents.diagnosis.topology.stores import detect_datastore
+from incident_agents.diagnosis.workload import Workload
 from incident_commander.api._failure import OutageMode
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import CheckResult, Incident, Verification
@@ -108,7 +109,7 @@ def find_ongoing_errors(
             are_usual = _has_usual_failures(incident, workload.short_ref)
             for pod, log in ((member, log) for member in workload.active_pods for log in case.logs(member)):
                 parsed = IndexedLog(log)
-                timeline = _build_timeline(parsed, pod, incident, now)
+                timeline = _build_timeline(parsed, pod, incident, now, _find_next_release(workload, pod, plan))
                 if timeline is None or not (lines := list(_iter_errors(parsed, timeline, set(suspected), are_usual))):
                     continue
                 line = next((line for line in lines if _mask_variables(line) in quoted), lines[0])
@@ -157,8 +158,22 @@ def _has_usual_failures(incident: Incident, name: str) -> bool:
     return target.name == name and any(counts.failures for counts in target.requests)
 
 
-def _build_timeline(parsed: IndexedLog, pod: Object, incident: Incident, now: datetime) -> _Timeline | None:
-    """Place a running container's log relative to the outage and the fix, or return None if that is impossible."""
+def _find_next_release(workload: Workload, pod: Object, plan: Plan) -> datetime | None:
+    """Return the time of the first release since the pod was created, if the plan rolled its workload back."""
+    created = fields.created(pod)
+    if created is None or not any(step.restores_revision and str(step.target) == workload.ref for step in plan.steps):
+        return None
+    times = filter(None, (fields.created(revision.source) for revision in workload.revisions))
+    return min((at for at in times if created < at < plan.issued_at), default=None)
+
+
+def _build_timeline(
+    parsed: IndexedLog, pod: Object, incident: Incident, now: datetime, released_at: datetime | None
+) -> _Timeline | None:
+    """Place a running container's log relative to the outage and the fix, or return None if that is impossible.
+
+    What the pod logged before the release that was rolled back is not part of the outage.
+    """
     log, status = parsed.log, incident.status
     container = pods.container(pod, log.container)
     started = fields.moment(container.status, "state", "running", "startedAt") if container else None
@@ -193,6 +208,8 @@ def _build_timeline(parsed: IndexedLog, pod: Object, incident: Incident, now: da
     first -= ahead
     recovered_at = (status.verification and status.verification.well_since) or fixed_at
     healthy_until = alerted_at - _MAX_ALERT_DELAY
+    if released_at is not None and released_at <= alerted_at:
+        healthy_until = max(healthy_until, released_at)
     baseline_until = max(healthy_until, first + (alerted_at - first) / 3)
     recent_from = max(first, recovered_at + (now - recovered_at) / 2)
     is_healthy = first < healthy_until

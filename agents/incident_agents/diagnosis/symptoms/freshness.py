@@ -11,7 +11,7 @@ from incident_agents.diagnosis.finding import Finding, Outcome
 from incident_agents.diagnosis.symptoms.impact import is_affected
 from incident_agents.diagnosis.symptoms.log_errors import assess_lines
 from incident_agents.diagnosis.symptoms.pod_refusals import has_uncreated_pods
-from incident_agents.diagnosis.symptoms.restarts import is_pod_failing, is_stable
+from incident_agents.diagnosis.symptoms.restarts import has_recovered_before_alerts, is_pod_failing, is_stable
 from incident_commander.api import kinds
 from incident_commander.api._cited_fields import CitedField
 from incident_commander.api.causes import Cause
@@ -60,15 +60,17 @@ def check_still_true(case: Case, finding: Finding, _: Sequence[Finding]) -> Outc
 
 
 def _has_error_ended(case: Case, finding: Finding) -> bool:
-    """Return True if the finding rests on past log lines of workloads that have no symptom."""
+    """Return True if the finding rests on past log lines of workloads that have no symptom, or only a later one."""
     lines = [citation for citation in finding.evidence if citation.kind is CitationKind.LOG]
     if not lines or len(lines) < len(finding.evidence) or case.evidence.pasted:
         return False
     if finding.object and finding.object.namespace and str(finding.object) not in case.by_ref:
         return False  # a controller logs what happened to another object only once
-    if any(is_affected(case, workload) for workload in finding.list_workloads(case)):
-        return False
-    return all(line.source.is_previous for line in lines) or assess_lines(case, lines) is Course.ENDED
+    workloads, are_previous = finding.list_workloads(case), all(line.source.is_previous for line in lines)
+    if any(is_affected(case, workload) for workload in workloads):
+        restarted = [c for w in workloads for pod in w.active_pods for c in pods.containers(pod) if c.restarts]
+        return are_previous and bool(restarted) and all(has_recovered_before_alerts(case, c) for c in restarted)
+    return are_previous or assess_lines(case, lines) is Course.ENDED
 
 
 @cached_per_case

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from datetime import datetime, timedelta
 
-from incident_agents.diagnosis.case import Case, cached_per_case, group_by
+from incident_agents.diagnosis.case import RECOVERED, Case, cached_per_case, group_by
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.pod_history import has_outlived_startup_crashes
 from incident_commander.ports import Object
 
+_MAX_FAILED_START = timedelta(seconds=10)
 _BOOT_TIME = timedelta(minutes=5)
 """Containers also crash for a while after a reboot, until the network and their dependencies are up."""
 _MIN_FLAPPING_RESTARTS, _MIN_FLAPPING_OOM_KILLS = 5, 3
@@ -49,13 +50,23 @@ def is_stable(case: Case, pod: Object, container: pods.Container) -> bool:
         return False
     if not container.ready or not container.restarts or not case.fresh(exited_at):
         return container.ready
-    if has_outlived_startup_crashes(pod, container, case.now):
+    if has_outlived_startup_crashes(pod, container, case.now) or has_recovered_before_alerts(case, container):
         return True
     is_oom = state.get("reason") == "OOMKilled"
     if exited_at and booted_at and abs(exited_at - booted_at) <= _BOOT_TIME and not is_oom:
         return True
     is_flapping = container.restarts >= (_MIN_FLAPPING_OOM_KILLS if is_oom else _MIN_FLAPPING_RESTARTS)
     return case.recovered(container) and not (is_flapping and state and _ran_for(state) < _MAX_FLAPPING_RUN)
+
+
+def has_recovered_before_alerts(case: Case, container: pods.Container) -> bool:
+    """Return True if the container could not start for a while, and had long recovered when the first alert began."""
+    state = fields.mapping(container.status, *_LAST_EXIT)
+    running_since = fields.moment(container.status, "state", "running", "startedAt")
+    alerted_at = min((alert.starts_at for alert in case.alerts), default=None)
+    if not (container.ready and state and running_since and alerted_at) or state.get("reason") == "OOMKilled":
+        return False
+    return _ran_for(state) <= _MAX_FAILED_START and alerted_at - running_since >= RECOVERED
 
 
 def is_pod_failing(case: Case, pod: Object) -> bool:
