@@ -84,6 +84,17 @@ def test_a_chronic_error_of_unready_pods_is_not_held_against_their_rollback():
     assert "VerificationPassed" in "\n".join(result.trace), "\n".join(result.trace)
 
 
+def test_a_chronic_error_of_pods_that_outlived_a_release_is_not_held_against_its_rollback():
+    inputs = Inputs(preset=Preset.AUTO, noise=True)
+    trace = "\n".join(run_trial(generate_trial(12100379, inputs), inputs, trace=True).trace)
+    assert re.search(r"shop/shipping-\w+ \(Resolved\): Remediated", trace), trace
+
+
+def test_an_outage_stays_one_page_while_a_slower_rule_is_pending():
+    trace = run_without_violations(generate_trial(950220, Inputs()))
+    assert ("SelfHealed" in trace, "CauseFound: CPUThrottled" in trace) == (False, True), trace
+
+
 def test_a_chronic_key_error_is_no_missing_configuration_after_a_rollback():
     inputs = Inputs(noise=True)
     trial = compose_trial(57, inputs, [FAMILIES["missing-image"]], SITUATIONS["attended"], 1)

@@ -7,11 +7,13 @@ from datetime import datetime
 
 from incident_commander.api.detection import is_detected
 from incident_commander.api.evaluation import confirms_recovery
-from incident_commander.api.incident import Alert, Check
+from incident_commander.api.incident import Alert, Check, Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.errors import MetricsUnavailable
+from incident_commander.evidence import queries
 from incident_commander.evidence.alert_history import Presence, get_presence, list_active_instances, query_history
 from incident_commander.evidence.scraping import describe_lost_source
+from incident_commander.intake.correlate import MAX_ALERT_SPREAD
 from incident_commander.ports import Metrics
 from incident_commander.verification.observation import alert_check
 
@@ -48,6 +50,33 @@ async def check_alerts_resolved(
         if unevaluated
         else _build_resolved_check(distinct)
     )
+
+
+async def check_successor_alerts(metrics: Metrics | None, incident: Incident, now: datetime) -> list[Check]:
+    """Return a failed check while a slower rule, which the outage has made pending for the target's pods, still is.
+
+    That part of the outage has not ended, and its alert would otherwise open a second page.
+    """
+    target, alerts = incident.spec.target_ref, incident.spec.alerts
+    ended_at = max((alert.ends_at or now for alert in alerts), default=None)
+    if metrics is None or ended_at is None or now - ended_at > MAX_ALERT_SPREAD:
+        return []
+    if target is None or target.namespace is None or target.kind not in queries.KINDS_WITH_PODS:
+        return []
+    own_pods = queries.matches("pod", queries.pod_pattern(target.kind, target.name))
+    scope = f"{queries.equals('namespace', target.namespace)},{own_pods}"
+
+    async def list_names(selector: str, at: datetime) -> set[str]:
+        series = await metrics.query(queries.expression("pending_alerts", f"ALERTS{{{selector}}}"), min(at, now))
+        return {each.labels.get("alertname", "") for each in series}
+
+    pending, healthy_at = f'{scope},alertstate="pending"', min(alert.starts_at for alert in alerts) - MAX_ALERT_SPREAD
+    try:
+        names = await list_names(pending, now)
+        names = names and names & await list_names(pending, ended_at) - await list_names(scope, healthy_at)
+    except MetricsUnavailable:
+        return []
+    return [alert_check(True, f"{name} has been pending since the outage") for name in sorted(names)[:1]]
 
 
 def _check_alertmanager(alerts: Sequence[Alert], reason: str) -> Check:

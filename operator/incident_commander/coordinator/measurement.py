@@ -32,7 +32,8 @@ from incident_commander.coordinator._verification.credit import Effects, find_ow
 from incident_commander.coordinator._verification.handover import Handover, find_handover
 from incident_commander.coordinator._verification.queues import check_worker_failure, list_diagnosed_queues, read_queues
 from incident_commander.coordinator._verification.timeline import read_surroundings
-from incident_commander.coordinator.alerts import check_alerts_resolved
+from incident_commander.coordinator.alerts import check_alerts_resolved, check_successor_alerts
+from incident_commander.coordinator.phases.recovery import may_heal
 from incident_commander.errors import ClusterError, MetricsUnavailable, Refusal
 from incident_commander.evidence import queries
 from incident_commander.evidence._service.gather import read_state
@@ -148,6 +149,7 @@ async def observe(
         ready_at = incident.status.verification.well_since if incident.status.verification else None
         checks = [*observation.checks, *await _run_metric_checks(metrics, clock, plan, target, since, alerts, ready_at)]
         checks += await check_worker_failure(cluster, metrics, incident, clock.now()) if attempt is None else []
+        checks += await check_successor_alerts(metrics, incident, clock.now()) if may_heal(incident) else []
         if attempt is not None and incident.status.plan is not None and is_preventive(incident, incident.status.plan):
             runway = await read_runway(cluster, metrics, clock, incident)
             checks.insert(0, _check_prevention(incident, runway, attempt))

@@ -19,7 +19,8 @@ from incident_commander.coordinator._attention.decision import add_attention
 from incident_commander.coordinator._attention.impact import measure_impact
 from incident_commander.coordinator._paging.gather import try_read_service
 from incident_commander.coordinator._verification.queues import check_worker_failure
-from incident_commander.coordinator.alerts import check_alerts_resolved
+from incident_commander.coordinator.alerts import check_alerts_resolved, check_successor_alerts
+from incident_commander.coordinator.phases.recovery import may_heal
 from incident_commander.coordinator.measurement import health_check
 from incident_commander.coordinator.phases.execution import nothing_written
 from incident_commander.coordinator.phases.prediction import is_forecast_followed
@@ -198,7 +199,8 @@ class ProblemMonitor:
         if not judge_recovery([*alerts, health_check(health)]) or (incident.spec.predicted and not alerts):
             return None
         queues = await check_worker_failure(self._cluster, self._metrics, incident, self._clock.now())
-        if not judge_recovery([*queues, *await self._check_service(incident, target)]):
+        pending = await check_successor_alerts(self._metrics, incident, self._clock.now()) if may_heal(incident) else []
+        if not judge_recovery([*queues, *pending, *await self._check_service(incident, target)]):
             return None
         kind = kinds.find_kind(target.api_version, target.kind)
         workload = find(evidence.objects, kind, target.namespace, target.name) if kind is not None else None

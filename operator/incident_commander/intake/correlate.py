@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, timedelta
 from typing import Any
 
-from incident_commander.api.incident import Alert, AlertStatus
+from incident_commander.api.incident import Alert, AlertStatus, Phase
 from incident_commander.intake.correlation_key import Lane
 from incident_commander.intake.draft import Draft, build_incident, patch_of
 from incident_commander.intake.early_warning import parse_early_warning
@@ -225,7 +225,10 @@ def _is_recurrence(alert: Alert, known: StoredIncident) -> bool:
     recovered = not any(entry.firing for entry in entries)
     another_pod = "pod" in alert.labels and any(entry.name == alert.name for entry in entries)
     last_activity = max(known.finished_at, *(entry.ends_at or entry.starts_at for entry in entries))
-    return (recovered or another_pod) and alert.starts_at - last_activity <= RECURRENCE_WINDOW
+    # The coordinator keeps an escalation open beyond the window only while a slower rule is pending.
+    is_slower = recovered and known.phase == Phase.ESCALATED and all(entry.name != alert.name for entry in entries)
+    window = MAX_ALERT_SPREAD if is_slower else RECURRENCE_WINDOW
+    return (recovered or another_pod) and alert.starts_at - last_activity <= window
 
 
 def _assign_to_terminal(alert: Alert, draft: Draft, known: StoredIncident, revision: str) -> Fate | None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from datetime import datetime, timedelta
 
 from incident_agents.diagnosis.case import RECOVERED, Case, cached_per_case, group_by
+from incident_commander.api.incident import AlertStatus
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.pod_history import has_outlived_startup_crashes
 from incident_commander.ports import Object
@@ -60,10 +61,10 @@ def is_stable(case: Case, pod: Object, container: pods.Container) -> bool:
 
 
 def has_recovered_before_alerts(case: Case, container: pods.Container) -> bool:
-    """Return True if the container could not start for a while, and had long recovered when the first alert began."""
+    """Return True if the container could not start for a while, and had long recovered when the firing alerts began."""
     state = fields.mapping(container.status, *_LAST_EXIT)
     running_since = fields.moment(container.status, "state", "running", "startedAt")
-    alerted_at = min((alert.starts_at for alert in case.alerts), default=None)
+    alerted_at = min((alert.starts_at for alert in case.alerts if alert.status is AlertStatus.FIRING), default=None)
     if not (container.ready and state and running_since and alerted_at) or state.get("reason") == "OOMKilled":
         return False
     return _ran_for(state) <= _MAX_FAILED_START and alerted_at - running_since >= RECOVERED

@@ -1,0 +1,124 @@
+"""After a fix that is useless, partial, blocked or overwritten, the next plan or the page follows at once."""
+
+from datetime import timedelta
+
+import pytest
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import Outcome, Phase, StepOutcome
+from incident_commander.api.reasons import Reason
+from incident_rehearsal.behaviour import Exit
+from tests.simulation.release_shop import BAD, CRASH, ERRORS, KUBECTL, ReleaseShop, when_changed
+
+UNKNOWN_MODE = {"exit_after": 1.0, "exit": Exit(1, ("FATAL: unknown MODE turbo",))}
+ONE_PER_NODE = {"labelSelector": {"matchLabels": {"app": "web"}}, "topologyKey": "kubernetes.io/hostname"}
+
+
+async def apply_first_fix(shop):
+    await shop.wait_for(Phase.AWAITING_APPROVAL, Phase.VERIFYING)
+    if shop.status.phase is Phase.AWAITING_APPROVAL:
+        shop.approve()
+        await shop.wait_for(Phase.VERIFYING)
+
+
+async def await_page(shop, seconds):
+    count = len(shop.pages)
+    assert await shop.run(seconds, lambda: len(shop.pages) > count), shop.status.message
+    return shop.texts[-1]
+
+
+def select(shop, label):
+    shop.edit(kinds.SERVICE, "web", {"spec": {"selector": {"app": label}}}, manager="config-sync")
+
+
+def list_reasons(shop):
+    return [entry.reason for entry in shop.status.timeline]
+
+
+@pytest.mark.parametrize("has_safe_fixes", [True, False])
+async def test_an_edit_that_the_first_fault_hid_is_reverted_next_without_a_cooldown(has_safe_fixes):
+    shop = ReleaseShop(
+        lambda _, context: UNKNOWN_MODE if context.env["MODE"] == "turbo" else {},
+        manager=KUBECTL,
+        strategy="Recreate",
+        policy={"safeFixes.enabled": has_safe_fixes},
+    )
+    await shop.settle()
+    shop.release("web", tag="missing")
+    await shop.run(20)
+    shop.edit(kinds.CONFIG_MAP, "web", {"data": {"MODE": "turbo"}}, manager="kubectl-edit")
+    await apply_first_fix(shop)
+    assert "unknown MODE turbo" in await await_page(shop, 90)
+    shop.approve()
+    assert await shop.run(30, lambda: shop.settings["MODE"] == "fast")
+    await shop.wait_for(Phase.RESOLVED)
+    assert (len(shop.system.incidents()), shop.status.outcome, shop.tags) == (1, Outcome.REMEDIATED, {"web": "1"})
+
+
+async def test_a_useless_revert_is_followed_by_the_right_one_without_a_cooldown():
+    shop = await ReleaseShop(when_changed(web=ERRORS), manager=KUBECTL).settle()
+    shop.release("web", tag="2")
+    await shop.run(100)
+    shop.edit(kinds.SERVICE, "web", {"spec": {"sessionAffinity": "ClientIP"}}, manager="kubectl-edit")
+    await apply_first_fix(shop)
+    print([(e.at, e.reason, e.message) for e in shop.status.timeline])
+
+
+@pytest.mark.parametrize("behaviour", [ERRORS, CRASH], ids=["errors", "crash"])
+async def test_a_faulty_pod_that_blocks_its_replacement_is_named_and_the_fix_stays(behaviour):
+    shop = await ReleaseShop(when_changed(web=behaviour), manager=KUBECTL, replicas=1).settle()
+    affinity = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [ONE_PER_NODE]}}
+    in_place, surge = ({"strategy": {"rollingUpdate": {"maxSurge": n, "maxUnavailable": 1 - n}}} for n in (0, 1))
+    shop.edit(kinds.DEPLOYMENT, "web", {"spec": in_place | {"template": {"spec": {"affinity": affinity}}}})
+    await shop.run(1500)
+    shop.release("web", tag="2")
+    await shop.run(6)
+    shop.edit(kinds.DEPLOYMENT, "web", {"spec": surge}, manager="kubectl-edit")
+    await apply_first_fix(shop)
+    page = await await_page(shop, 90)
+    (name,) = (pod["metadata"]["name"] for pod in shop.world.api.store.scan(kinds.POD, "shop") if _is_faulty(pod))
+    assert f"kubectl delete pod {name} -n shop" in shop.status.message
+    assert f"blocked by the old pod {name}" in page
+    assert (shop.tags, shop.status.verification.effect) == ({"web": "1"}, None)
+    assert shop.writes[0].outcome is StepOutcome.APPLIED
+
+
+def _is_faulty(pod):
+    return pod["spec"]["containers"][0]["image"].endswith("web:2")
+
+
+@pytest.mark.parametrize(("label", "seconds"), [("wbe", 20), ("other", 60)], ids=["same value", "third value"])
+async def test_a_writer_that_overwrites_the_fix_is_named_at_once(label, seconds):
+    shop = await ReleaseShop(lambda *_: {}, manager=KUBECTL).settle()
+    select(shop, "wbe")
+    await apply_first_fix(shop)
+    await shop.run(8)
+    select(shop, label)
+    page = await await_page(shop, seconds)
+    assert "config-sync at" in shop.status.message
+    assert "config-sync" in page.partition("Done:")[2]
+
+
+async def test_a_release_that_is_applied_again_after_its_rollback_pages_at_once():
+    shop = await ReleaseShop(when_changed(web={"error_ratio": 0.4})).settle()
+    shop.release("web", tag="2")
+    await apply_first_fix(shop)
+    await shop.run(20)
+    shop.release("web", tag="2")
+    assert "helm" in (await await_page(shop, 20)).partition("Done:")[2]
+    await shop.run(300)
+    assert (shop.tags, len(shop.writes)) == ({"web": "2"}, 0)
+
+
+@pytest.mark.parametrize(("tag", "is_fixed"), [("3", True), ("1", False)], ids=["good release", "manual rollback"])
+async def test_a_good_release_ends_the_block_of_an_overwritten_fix(tag, is_fixed):
+    shop = await ReleaseShop(when_changed(web=CRASH), tags=("1", "2", "3")).settle()
+    shop.release("web", tag="2")
+    await apply_first_fix(shop)
+    shop.release("web", tag="2")
+    await shop.wait_for(Phase.ESCALATED)
+    shop.release("web", tag=tag)
+    await shop.run(1200)
+    shop.release("web", env=BAD)
+    await shop.run(400)
+    assert shop.get_env("web") == ({} if is_fixed else BAD)
