@@ -1,12 +1,9 @@
 """After a fix that is useless, partial, blocked or overwritten, the next plan or the page follows at once."""
 
-from datetime import timedelta
-
 import pytest
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase, StepOutcome
-from incident_commander.api.reasons import Reason
 from incident_rehearsal.behaviour import Exit
 from tests.simulation.release_shop import BAD, CRASH, ERRORS, KUBECTL, ReleaseShop, when_changed
 
@@ -29,10 +26,6 @@ async def await_page(shop, seconds):
 
 def select(shop, label):
     shop.edit(kinds.SERVICE, "web", {"spec": {"selector": {"app": label}}}, manager="config-sync")
-
-
-def list_reasons(shop):
-    return [entry.reason for entry in shop.status.timeline]
 
 
 @pytest.mark.parametrize("has_safe_fixes", [True, False])
@@ -58,10 +51,13 @@ async def test_an_edit_that_the_first_fault_hid_is_reverted_next_without_a_coold
 async def test_a_useless_revert_is_followed_by_the_right_one_without_a_cooldown():
     shop = await ReleaseShop(when_changed(web=ERRORS), manager=KUBECTL).settle()
     shop.release("web", tag="2")
-    await shop.run(100)
+    await shop.run(15)
     shop.edit(kinds.SERVICE, "web", {"spec": {"sessionAffinity": "ClientIP"}}, manager="kubectl-edit")
     await apply_first_fix(shop)
-    print([(e.at, e.reason, e.message) for e in shop.status.timeline])
+    assert shop.status.plan.steps[0].target.kind == "Service"
+    await await_page(shop, 120)
+    shop.approve()
+    assert await shop.run(10, lambda: shop.tags == {"web": "1"})
 
 
 @pytest.mark.parametrize("behaviour", [ERRORS, CRASH], ids=["errors", "crash"])
@@ -117,6 +113,7 @@ async def test_a_good_release_ends_the_block_of_an_overwritten_fix(tag, is_fixed
     await apply_first_fix(shop)
     shop.release("web", tag="2")
     await shop.wait_for(Phase.ESCALATED)
+    await shop.run(60)
     shop.release("web", tag=tag)
     await shop.run(1200)
     shop.release("web", env=BAD)

@@ -4713,8 +4713,7 @@ spec:
                                 type: string
                                 maxLength: 256
                           writeDigest:
-                            description: >-
-                              Digest of a proposed fix's writes. Used instead of the Runbook name to detect remediation loops.
+                            description: Digest of the plan's writes. It shows whether a later plan repeats them.
                             type: string
                             maxLength: 256
                           partialUndo:

@@ -98,7 +98,10 @@ class Limits(Model):
     max_attempts: Annotated[int, Field(ge=1, le=5)] = 2
     """Maximum attempts per Incident, with any outcome, plus the last day's failed ones on the same revision."""
     cooldown_seconds: Annotated[int, Field(ge=0, le=86400)] = 300
-    """Minimum time between actions on the same target, in seconds."""
+    """Minimum time between actions on the same target, in seconds.
+
+    It does not delay a different fix of the same outage that needs approval, or any with `safeFixes.enabled`.
+    """
     max_concurrent: Annotated[int, Field(ge=1, le=100)] = 3
     """Maximum concurrent actions in the cluster, excluding those under verification."""
     max_per_hour: Annotated[int, Field(ge=1, le=1000)] = 20

@@ -20,10 +20,10 @@ from incident_commander.coordinator._attention.impact import measure_impact
 from incident_commander.coordinator._paging.gather import try_read_service
 from incident_commander.coordinator._verification.queues import check_worker_failure
 from incident_commander.coordinator.alerts import check_alerts_resolved, check_successor_alerts
-from incident_commander.coordinator.phases.recovery import may_heal
 from incident_commander.coordinator.measurement import health_check
 from incident_commander.coordinator.phases.execution import nothing_written
 from incident_commander.coordinator.phases.prediction import is_forecast_followed
+from incident_commander.coordinator.phases.recovery import may_heal
 from incident_commander.coordinator.problem import (
     Recovery,
     apply_recovery,

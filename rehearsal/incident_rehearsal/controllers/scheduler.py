@@ -103,7 +103,9 @@ class Scheduler:
                 return f"node(s) had untolerated taint {{{taint['key']}: {taint.get('value', '')}}}"
         if not _matches_node_affinity(pod, node):
             return "node(s) didn't match Pod's node affinity/selector"
-        neighbours = (p for p in self._api.store.scan(POD, namespace_of(pod)) if dig(p, "spec", "nodeName") == name_of(node))
+        neighbours = (
+            p for p in self._api.store.scan(POD, namespace_of(pod)) if dig(p, "spec", "nodeName") == name_of(node)
+        )
         if any(_repels(pod, other) or _repels(other, pod) for other in neighbours):
             return "node(s) didn't match pod anti-affinity rules"
         free = self._compute_free_capacity(node)

@@ -1,11 +1,13 @@
 """Time to settle between two actions on one target."""
 
+from dataclasses import replace
 from datetime import timedelta
 
 import pytest
 
 from incident_commander.api.incident import StepOutcome
 from incident_commander.guards.cooldown import check_cooldown
+from incident_commander.guards.loop import compute_write_digest
 from tests.unit.guards.scene import NOW, past, policy, scene
 
 LIMITS = policy(limits={"cooldownSeconds": 600})
@@ -39,3 +41,15 @@ def test_earlier_steps_of_the_same_plan_do_not_hold_up_the_later_ones() -> None:
     given = scene(policy=LIMITS)
     own = past(uid="uid-inc", digest=given.plan.digest, minutes_ago=0)
     assert check_cooldown(scene(policy=LIMITS, history=[own])).allowed
+
+
+@pytest.mark.parametrize(
+    ("has_safe_fixes", "is_escalated", "is_same_fix", "allowed"),
+    [(True, True, False, True), (False, True, False, False), (True, False, False, False), (True, True, True, False)],
+)
+def test_only_a_different_fix_of_an_unfixed_outage_skips_it(has_safe_fixes, is_escalated, is_same_fix, allowed) -> None:
+    limits = policy(limits={"cooldownSeconds": 600}, safeFixes={"enabled": has_safe_fixes})
+    earlier, digest = past(minutes_ago=1), compute_write_digest(scene().plan) if is_same_fix else "other"
+    attempt = earlier.attempt.model_copy(update={"write_digest": digest})
+    history = [replace(earlier, attempt=attempt, is_escalated=is_escalated)]
+    assert check_cooldown(scene(policy=limits, history=history)).allowed is allowed
