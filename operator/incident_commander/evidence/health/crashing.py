@@ -73,10 +73,8 @@ def describe_blocked_rollout(obj: Object, objects: Objects, since: datetime, now
 
 def _describe_blocked_surge(obj: Object, objects: Objects, now: datetime) -> str:
     """Describe an old pod that holds what its replacement needs, while the Deployment waits for that replacement."""
-    members, history = (
-        [pod for pod in list_pods(obj, objects) if not pods.is_finished(pod)],
-        list_revisions(obj, objects),
-    )
+    members = [pod for pod in list_pods(obj, objects) if not pods.is_finished(pod)]
+    history = list_revisions(obj, objects)
     old = [pod for pod in members if is_in_newest_revision(pod, obj, history) is False]
     new = [pod for pod in members if pod not in old]
     if any(map(pods.is_terminating, members)) or any(pods.phase(pod) != "Pending" for pod in new):
