@@ -66,6 +66,9 @@ a label such as `queue` on a recording rule such as `queue:backlog:sum`. Keep th
 
 - The consumer is looked up in the alert's namespace and its namespace group. If none is found, the [usual
   labels](alerts.md#target-labels) decide, which normally name the broker.
+- Several teams can read one topic. An alert about a consumer group therefore goes to a worker in another namespace
+  only if the worker's settings name that group, the group's name has a word of the worker's name or namespace, or a
+  ServiceProfile declares the queue.
 - If several workloads have an equal claim, the Incident has no target, and its page names them. Declare the producers
   in a ServiceProfile, or add the consumer's `namespace` and `deployment` labels to the rule.
 - An alert about the broker itself, or about a total without a queue, stays with the broker.
