@@ -336,7 +336,7 @@ def _require_same(plan: Plan, expected: Plan, rulebook: Rulebook) -> None:
                 f"step {expected_step.name} should be {expected_step.action} on {expected_step.target}, not {actual}",
             )
         for name, value in expected_step.parameters.items():
-            given = step.parameters[name]
+            given = step.parameters.get(name, "")
             if given != value and not (
                 name in ABSOLUTE_TOLERANCES and _is_within_tolerance(given, value, ABSOLUTE_TOLERANCES[name])
             ):

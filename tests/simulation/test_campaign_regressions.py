@@ -561,3 +561,13 @@ def test_an_approval_just_after_the_recovery_restarts_nothing():
     inputs = Inputs(preset=Preset.AUTO, noise=True)
     trace = run_without_violations(generate_trial(12100182, inputs), inputs)
     assert ("VotesOutdated" in trace, "PlanApplied" in trace) == (True, False), trace
+
+
+def test_a_job_that_begins_a_second_before_the_rollback_stops_it():
+    inputs = Inputs(preset=Preset.AUTO, noise=True)
+    assert "Job checkout-task ran" in run_without_violations(generate_trial(12100802, inputs), inputs)
+
+
+def test_a_voter_rejects_a_step_that_lacks_one_of_its_own_parameters():
+    inputs = Inputs(preset=Preset.AUTO, noise=True)
+    assert "RoundOpened" in run_without_violations(generate_trial(12100705, inputs), inputs)

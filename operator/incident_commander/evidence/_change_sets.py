@@ -11,13 +11,12 @@ from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence._workloads.applications import Application, find_application, index_applications
 from incident_commander.evidence._workloads.changes import (
-    MAX_APPLY_GAP,
     Change,
     ChangeKind,
     ObjectEdit,
     Partition,
 )
-from incident_commander.evidence._workloads.dependents import WORKLOAD_KINDS
+from incident_commander.evidence._workloads.dependents import MAX_APPLY_GAP, WORKLOAD_KINDS
 from incident_commander.evidence.helm_upgrade import MAX_UPGRADE_DURATION
 from incident_commander.ports import Object
 

@@ -17,7 +17,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import ANNOTATION_OFFER, GROUP
 from incident_commander.errors import Forbidden, NotFound, NotRecorded
 from incident_commander.evidence._graph.declared import list_declared_names
-from incident_commander.evidence._job_runs import summarise_job_pods
+from incident_commander.evidence._job_runs import summarise_job, summarise_job_pods
 from incident_commander.evidence._queues.bindings import Origin
 from incident_commander.evidence._queues.producers import list_consumed, select_producers
 from incident_commander.evidence._service.profiles import read_profiles
@@ -39,7 +39,7 @@ from incident_commander.evidence.kube.selectors import matches_selector
 from incident_commander.evidence.kube.topology import Topology
 from incident_commander.evidence.rescalings import may_be_manually_scaled
 from incident_commander.ports import ChangeHistory, Cluster, Immediate, Object, Version
-from incident_commander.ports._job_runs import WorkloadRecords, read_workload_records
+from incident_commander.ports._job_runs import JobRun, WorkloadRecords, read_workload_records
 
 REVISION_KINDS: dict[str, Kind] = {
     "Deployment": kinds.REPLICA_SET,
@@ -174,7 +174,7 @@ async def read_situation(
         else None,
         revision_records=records.revisions,
         job_history=records.jobs,
-        job_runs=summarise_job_pods(unfiltered[kinds.POD.resource]) if is_listed else (),
+        job_runs=await _read_job_runs(cluster, namespace, unfiltered, records) if is_listed else (),
         producers=await _read_producers(cluster, obj, unfiltered, with_config) if is_listed and with_producers else (),
         related=related,
         resize_offered=resize,
@@ -423,6 +423,18 @@ def _request_namespaced_objects(
     if with_job_templates and target.kind in (*REVISION_KINDS, "Pod"):
         requests[kinds.CRON_JOB] = _read_job_templates(cluster, target.namespace)
     return requests
+
+
+async def _read_job_runs(
+    cluster: Cluster, namespace: str | None, objects: Objects, records: WorkloadRecords
+) -> list[JobRun]:
+    """Return the runs of the namespace's pods, and the Jobs that are too new to be in the journals."""
+    runs, recorded = summarise_job_pods(objects[kinds.POD.resource]), {run.name for run in records.jobs.runs}
+    if records.jobs.complete_since is not None:
+        with suppress(Forbidden):
+            live = filter(None, map(summarise_job, await cluster.list(kinds.JOB, namespace)))
+            runs += (run for run in live if run.ended_at is None and run.name not in recorded)
+    return runs
 
 
 async def _read_job_templates(cluster: Cluster, namespace: str | None) -> list[Object]:

@@ -238,7 +238,7 @@ def _widen(case: Case, suspect: Suspect, suspects: Sequence[Suspect]) -> Suspect
         return suspect
     is_loaded = any(_is_loaded_together(other, suspect.change) for other in others)
     merged = replace(suspect, change=merge_changes((suspect.change, *others)), includes_earlier_setting=is_loaded)
-    if suspect.notes.get(Alternative.POSSIBLE) in map(_describe_coincidence, others):  # It is no rival of itself.
+    if suspect.notes.get(Alternative.POSSIBLE, "") in map(_describe_coincidence, others):  # It is no rival of itself.
         merged = replace(merged, notes={**merged.notes, Alternative.POSSIBLE: _TOGETHER})
     return merged.observe([(Harm.DOUBTFUL, _TOGETHER), *_describe(case, merged)])
 

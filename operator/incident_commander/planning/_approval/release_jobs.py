@@ -80,8 +80,8 @@ def _find_running_job(situation: Situation, since: datetime) -> str:
 
 def _list_plain_jobs(situation: Situation) -> list[JobRun]:
     """Return the Jobs that may concern the workload, except hooks."""
-    hooks = {run.name for run in situation.job_history.runs if run.hook}  # Their pods lack the annotation.
     runs = (*situation.job_history.runs, *situation.job_runs)
+    hooks = {run.name for run in runs if run.hook}  # Their pods lack the annotation.
     return [run for run in runs if run.name not in hooks and may_concern(run, situation.target)]
 
 
