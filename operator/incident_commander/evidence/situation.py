@@ -89,6 +89,7 @@ async def read_situation(
     with_job_templates: bool = False,
     for_restore: bool = False,
     with_producers: bool = True,
+    with_new_jobs: bool = False,
 ) -> Situation:
     """Read the target and its related objects. ``changes`` is the change journal, if there is one.
 
@@ -102,6 +103,7 @@ async def read_situation(
 
     A custom resource is read only ``with_custom``, because the permission exists only for kinds that the chart lists.
     ``for_restore`` reads the versions of any kind, and takes a deleted target from the change journals.
+    ``with_new_jobs`` adds the Jobs that began too recently to be in the journals.
     """
     kind = kinds.find_kind(target.api_version, target.kind)
     if kind is None or (kind not in _READABLE_KINDS and kind.group != GROUP):
@@ -163,6 +165,7 @@ async def read_situation(
     uid = fields.text(obj, "metadata", "uid")
     records = await read_workload_records(changes, uid, namespace or "") if history else WorkloadRecords({})
     is_listed = history is not None and with_callers
+    new_jobs = await _read_new_jobs(cluster, namespace, records) if is_listed and with_new_jobs else []
     unfiltered[kinds.CONFIG_MAP.resource] = config_maps
     is_scaler = with_callers and kind == kinds.HORIZONTAL_POD_AUTOSCALER
     scaled = build_target_ref(ancestors[0][1]) if is_scaler and ancestors else None
@@ -174,7 +177,7 @@ async def read_situation(
         else None,
         revision_records=records.revisions,
         job_history=records.jobs,
-        job_runs=await _read_job_runs(cluster, namespace, unfiltered, records) if is_listed else (),
+        job_runs=[*summarise_job_pods(unfiltered[kinds.POD.resource]), *new_jobs] if is_listed else (),
         producers=await _read_producers(cluster, obj, unfiltered, with_config) if is_listed and with_producers else (),
         related=related,
         resize_offered=resize,
@@ -425,16 +428,13 @@ def _request_namespaced_objects(
     return requests
 
 
-async def _read_job_runs(
-    cluster: Cluster, namespace: str | None, objects: Objects, records: WorkloadRecords
-) -> list[JobRun]:
-    """Return the runs of the namespace's pods, and the Jobs that are too new to be in the journals."""
-    runs, recorded = summarise_job_pods(objects[kinds.POD.resource]), {run.name for run in records.jobs.runs}
-    if records.jobs.complete_since is not None:
-        with suppress(Forbidden):
-            live = filter(None, map(summarise_job, await cluster.list(kinds.JOB, namespace)))
-            runs += (run for run in live if run.ended_at is None and run.name not in recorded)
-    return runs
+async def _read_new_jobs(cluster: Cluster, namespace: str | None, records: WorkloadRecords) -> list[JobRun]:
+    """Return the unfinished Jobs that the journals, which watch them, have not recorded yet."""
+    recorded = {run.name for run in records.jobs.runs}
+    with suppress(Forbidden):
+        jobs = await cluster.list(kinds.JOB, namespace) if records.jobs.complete_since else []
+        return [run for run in map(summarise_job, jobs) if run and run.ended_at is None and run.name not in recorded]
+    return []
 
 
 async def _read_job_templates(cluster: Cluster, namespace: str | None) -> list[Object]:

@@ -77,6 +77,7 @@ async def read_target_context(
             history,
             with_config=with_config,
             with_custom=is_custom,
+            with_new_jobs=True,
             with_job_templates=any(step.job for step in steps),
             for_restore=any(s.target == target and (reads_journal(s) or WITH_SETTINGS in s.parameters) for s in steps),
         )
