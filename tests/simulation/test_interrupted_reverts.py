@@ -101,15 +101,15 @@ async def test_a_fix_forward_between_two_steps_that_fails_too_pages_within_five_
 async def test_a_fix_forward_that_applies_the_config_map_again_closes_the_incident_without_a_page():
     shop = await ReleaseShop(when_changed(web=ERRORS, api=ERRORS), ("api",), readers=("api",)).settle()
 
-    def upgrade(env):
+    def upgrade(**release):
         shop.edit(kinds.CONFIG_MAP, "web", {"data": {"QUEUE_NAME": "orders"}})
         for name in shop.names:
-            shop.release(name, env=env, checksum="b")
+            shop.release(name, checksum="b", **release)
 
-    upgrade(BAD)
+    upgrade(tag="2")
     await shop.wait_for(Phase.VERIFYING)
     await shop.run(90)
-    upgrade(FIXED)
+    upgrade(tag="1", env=FIXED)
     await shop.run(800)
     assert ([shop.get_env(name) for name in shop.names], "QUEUE_NAME" in shop.settings) == ([FIXED] * 2, True)
     assert (shop.status.phase, shop.pages) == (Phase.CLOSED, [])
