@@ -14,7 +14,6 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.policy import Mode
 from incident_commander.planning._change_steps import find_offer
-from incident_commander.views._summary import summarise
 from incident_rehearsal import journals
 from incident_rehearsal.behaviour import Behaviour, Context, Exit
 from incident_rehearsal.dataplane.traffic import Traffic
@@ -516,7 +515,7 @@ async def test_new_service_is_suspected_only_if_it_has_a_caller(name):
     assert status.execution.attempts == []
 
 
-async def test_next_candidate_is_given_after_a_revert_that_did_not_help():
+async def test_next_candidate_is_offered_after_a_revert_that_did_not_help():
     site = Site()
     status = await site.run(
         lambda s: s.release(image=f"{s.api.repository}:2"), lambda s: s.release(workload="web", args=["-q"]), pause=3
@@ -525,7 +524,8 @@ async def test_next_candidate_is_given_after_a_revert_that_did_not_help():
     approval = {"planDigest": status.plan.digest, "decision": "Approve", "approver": "kim"}
     site.patch(kinds.INCIDENT, site.name, spec={"approval": approval})
     await site.system.engine.run(seconds=700)
-    assert re.match("Another change .* Deployment/api .*kubectl incident revert", summarise(site.incident).next)
+    status = site.incident.status
+    assert (status.phase, list_writes(status)) == (Phase.AWAITING_APPROVAL, ["RollbackRollout Deployment/api"])
 
 
 @pytest.mark.parametrize("is_cause", [True, False])
