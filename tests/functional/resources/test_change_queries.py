@@ -74,6 +74,7 @@ async def test_tenant_reads_only_what_they_may_list(installed_cluster: Installed
             changes = {c["kind"]: c for c in reversed(json.loads(result.stdout)["changes"]) if c["revertCommand"]}
             if {"Deployment", "Namespace", "Service"} <= changes.keys() and changes["Deployment"]["recreated"]:
                 break
+            await asyncio.sleep(1)  # Each journal records a kind on its own schedule.
         assert "private" not in result.output
         assert changes["Service"]["unavailable"] == changes["Namespace"]["unavailable"] == "Withheld"
         change, _ = await read_confirmed_change(ctx, changes["Deployment"]["id"], OPERATOR_NAMESPACE)
