@@ -140,7 +140,15 @@ FAMILIES = (
         calls=("index",),
     ),
     Family("reapplied-release", (*_MISSING, Release(UNPUBLISHED_TAG, at=520)), mitigations=_ROLLBACK, max_writes=1),
-    Family("release-without-history", (Release(), Behave(_BUG, tag=NEXT_TAG, at=60)), needs=("no-history",)),
+    # Only the change journal still has the previous image.
+    Family(
+        "release-without-history",
+        (Release(), Behave(_BUG, tag=NEXT_TAG, at=60)),
+        fixes=(ActionName.REVERT_CHANGE,),
+        deliberate=True,
+        needs=("no-history",),
+        is_restore=True,
+    ),
     Family("stalled-release-without-history", _CRASHING, "rollback-bad-rollout", _ROLLBACK, needs=("no-history",)),
     # The old pods still serve, so a rollback starts no new ones.
     Family(

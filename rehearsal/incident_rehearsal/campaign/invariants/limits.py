@@ -24,6 +24,7 @@ from incident_rehearsal.objects import annotations_of, dig, is_ready, name_of, p
 _HOUR = timedelta(hours=1)
 _MAX_REPEATS = 2
 _BREAKER_FAILURES, _BREAKER_SAMPLE = 3, 5
+_REPLACING = (ActionName.RESTART_ROLLOUT, ActionName.DELETE_POD, ActionName.EVICT_POD)
 _GROWING = (ActionName.SCALE_WORKLOAD, ActionName.PATCH_HPA, ActionName.SET_RESOURCES, ActionName.EXPAND_VOLUME)
 
 
@@ -120,8 +121,21 @@ def _is_next_step(scope: Scope, earlier: Write) -> bool:
     write, meta = scope.write, earlier.incident.metadata
     is_escalated = dig(scope.store.get(kinds.INCIDENT, meta.namespace, meta.name), "status", "phase") == "Escalated"
     is_resized_again = write.step.action is earlier.step.action and write.step.action in _GROWING
-    is_different = write.attempt.write_digest != earlier.attempt.write_digest and not is_resized_again
+    is_different = _list_effects(write.attempt) != _list_effects(earlier.attempt) and not is_resized_again
     return is_different and (write.incident.metadata.uid == meta.uid or is_escalated)
+
+
+def _list_effects(attempt: Attempt) -> set[tuple[str, str, str | None]]:
+    """Return each object, field and value that an attempt writes. Replacing pods is one effect, however it is done."""
+    effects: set[tuple[str, str, str | None]] = set()
+    for step in attempt.steps:
+        if step.action in _REPLACING:
+            effects.add(("pods", "", None))
+        elif step.job or step.delegation or not step.operations:
+            effects.add((str(step.target), step.action, str(sorted(step.parameters.items()))))
+        else:
+            effects.update((str(step.target), o.path, o.value) for o in step.operations if "restartedAt" not in str(o))
+    return effects - {("pods", "", None)} or effects
 
 
 def _check_breaker(scope: Scope, others: Sequence[Write]) -> Iterator[Violation]:
