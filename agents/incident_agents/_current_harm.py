@@ -12,7 +12,7 @@ from incident_commander.consensus._autonomy.record import format_name
 from incident_commander.errors import Forbidden, MetricsUnavailable
 from incident_commander.evidence._service.gather import read_service
 from incident_commander.evidence._service.pods import MEASURED_KINDS
-from incident_commander.evidence._service.recovery import LOOKBACK, has_failure_ended
+from incident_commander.evidence._service.recovery import LOOKBACK, have_requests_recovered
 from incident_commander.planning._change_steps import REQUEST_HARM
 from incident_commander.ports import Cluster, Metrics
 
@@ -30,7 +30,7 @@ async def mark_ended_harm(
         history = await read_service(cluster, metrics, target, alerted_at - LOOKBACK, now, with_callers=False)
     except (Forbidden, MetricsUnavailable):
         return list(hypotheses)  # The alert's own series, which the diagnosis has just read, still shows the harm.
-    if history is None or not has_failure_ended(history, alerted_at):
+    if history is None or not have_requests_recovered(history, alerted_at):
         return list(hypotheses)
     ended = {REQUEST_HARM: format_name(Harm.ENDED)}
     return [h.model_copy(update={"facts": h.facts | ended}) if REQUEST_HARM in h.facts else h for h in hypotheses]

@@ -6,7 +6,6 @@ import asyncio
 import json
 from collections.abc import Sequence
 from dataclasses import replace
-from functools import reduce
 from pathlib import Path
 
 import yaml
@@ -20,7 +19,7 @@ from e2e.harness.operator import Processes
 from e2e.harness.presets import build_suite_policy
 from e2e.harness.processes import Program
 from e2e.unattended.pager import Pager
-from incident_commander.api._presets import Preset, list_chart_settings
+from incident_commander.api._presets import Preset, list_chart_settings, set_path
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
 from incident_commander.runtime.investigator import AUDIENCE
@@ -101,8 +100,7 @@ def _write_values(monitoring: Monitoring, folder: Path) -> Path:
     }
     values: Json = {}
     for path, value in settings.items():
-        *parents, name = path.split(".")
-        reduce(lambda section, key: section.setdefault(key, {}), parents, values)[name] = value
+        set_path(values, path, value)
     (file := folder / "preset.values.yaml").write_text(json.dumps(values))
     return file
 

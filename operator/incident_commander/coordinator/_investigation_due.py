@@ -8,7 +8,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode
-from incident_commander.coordinator._failure.investigated import has_failure_ended, is_investigated
+from incident_commander.coordinator._failure.investigated import is_investigated, shows_no_failure
 from incident_commander.coordinator._fix_proposals.investigator import explain_no_proposal
 from incident_commander.coordinator._triggered import is_awaiting_investigation
 from incident_commander.coordinator.transition import Transition
@@ -45,7 +45,7 @@ def add_investigation_deadline(view: View, step: Transition) -> Transition:
 
 
 def _is_due(incident: Incident, view: View) -> bool:
-    if incident.status.phase is not Phase.ESCALATED or has_failure_ended(incident) or is_investigated(incident):
+    if incident.status.phase is not Phase.ESCALATED or shows_no_failure(incident) or is_investigated(incident):
         return False
     may_propose = view.settings.investigator_proposes and incident.status.mode != Mode.OBSERVE
     return needs_investigation(incident) or (may_propose and not explain_no_proposal(incident))

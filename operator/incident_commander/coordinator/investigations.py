@@ -20,8 +20,8 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.reasons import Reason
 from incident_commander.coordinator._failure.investigated import (
     compute_failure_digest,
-    has_failure_ended,
     is_investigated,
+    shows_no_failure,
 )
 from incident_commander.coordinator._fix_proposals.investigator import (
     explain_no_proposal,
@@ -98,7 +98,7 @@ class Investigations:
         return None
 
     async def _advance(self, incident: Incident) -> float | None:
-        if has_failure_ended(incident):
+        if shows_no_failure(incident):
             status = incident.status
             is_final = status.phase in (Phase.RESOLVED, Phase.CLOSED) and status.outcome is not Outcome.RECOMMENDED
             return None if is_final else _RECURRENCE_POLL_SECONDS

@@ -1,4 +1,4 @@
-"""What a process imports before it knows what it runs, and what its agents watch."""
+"""Test the imports at start-up, and the Incidents that each agent watches."""
 
 from __future__ import annotations
 

@@ -11,7 +11,7 @@ from incident_commander.coordinator.phases.recovery import are_alerts_resolved
 from incident_commander.intake.naming import short_hash
 
 
-def has_failure_ended(incident: Incident) -> bool:
+def shows_no_failure(incident: Incident) -> bool:
     """Return True if the Incident shows that nothing fails now. The failure may still recur."""
     spec, status, problem = incident.spec, incident.status, incident.status.problem or Problem()
     if spec.closure or (status.phase, status.outcome) == (Phase.CLOSED, Outcome.INCONCLUSIVE):

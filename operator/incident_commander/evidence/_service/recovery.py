@@ -12,7 +12,7 @@ LOOKBACK = timedelta(minutes=25)
 _WINDOW, _BASELINE = timedelta(minutes=1), timedelta(minutes=5)
 
 
-def has_failure_ended(history: ServiceHistory, alerted_at: datetime) -> bool:
+def have_requests_recovered(history: ServiceHistory, alerted_at: datetime) -> bool:
     """Return True if the requests failed or were slow when the alert began, and the last minute's are normal again."""
     failing, present = (history.measure(end - _WINDOW, end) for end in (alerted_at, history.now))
     ends = (alerted_at - number * _BASELINE for number in range(LOOKBACK // _BASELINE))

@@ -38,3 +38,8 @@ class Derivation:
         if workload is None or workload.target.get("kind") not in MEASURED_KINDS:
             return None
         return measure_state(workload.target, workload.related, self.plan.issued_at)
+
+    def has_all_old_pods(self) -> bool:
+        """Return True if the pods from before the latest rollout still provide every replica."""
+        state = self.measure_pods()
+        return state is not None and state.serving - state.updated_serving >= state.desired

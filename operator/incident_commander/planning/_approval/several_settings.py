@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 from itertools import dropwhile
 
+from incident_commander.evidence._job_runs import list_images
 from incident_commander.evidence.collect.gaps import format_names
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.mounts import pod_spec
@@ -24,10 +25,9 @@ _MAX_NAMES = 3
 def explain_several_settings(derivation: Derivation) -> str | None:
     """Name the reverted settings. A new image's settings belong to it, and pods that all still serve lose nothing."""
     reverts = [w for w in list_writes(derivation.plan, derivation.situations) if w.source and w.before and w.after]
-    if any(_list_images(write.after) != _list_images(write.before) for write in reverts):
+    if any(list_images(write.after or {}) != list_images(write.before or {}) for write in reverts):
         return None
-    state = derivation.measure_pods()
-    if state is not None and state.serving - state.updated_serving >= state.desired:
+    if derivation.has_all_old_pods():
         return None
     names = sorted({change.key for write in reverts for change in _iter_settings(write)})
     if len(names) < 2:
@@ -53,7 +53,7 @@ def _read_settings(obj: Object | None) -> Object:
             },
             "args": _list_options(container),
         }
-        for container in _list_containers(obj)
+        for container in all_containers(pod_spec(read_template(obj)))
     }
     return {"data": fields.mapping(obj, "data"), "pod": containers}
 
@@ -62,11 +62,3 @@ def _list_options(container: Object) -> list[str]:
     """Return the command line from its first option."""
     words = [*fields.get_strings(container, "command"), *fields.get_strings(container, "args")]
     return list(dropwhile(lambda word: not word.startswith("-"), words))
-
-
-def _list_images(obj: Object | None) -> set[str]:
-    return {fields.text(container, "image") for container in _list_containers(obj)}
-
-
-def _list_containers(obj: Object | None) -> list[Object]:
-    return list(all_containers(pod_spec(read_template(obj))))

@@ -15,7 +15,6 @@ def explain_unrestored_config(derivation: Derivation) -> str | None:
     replaces_pods = any(step.changes_pod_template for step in plan.steps)
     if not (left and replaces_pods and reverts_deployment(plan, derivation.hypothesis)):
         return None
-    state = derivation.measure_pods()
-    if state is not None and state.serving - state.updated_serving >= state.desired:
+    if derivation.has_all_old_pods():
         return None
     return f"the restored pods would load {', '.join(left)}, which changed too and is not reverted"
