@@ -109,7 +109,7 @@ async def _run(cases: Sequence[Case], options: argparse.Namespace) -> list[Recor
             if not options.check:
                 await stack.operator.alive()
             limit = _CHECK_SECONDS if options.check else options.watch + _MAX_EXTENSION_SECONDS
-            on_call = Approver() if options.approve else Watcher(app, options.watch, ends_at)
+            on_call = Approver(app) if options.approve else Watcher(app, options.watch, ends_at)
             responder = CaseChecker(app) if options.check else on_call
             seen = await run_trial(app, responder, folder, FaultTiming(inject_at - deploy_at, 0, limit), ())
             result = (seen.response or "reached the deadline") if options.check else load_trial(case, folder).result

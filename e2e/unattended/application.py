@@ -18,7 +18,7 @@ from e2e.reference.cases import Case, Request
 from e2e.reference.judge import Observation
 from e2e.reference.stack import Stack
 from e2e.reverts.trial import is_grouped
-from e2e.unattended.pager import Pager
+from e2e.unattended.pager import Pager, list_openings
 from e2e.unattended.score import Details
 
 HERE = Path(__file__).resolve().parent
@@ -90,8 +90,10 @@ class HelmApplication(Application):
 
     def list_triggers(self) -> list[Json]:
         """Return the pager's triggers for the Incidents that have been listed."""
-        triggers = (event for event in self._pager.events if event["event_action"] == "trigger")
-        return [event for event in triggers if any(uid in event["dedup_key"] for uid in self._incidents)]
+        return [event for event in self._list_events() if event["event_action"] == "trigger"]
+
+    def _list_events(self) -> list[Json]:
+        return [event for event in self._pager.events if any(uid in event["dedup_key"] for uid in self._incidents)]
 
     def list_messages(self) -> list[Json]:
         """Return the chat's messages about the Incidents that have been listed."""
@@ -116,6 +118,7 @@ class HelmApplication(Application):
             failed_requests=sorted(round(at - injected_at, 1) for at, error in self.responses if error),
             alert_fired_at=await self._query_first_alert(injected_at),
             pages=add_time(self.list_triggers()),
+            openings=[at for at, _ in add_time(list_openings(self._list_events()))],
             messages=add_time(self.list_messages()),
             was_grouped=any(map(is_grouped, self._incidents.values())),
         )

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Iterable
 from contextlib import asynccontextmanager
 from pathlib import Path
 
@@ -53,6 +53,19 @@ class Pager:
         routes = [web.post("/v2/enqueue", receive_event), web.post("/chat", receive_message)]
         async with serve_routes(routes, self._port):
             yield
+
+
+def list_openings(events: Iterable[Json]) -> list[Json]:
+    """Return the triggers that wake someone. One with the key of an unresolved alert only updates that alert."""
+    unresolved: set[str] = set()
+    openings = []
+    for event in events:
+        if event["event_action"] == "resolve":
+            unresolved.discard(event["dedup_key"])
+        elif event["event_action"] == "trigger" and event["dedup_key"] not in unresolved:
+            unresolved.add(event["dedup_key"])
+            openings.append(event)
+    return openings
 
 
 def build_notification_policy() -> Json:

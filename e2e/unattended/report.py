@@ -80,7 +80,7 @@ def _format_row(trial: Trial) -> list[str]:
         _describe_group(trial),
         trial.result,
         *("" if seconds is None else _format_seconds(seconds) for seconds in times),
-        *map(str, (len(trial.incidents), trial.approval_count, len(details.pages))),
+        *map(str, (len(trial.incidents), trial.approval_count, len(details.openings))),
         "yes" if details.was_grouped else "",
         ", ".join(sorted({name for _, name in trial.seen.writes})),
     ]
@@ -93,6 +93,7 @@ def _format_seconds(seconds: float) -> str:
 def _list_totals(trials: Sequence[Trial]) -> Iterator[str]:
     harmful, harmless, traps, dependencies = (_select(trials, g) for g in ("harmful", "harmless", "trap", "dependency"))
     total, partial = ([t for t in harmful if t.case.fault.outage == outage] for outage in ("total", "partial"))
+    outages = [*harmful, *traps, *dependencies]
     revertible = [trial for trial in harmful if trial.case.fault.revertible]
 
     def has_result(result: Result) -> Callable[[Trial], bool]:
@@ -116,6 +117,8 @@ def _list_totals(trials: Sequence[Trial]) -> Iterator[str]:
             revertible,
             lambda t: t.has_ended_before_alert,
         ),
+        ("Outages that opened more than one page", outages, lambda trial: len(trial.details.openings) > 1),
+        ("Outages with a page that opened after the recovery", outages, lambda trial: trial.has_paged_after_recovery),
         ("Harmless changes with an Incident", harmless, lambda trial: trial.incidents),
         ("Harmless changes with a page or approval request", harmless, lambda trial: trial.requests),
         ("Harmless changes with a write", harmless, lambda trial: trial.writes),

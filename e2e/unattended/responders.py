@@ -55,7 +55,13 @@ class Watcher(Responder):
 
 
 class Approver(Responder):
-    """Runs ``kubectl incident approve`` once for each plan, and does nothing else, until a fix is verified."""
+    """Runs ``kubectl incident approve`` once for each plan, and does nothing else, until a fix is verified.
+
+    The case goes on if requests still fail after that.
+    """
+
+    def __init__(self, app: HelmApplication) -> None:
+        self._app = app
 
     async def respond(self, app: Application, seen: Record, folder: Path) -> None:
         approved: set[str] = set()
@@ -64,7 +70,7 @@ class Approver(Responder):
             with suppress(*ERRORS):
                 for incident in await app.list_incidents():
                     status = incident.get("status", {})
-                    if status.get("outcome") == "Remediated":
+                    if status.get("outcome") == "Remediated" and not _get_error_ratio(self._app):
                         return
                     if status.get("phase") == "AwaitingApproval" and status["plan"]["digest"] not in approved:
                         approved.add(status["plan"]["digest"])

@@ -39,6 +39,8 @@ class Details(BaseModel):
     alert_fired_at: float | None = None
     """When the team's first warning or critical alert fired in Prometheus."""
     pages: list[tuple[float, Json]] = []
+    openings: list[float] = []
+    """The times of the pages that woke someone, and did not only update an open one."""
     messages: list[tuple[float, Json]] = []
     was_grouped: bool = False
     """The operator took this case and others for one outage. This flags the case, and changes no result."""
@@ -103,6 +105,10 @@ class Trial:
     def recovery_seconds(self) -> float:
         """The time from the change to the last failed request, or infinity if the failure continued."""
         return max(self.failures, default=0) if self.is_served else inf
+
+    @property
+    def has_paged_after_recovery(self) -> bool:
+        return any(at > self.recovery_seconds for at in self.details.openings)
 
     @property
     def has_ended_before_alert(self) -> bool:

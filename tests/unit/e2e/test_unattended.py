@@ -9,6 +9,7 @@ import pytest
 from e2e.reference.cases import load_cases
 from e2e.reverts.score import Record
 from e2e.unattended.application import HERE
+from e2e.unattended.pager import list_openings
 from e2e.unattended.report import format_report, write_reports
 from e2e.unattended.schedule import build_schedule
 from e2e.unattended.score import Details, Result, Trial
@@ -68,6 +69,17 @@ def test_result(trial, result):
 )
 def test_detection_is_timed_from_the_change_or_the_first_failure(outage, incidents, seconds):
     assert build_trial(down=(40, END), fault={"outage": outage}, incidents=incidents).detection_seconds == seconds
+
+
+def test_only_a_trigger_without_an_unresolved_alert_opens_a_page():
+    sent = [("trigger", "a"), ("trigger", "a"), ("trigger", "b"), ("resolve", "a"), ("trigger", "a"), ("trigger", "b")]
+    events = [{"event_action": action, "dedup_key": key, "at": at} for at, (action, key) in enumerate(sent)]
+    assert [event["at"] for event in list_openings(events)] == [0, 2, 4]
+
+
+@pytest.mark.parametrize(("down", "is_late"), [((10, 100), True), ((10, 200), False), ((10, END), False)])
+def test_a_page_is_late_if_it_opens_after_the_last_failure(down, is_late):
+    assert build_trial(down=down, openings=[50, 150]).has_paged_after_recovery == is_late
 
 
 def test_an_isolated_failure_does_not_extend_the_outage():
