@@ -32,6 +32,7 @@ from incident_commander.api.policy import Detection, Mode, ReleaseAnalysis, Reme
 from incident_commander.api.role import LOG_READERS, Role
 from incident_commander.consensus.keys import SigningKey
 from incident_commander.coordinator._fix_proposals.controller import FixProposalController, fix_run_interest
+from incident_commander.coordinator._relations.outages import Outages
 from incident_commander.coordinator.problem import problem_interest
 from incident_commander.coordinator.problem_monitor import ProblemMonitor
 from incident_commander.coordinator.reconciler import Coordinator
@@ -49,6 +50,7 @@ from incident_commander.notifier.policies import build_default_policy
 from incident_commander.notifier.schedule import Rules, find_idle_cursors
 from incident_commander.planning.runbooks import builtin_runbooks
 from incident_commander.ports import Cluster, Destination, Metrics, NullTelemetry
+from incident_commander.ports._pager import SharesPages
 from incident_commander.runtime._fix_previews.previewer import Previewer
 from incident_commander.runtime._fix_previews.responder import PreviewResponder
 from incident_commander.runtime.predicates import (
@@ -308,7 +310,7 @@ class RehearsedSystem:
     def _build_delivery(self, name: str) -> Delivery:
         """Build a destination's delivery worker, which has the coordinator's identity but crashes independently."""
         cluster = self.world.cluster(service_account(COORDINATOR))
-        destination = self.destinations[name]
+        destination, outages = self.destinations[name], Outages(cluster, self.clocks[COORDINATOR])
         return Delivery(
             name,
             destination,
@@ -317,6 +319,7 @@ class RehearsedSystem:
             telemetry=NullTelemetry(),
             rules=lambda: self.rules,
             history=Memory(cluster, self.world.clock.now, OPERATOR_NAMESPACE),
+            read_outage=outages.list_others if isinstance(destination, SharesPages) else None,
         )
 
     def _build_executor(self) -> Executor:

@@ -6685,6 +6685,10 @@ spec:
                       description: When this failure replaced an earlier one. Omitted for the Incident's first failure.
                       type: string
                       format: date-time
+                    outageChangedAt:
+                      description: When a new failure last began that was not part of the outage before it.
+                      type: string
+                      format: date-time
                     afterRound:
                       description: The last voting round about an earlier failure.
                       type: integer

@@ -53,6 +53,8 @@ class CurrentFailure(Model):
     """New symptoms, while a diagnosis checks whether they have the same cause."""
     changed_at: Timestamp | None = None
     """When this failure replaced an earlier one. Omitted for the Incident's first failure."""
+    outage_changed_at: Timestamp | None = None
+    """When a new failure last began that was not part of the outage before it."""
     after_round: Annotated[int, Field(ge=0)] | None = None
     """The last voting round about an earlier failure."""
     earlier_claim: Timestamp | None = None

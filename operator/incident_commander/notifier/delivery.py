@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import AbstractAsyncContextManager, nullcontext
 from dataclasses import dataclass, replace
 from datetime import datetime
 from types import MappingProxyType
@@ -15,6 +16,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.notification_policy import ACTIONABLE_EVENTS, NotificationEvent
 from incident_commander.api.paging import PageState
 from incident_commander.errors import NotDelivered
+from incident_commander.notifier._shared_pages import OutageReader, PageRoute, SharedPages
 from incident_commander.notifier.backoff import MAX_MESSAGE_AGE, DeliveryBackoff
 from incident_commander.notifier.batching import DigestBatcher
 from incident_commander.notifier.digest_pages import DigestPages
@@ -65,7 +67,7 @@ class Delivery:
     """The reconciler of one destination. It has its own queue, so a slow receiver delays only its own messages.
 
     After a crash between sending and recording, the message is resent with the same key. ``rules`` returns None until
-    the policies are loaded.
+    the policies are loaded. With ``read_outage``, the destination is a pager at which an outage has one page.
     """
 
     def __init__(
@@ -79,6 +81,7 @@ class Delivery:
         rules: Callable[[], Rules | None],
         links: Mapping[str, str] = MappingProxyType({}),
         history: ChangeHistory | None = None,
+        read_outage: OutageReader | None = None,
     ) -> None:
         self._name = name
         self._destination = destination
@@ -88,6 +91,7 @@ class Delivery:
         self._links = links
         self._history = history
         self._ledger = Ledger(name, cluster, clock)
+        self._shared_pages = SharedPages(name, self._ledger, cluster, clock, read_outage) if read_outage else None
         self._batcher = DigestBatcher()
         self._digest_pages = DigestPages(name, cluster)
         self._digest_lock = asyncio.Lock()
@@ -124,8 +128,7 @@ class Delivery:
             if batch_delay is not None:
                 return batch_delay.total_seconds() if batch_delay else await self._send_digest(rules, now)
             message = await self._build_message(incident, call)
-            finished = await self._try_send(message)
-            (incident,) = await self._store(message)
+            finished, (incident,) = await self._deliver(message)
             if not finished:
                 return self._get_retry_delay(message)
         await self._ledger.settle(incident)
@@ -187,8 +190,7 @@ class Delivery:
             message = await self._build_digest(rules, now, batch)
             if message is None:
                 return 0.0
-            finished = await self._try_send(message)
-            await self._store(message)
+            finished, _ = await self._deliver(message)
             return 0.0 if finished else self._get_retry_delay(message)
         finally:
             self._batcher.release(batch)
@@ -220,24 +222,41 @@ class Delivery:
         now = self._clock.now()
         return self._backoff.get_retry_delay(now if message.resolves_page else message.since, now).total_seconds()
 
-    async def _try_send(self, message: _Message) -> bool:
+    async def _deliver(self, message: _Message) -> tuple[bool, list[Incident]]:
+        """Send and record a message. Return whether it is finished, and its updated Incidents."""
+        (incident, call), *others = message.notifications
+        routing: AbstractAsyncContextManager[PageRoute]
+        if self._shared_pages is None or others:
+            routing = nullcontext(PageRoute("" if others else self._ledger.mark(incident).status.thread))
+        else:
+            routing = self._shared_pages.route(incident, call.effect)
+        async with routing as route:
+            if route.is_withheld:
+                self._record(message, route.thread)
+            return route.is_withheld or await self._try_send(message, route.thread), await self._store(message)
+
+    async def _try_send(self, message: _Message, known_thread: str) -> bool:
         """Try to send a message. Return True if it was delivered or permanently dropped."""
-        notice, is_single = message.notice, len(message.notifications) == 1
+        notice = message.notice
         log_fields = {
             "incident": f"{notice.namespace}/{notice.name}",
             "notice": notice.event,
             "destination": self._name,
         }
-        known_thread = self._ledger.mark(message.notifications[0][0]).status.thread if is_single else ""
         try:
             thread = await self._destination.send(notice, message.key, known_thread)
         except NotDelivered as error:
             return await self._handle_failure(message, error, log_fields)
         self._backoff.reset()
-        now = self._clock.now()
         self._telemetry.notified("Sent")
-        self._telemetry.delivered(self._name, (now - message.since).total_seconds())
+        self._telemetry.delivered(self._name, (self._clock.now() - message.since).total_seconds())
         _log.info("A message was sent", **log_fields)
+        self._record(message, thread)
+        return True
+
+    def _record(self, message: _Message, thread: str) -> None:
+        """Buffer the delivery state of a message's Incidents."""
+        notice, is_single, now = message.notice, len(message.notifications) == 1, self._clock.now()
         for incident, call in message.notifications:
             state = record_delivery(incident, self._ledger.mark(incident).status, call, now)
             if is_single and call.event == NotificationEvent.APPROVAL_REQUIRED:
@@ -247,7 +266,6 @@ class Delivery:
             elif not is_single and call.effect is PageState.TRIGGERED:
                 state = state.model_copy(update={"page": PageState.DIGESTED, "digest": state.digest or notice.uid})
             self._ledger.buffer(incident, Mark(call.serial, state))
-        return True
 
     async def _handle_failure(self, message: _Message, error: NotDelivered, log_fields: dict[str, str]) -> bool:
         """Back off and report a failed delivery. Return True if the message is permanently dropped."""

@@ -89,13 +89,26 @@ def delivered_page(status: DestinationStatus, desired: DesiredPage) -> PageState
 
 
 def is_page_outdated(incident: Incident, status: DestinationStatus, serial: int) -> bool:
-    """Return True if the timeline entry is about a later failure than the destination's open page."""
-    changed = _last_entry(incident, Reason.FAILURE_CHANGED)
-    if changed is None or status.at is None or status.page is None or not status.page.is_open:
+    """Return True if the timeline entry is about a later failure than the open page, and must notify again.
+
+    The next failure of the same outage only updates the page, unless that is acknowledged or less severe.
+    """
+    if status.at is None or status.page is None or not status.page.is_open:
+        return False
+    changes = [entry for entry in incident.status.timeline if entry.reason == Reason.FAILURE_CHANGED and entry.serial]
+    if status.page is not PageState.ACKNOWLEDGED and not exceeds_page(incident, status):
+        began = incident.status.failure.outage_changed_at if incident.status.failure else None
+        changes = [entry for entry in changes if entry.at == began]
+    if (changed := next(reversed(changes), None)) is None:
         return False
     later = (entry for entry in incident.status.timeline if (changed.serial or 0) < (entry.serial or 0) <= serial)
     first = next(filter(paging_event, later), None)
     return first is not None and status.at < first.at
+
+
+def exceeds_page(incident: Incident, status: DestinationStatus) -> bool:
+    """Return True if the Incident is more severe than the destination's last page, or if that is unknown."""
+    return status.severity is None or get_highest_severity((status.severity, incident.severity)) is not status.severity
 
 
 def page_effect(event: str, entry: TimelineEntry) -> PageState | None:

@@ -30,7 +30,6 @@ from incident_commander.api.reasons import Reason
 from incident_commander.history._request import is_blocked_by_claim, is_prevention_request, is_unattended
 from incident_commander.history.attention import find_waiting_page
 from incident_commander.history.timeline import last_serial, list_entries_after
-from incident_commander.intake.severity import get_highest_severity
 from incident_commander.notifier import pages
 from incident_commander.notifier.quiet_hours import next_delivery_time
 
@@ -352,7 +351,7 @@ def _reroute(
         return
     if pages.is_unpaged(incident, entry):
         return
-    spec, severity = policy.spec, incident.severity
+    spec = policy.spec
     if spec.match.outcomes and entry.outcome is not None and entry.outcome not in spec.match.outcomes:
         return
     subscribed = any(n.destination == destination and {event, Event.OPENED} & {*n.events} for n in spec.notify)
@@ -360,9 +359,7 @@ def _reroute(
         return
     raised, resumed = pages.severity_raised_at(incident), pages.resumed_at(incident)
     triggered = pages.delivered_page(state, desired) in (PageState.TRIGGERED, PageState.RETRIGGERED, PageState.DIGESTED)
-    if raised is not None and (
-        state.severity is None or get_highest_severity((state.severity, severity)) is not state.severity
-    ):
+    if raised is not None and pages.exceeds_page(incident, state):
         failure = incident.status.failure
         is_undiagnosed = failure is not None and failure.identity.severity is not incident.spec.severity
         is_undiagnosed |= bool(incident.status.severe_harm and failure and failure.suspected)

@@ -8,6 +8,7 @@ from incident_commander.adapters.options import parse_address
 from incident_commander.adapters.prometheus.alertmanager import fetch_alert_states, fetch_silences
 from incident_commander.api.incident import Incident
 from incident_commander.api.reasons import Reason
+from incident_commander.coordinator._relations.outages import Outages
 from incident_commander.coordinator.problem import problem_interest
 from incident_commander.coordinator.problem_monitor import ProblemMonitor
 from incident_commander.coordinator.unusable_settings import InvalidSettingsReporter
@@ -24,7 +25,7 @@ from incident_commander.runtime.destinations import CONFIG_MAP, WEBHOOK, load_de
 from incident_commander.runtime.lease import LeaseHold
 from incident_commander.runtime.process import Process
 from incident_commander.runtime.report_file import ReportFiles
-from incident_commander.runtime.senders import build_senders, is_chat
+from incident_commander.runtime.senders import build_senders, is_chat, is_pager
 from incident_commander.settings import PREFIX, Settings
 
 
@@ -68,6 +69,7 @@ class Notifying:
         )
         self._policies = Policies(cluster, process.clock, build_default_policy(senders, legacy), self._get_problems)
         history = AttributedHistory(cluster, process.clock.now, settings.namespace) if settings.changes else None
+        outages = Outages(cluster, process.clock)
         self._deliveries = {
             name: Delivery(
                 name,
@@ -78,6 +80,7 @@ class Notifying:
                 rules=self._get_rules,
                 links=links,
                 history=history,
+                read_outage=outages.list_others if is_pager(destination) else None,
             )
             for name, destination in senders.items()
         }

@@ -8,6 +8,7 @@ from typing import cast
 from incident_commander.adapters.telemetry.tracing import trace_call
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import Destination, File, Notice, TakesFiles
+from incident_commander.ports._pager import SharesPages
 from incident_commander.runtime.destinations import MAX_DESTINATIONS, read_destinations
 from incident_commander.runtime.drivers import Configured, is_valid_name
 from incident_commander.settings import Settings
@@ -35,6 +36,11 @@ def build_senders(settings: Settings) -> tuple[dict[str, Destination], dict[str,
 def is_chat(sender: Destination) -> bool:
     """Return True for a destination in which a progress report pages no one."""
     return isinstance(sender, _Sender) and sender.entry.driver.name.startswith(("slack", "teams"))
+
+
+def is_pager(sender: Destination) -> bool:
+    """Return True for a destination at which the Incidents of one outage can share a page."""
+    return isinstance(sender, _Sender) and isinstance(sender.destination, SharesPages)
 
 
 @dataclass(slots=True)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Awaitable, Callable, Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from email.utils import parsedate_to_datetime
 from typing import Any
@@ -67,6 +67,16 @@ class Poster:
             if request.confirm is not None and receipt:
                 await request.confirm(request, receipt)
         return notice.uid
+
+
+class Pager(Poster):
+    """A ``Poster`` whose thread is the key of an alert, so that the Incidents of one outage can share it."""
+
+    shares_pages = True
+
+    async def send(self, notice: Notice, key: str, thread: str = "") -> str:
+        """Update the alert that ``thread`` names, or else the Incident's own. Raises ``NotDelivered``."""
+        return await super().send(replace(notice, uid=thread or notice.uid), key, thread)
 
 
 async def _post(request: Request) -> bytes:

@@ -1,4 +1,4 @@
-"""Opsgenie: one alert per Incident, with updates added as notes.
+"""Opsgenie: one alert per outage, with updates added as notes.
 
 https://docs.opsgenie.com/docs/alert-api has the fields and their limits. Atlassian ends Opsgenie in April 2027; its
 successor in Jira takes the same requests (``jira.py``).
@@ -20,7 +20,14 @@ from yarl import URL
 
 from incident_commander.adapters._sessions import open_session
 from incident_commander.adapters.destinations.content import Stage, build_content, sanitise_line
-from incident_commander.adapters.destinations.http import MAX_RECEIPT_BYTES, TIMEOUT_SECONDS, Poster, Request, api_call
+from incident_commander.adapters.destinations.http import (
+    MAX_RECEIPT_BYTES,
+    TIMEOUT_SECONDS,
+    Pager,
+    Poster,
+    Request,
+    api_call,
+)
 from incident_commander.adapters.http_body import read_body
 from incident_commander.adapters.options import parse_address, read_secret
 from incident_commander.errors import NotDelivered
@@ -46,7 +53,7 @@ def build_alert_driver(name: str, key_of: str, url: str, url_for: str) -> Driver
     def access(options: Options) -> tuple[URL, str]:
         return parse_address(options.get("url", url)), read_secret(options, "apiKeyFile")
 
-    return Driver(name, settings, lambda options: Poster(options, _make_request_builder(access)), access)
+    return Driver(name, settings, lambda options: Pager(options, _make_request_builder(access)), access)
 
 
 def _make_request_builder(

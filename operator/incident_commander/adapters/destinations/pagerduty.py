@@ -1,4 +1,4 @@
-"""PagerDuty's Events API v2: one alert per Incident, and a change event for each fix or undo.
+"""PagerDuty's Events API v2: one alert per outage, and a change event for each fix or undo.
 
 https://developer.pagerduty.com/docs/events-api-v2-overview has the fields, their limits and the responses.
 """
@@ -11,7 +11,7 @@ from typing import Any
 from yarl import URL
 
 from incident_commander.adapters.destinations.content import Content, Stage, build_content, sanitise_line
-from incident_commander.adapters.destinations.http import Poster, Request, api_call
+from incident_commander.adapters.destinations.http import Pager, Poster, Request, api_call
 from incident_commander.adapters.options import parse_address, read_secret
 from incident_commander.api.meta import format_time
 from incident_commander.ports import Driver, Notice, Options
@@ -72,4 +72,4 @@ def _build_details(notification: Content) -> dict[str, str]:
     return {name: text for name, text in details.items() if text}
 
 
-DRIVER: Driver[Poster] = Driver("pagerduty", _SETTINGS, lambda options: Poster(options, _requests), _load_config)
+DRIVER: Driver[Poster] = Driver("pagerduty", _SETTINGS, lambda options: Pager(options, _requests), _load_config)

@@ -7,20 +7,26 @@ from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import MAX_ROUNDS, CheckResult, Incident, Outcome, Phase
 from incident_commander.api.reasons import Reason
 from incident_commander.coordinator._failure.identity import list_firing
+from incident_commander.coordinator._relations.failure import find_lasting_recovery
 from incident_commander.coordinator.phases.again import reopen_incident
 from incident_commander.coordinator.phases.execution import current_attempt
 from incident_commander.coordinator.phases.vote import discard_round
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
+from incident_commander.guards.past_attempts import may_have_written
+from incident_commander.history.words.story import opened_at
+from incident_commander.intake.correlate import AFTERMATH, MAX_ALERT_SPREAD
 
 
 def restart_diagnosis(view: View, identity: FailureIdentity, change: str) -> Transition:
     """Return to Diagnosing for a different failure. Applied changes stay, and pending plans are withdrawn."""
     incident, spec, status = view.incident, view.incident.spec, view.incident.status
     message, consensus = f"{change}; diagnosing again", status.consensus
+    earlier = status.failure.outage_changed_at if status.failure else None
     failure = CurrentFailure(
         identity=identity,
         changed_at=view.now,
+        outage_changed_at=earlier if _continues_outage(view, identity) else view.now,
         after_round=consensus.round,
         earlier_claim=spec.claim.at if spec.claim else None,
         earlier_snooze=spec.snooze.until if spec.snooze else None,
@@ -48,10 +54,27 @@ def restart_diagnosis(view: View, identity: FailureIdentity, change: str) -> Tra
     return reopen_incident(view, draft.record(Reason.FAILURE_CHANGED, message, warning=True), message)
 
 
+def _continues_outage(view: View, identity: FailureIdentity) -> bool:
+    """Return True if the new failure is the next stage of the outage that on-call is dealing with.
+
+    That is what a fix leaves behind or a writer brings back, and what later alerts add without a release.
+    """
+    incident, failure, now = view.incident, view.incident.status.failure, view.now
+    has_returned = find_lasting_recovery(incident, now) or (view.symptoms and view.symptoms.hidden_outage)
+    if failure is None or has_returned or incident.current_claim or incident.current_snooze:
+        return False
+    if any(may_have_written(a) and now - a.started_at <= MAX_ALERT_SPREAD for a in incident.status.execution.attempts):
+        return True
+    known, began = failure.identity, failure.outage_changed_at or opened_at(incident) or now
+    limit = AFTERMATH if identity.mode.rank > known.mode.rank else MAX_ALERT_SPREAD
+    return identity.revision in (known.revision, failure.fix_revision) and now - began <= limit
+
+
 def defer_failure(view: View, failure: CurrentFailure, change: str) -> Transition:
     """Record a different failure whose fix has to wait, because a running Job is never abandoned."""
     claim, snooze = view.incident.spec.claim, view.incident.spec.snooze
     update = {"suspected": None, "earlier_claim": claim and claim.at, "earlier_snooze": snooze and snooze.until}
+    update["outage_changed_at"] = view.now
     draft = Draft(view.incident, view.now).set(failure=failure.model_copy(update=update))
     return draft.record(Reason.FAILURE_CHANGED, change, event=False).build(0.0)
 

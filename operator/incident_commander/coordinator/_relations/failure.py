@@ -205,7 +205,7 @@ def summarise_failure(incident: Incident, audience: Audience) -> Failure:
         severity=incident.severity,
         audience=audience(incident),
         escalated=escalated and not held,
-        recovered_at=_find_recovery_time(incident),
+        recovered_at=find_outage_end(incident),
         silenced=status.problem is not None and status.problem.silenced_since is not None,
         fixing=not (status.phase.terminal or escalated or blocked or held),
         incident_uid=incident.metadata.uid,
@@ -310,7 +310,20 @@ def _identify_diagnosis(top: Hypothesis) -> str:
     return top.cause.value if top.cause in _DISTINCT_ERRORS else ""
 
 
-def _find_recovery_time(incident: Incident) -> datetime | None:
+def find_lasting_recovery(incident: Incident, now: datetime) -> datetime | None:
+    """Return when the service recovered after the last fix, if that lasted long enough for on-call to turn away."""
+    ended = now
+    for entry in reversed(incident.status.timeline):
+        if entry.reason == Reason.RECOVERED:
+            return entry.at if ended - entry.at > AFTERMATH else None
+        if entry.phase is Phase.EXECUTING:
+            break
+        if entry.reason in (Reason.RELAPSED, Reason.CHANGED_SINCE, Reason.VERIFICATION_FAILED, Reason.FAILURE_CHANGED):
+            ended = entry.at
+    return None
+
+
+def find_outage_end(incident: Incident) -> datetime | None:
     """Return when the Incident's failure ended, or None if it is ongoing."""
     alerts, status = incident.spec.alerts, incident.status
     if status.problem is not None and status.problem.recovered_at is not None:

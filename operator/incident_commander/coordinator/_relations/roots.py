@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 
 from incident_commander.api.causes import Cause
@@ -20,6 +20,7 @@ from incident_commander.coordinator._relations.failure import (
     can_wait_for,
     summarise_failure,
 )
+from incident_commander.evidence._workloads.applications import Application
 from incident_commander.evidence.dependencies import Link, Relation
 from incident_commander.evidence.kube.topology import LONG_RUNNING_KINDS
 from incident_commander.intake.cascade import Effect, Member, find_root_cause
@@ -38,10 +39,11 @@ _PHASES_WITH_FIX = frozenset({Phase.VOTING, Phase.AWAITING_APPROVAL, Phase.EXECU
 
 @dataclass(frozen=True, slots=True)
 class NamespaceTopology:
-    """A namespace's dependency links, and its workloads that have a ready pod."""
+    """A namespace's dependency links, its workloads that have a ready pod, and what is deployed together."""
 
     links: tuple[Link, ...]
     serving: frozenset[str]
+    applications: Mapping[str, Application] = field(default_factory=dict)
 
 
 def iter_root_links(

@@ -10,6 +10,7 @@ from incident_commander.api import kinds
 from incident_commander.coordinator._relations.roots import NamespaceTopology
 from incident_commander.errors import Forbidden
 from incident_commander.evidence._service.profiles import read_profiles
+from incident_commander.evidence._workloads.applications import index_applications
 from incident_commander.evidence._workloads.rollouts import ready_pods
 from incident_commander.evidence.collect.ingress_controllers import is_controller
 from incident_commander.evidence.dependencies import Link, list_links
@@ -58,5 +59,10 @@ class Topologies:
         if any(map(is_controller, objects[kinds.POD.resource])):
             with suppress(Forbidden):
                 objects[kinds.INGRESS.resource] = await self._cluster.list(kinds.INGRESS, namespace)
-        workloads = (obj for kind in LONG_RUNNING_KINDS for obj in objects.get(kind.resource, ()))
-        return NamespaceTopology(list_links(objects), frozenset(reference(obj) for obj in workloads if ready_pods(obj)))
+        workloads = [obj for kind in LONG_RUNNING_KINDS for obj in objects.get(kind.resource, ())]
+        deployed = index_applications([*workloads, *objects[kinds.SERVICE.resource]])
+        return NamespaceTopology(
+            list_links(objects),
+            frozenset(reference(obj) for obj in workloads if ready_pods(obj)),
+            {reference(obj): application for application, members in deployed.items() for obj in members},
+        )

@@ -1,0 +1,12 @@
+"""The port of a destination that keeps a page open until it is resolved."""
+
+from __future__ import annotations
+
+from typing import Protocol, runtime_checkable
+
+
+@runtime_checkable
+class SharesPages(Protocol):
+    """A destination whose thread is the key of a page. Given another Incident's thread, it updates that page."""
+
+    shares_pages: bool
