@@ -18,6 +18,7 @@ from incident_commander.api.statement import Decision
 from incident_rehearsal.behaviour import Behaviour, Exit
 from incident_rehearsal.dataplane._monitoring import RequestMonitoring
 from incident_rehearsal.dataplane.traffic import Traffic
+from incident_rehearsal.detection import DETECTOR
 from incident_rehearsal.objects import kube_time
 from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.system import RehearsedSystem, build_policy
@@ -178,3 +179,48 @@ async def test_a_vote_that_fails_again_after_the_teams_alert_does_not_page_again
     await shop.run(500)
     assert shop.status.consensus.round > rounds, describe(shop.system)
     assert (shop.status.phase, len(shop.pages)) == (Phase.ESCALATED, 1), describe(shop.system)
+
+
+async def fail_until_the_vote():
+    """Return a shop whose errors end while the agents vote on a fix that needs approval."""
+    shop = await PresetShop(lambda c: {"error_ratio": float(c.tag == "2")}, policy={"mode": "Approve"}).settle()
+    shop.system.engine.stop(DETECTOR)
+    shop.web.roll_out(tag="2")
+    assert await shop.run(900, lambda: shop.system.incidents() and shop.status.phase is Phase.VOTING)
+    shop.system.engine.stop("coordinator")
+    await shop.run(5)
+    shop.change_running_pods(error_ratio=0)
+    await shop.run(50)
+    shop.system.engine.start("coordinator")
+    await shop.run(20)
+    assert (shop.pages, list_reasons(shop.incident)[-1]) == ([], Reason.HARM_ENDED), describe(shop.system)
+    return shop
+
+
+async def test_no_approval_is_requested_for_a_failure_that_has_ended_since_the_vote():
+    shop = await fail_until_the_vote()
+    await shop.run(900)
+    assert (shop.pages, shop.status.outcome) == ([], Outcome.SELF_HEALED), describe(shop.system)
+
+
+async def test_the_approval_is_requested_when_that_failure_returns():
+    shop = await fail_until_the_vote()
+    shop.change_running_pods(error_ratio=1)
+    await shop.run(120)
+    assert (shop.status.phase, shop.writes) == (Phase.AWAITING_APPROVAL, []), describe(shop.system)
+    assert shop.pages[-1].event == "ApprovalRequired"
+
+
+@pytest.mark.parametrize("phase", [Phase.DIAGNOSING, Phase.VOTING, Phase.VERIFYING])
+async def test_an_incident_in_a_terminating_namespace_closes_without_a_page(phase):
+    mode = "Auto" if phase is Phase.VERIFYING else "Approve"
+    shop = await PresetShop(lambda c: {"error_ratio": float(c.tag == "2")}, policy={"mode": mode}).settle()
+    shop.web.roll_out(tag="2")
+    assert await shop.run(900, lambda: shop.system.incidents() and shop.status.phase is phase)
+    # Kubernetes deletes the pods first, and the Incidents only when those are gone.
+    namespace = shop.world.api.store.get(kinds.NAMESPACE, None, "shop")
+    namespace["metadata"]["deletionTimestamp"] = kube_time(shop.world.clock.now())
+    for pod in list(shop.world.api.store.scan(kinds.POD, "shop")):
+        shop.world.api.delete(kinds.POD, "shop", pod["metadata"]["name"])
+    await shop.run(1200)
+    assert (shop.pages, shop.status.phase) == ([], Phase.CLOSED), describe(shop.system)

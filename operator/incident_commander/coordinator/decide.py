@@ -15,7 +15,11 @@ from incident_commander.api.role import Role
 from incident_commander.api.statement import Diagnosis
 from incident_commander.coordinator._approval.revote import is_revote_requested
 from incident_commander.coordinator._attention.decision import add_attention
-from incident_commander.coordinator._attention.final_check import add_final_check, await_lingering_alerts
+from incident_commander.coordinator._attention.final_check import (
+    add_final_check,
+    await_lingering_alerts,
+    check_namespace,
+)
 from incident_commander.coordinator._failure.baseline import add_baseline
 from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator._failure.rule import follow_failure
@@ -93,7 +97,7 @@ def decide(view: View) -> Transition:
     step = await_lingering_alerts(view, replace(step, lacks=step.lacks or _find_missing_read(view, step)))
     step = add_baseline(view, add_final_check(view, add_interruption(view, step)))
     step = add_investigation_deadline(view, step)
-    return add_attention(view, add_severe_harm(view, add_late_detection(view, step)))
+    return check_namespace(view, add_attention(view, add_severe_harm(view, add_late_detection(view, step))))
 
 
 def _choose_step(view: View) -> Transition:
@@ -138,6 +142,9 @@ def _advance(view: View) -> Transition:
     """Choose the next transition, handling claims, undo requests and new failures before the current phase."""
     phase = view.incident.status.phase
     draft = Draft(view.incident, view.now)
+    if view.is_namespace_deleted:
+        message = "the namespace is being deleted"
+        return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.TARGET_DELETED, message, resolved=False).build()
     if (claim_change := claim.record_claim(view)) is not None:
         return claim_change
     if execution.is_undo_requested(view):

@@ -15,7 +15,7 @@ from pydantic import ValidationError
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, IncidentStatus, Phase
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, LABEL_ARCHIVED
-from incident_commander.coordinator._attention.lingering import has_failure_ended
+from incident_commander.coordinator._attention.lingering import has_failure_ended, is_namespace_deleted
 from incident_commander.coordinator._attention.watch import OutageWatch
 from incident_commander.coordinator._failure.tracking import read_related
 from incident_commander.coordinator._partial_reverts import describe_partial_reverts
@@ -198,8 +198,11 @@ class Coordinator:
             case Read.REVERTED_EDITS:
                 return replace(view, reverted_edits=tuple(await read_reverted_edits(history, incident)))
             case Read.FINAL_CHECK:
-                view = await recheck_health(context, view)
+                return await recheck_health(context, view)
+            case Read.FAILURE_END:
                 return replace(view, has_failure_ended=await has_failure_ended(context, view))
+            case Read.NAMESPACE:
+                return replace(view, is_namespace_deleted=await is_namespace_deleted(context.cluster, incident))
             case Read.SEVERE_HARM:
                 return replace(view, severe_harm=await self._harm.refresh(view, decided), has_fresh_harm=True)
             case Read.HOLD:

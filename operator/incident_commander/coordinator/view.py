@@ -128,8 +128,10 @@ class View:
     """True if series were completed with the samples of earlier polls."""
     target_pods: Objects | None = None
     """The target's revisions and pods; read only for the baseline of its failure."""
-    has_failure_ended: bool = False
-    """True if the final check measured that the firing alerts only linger."""
+    has_failure_ended: bool | None = None
+    """True if the firing alerts only linger; read only before a request or an escalation."""
+    is_namespace_deleted: bool | None = None
+    """True if the Incident's namespace is terminating; read only for a step that needs a user."""
     has_fresh_harm: bool = False
     """True if ``severe_harm`` was measured for this decision."""
     outage: OutageReading | None = None

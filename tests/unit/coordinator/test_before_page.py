@@ -9,7 +9,7 @@ import pytest
 from incident_commander.api._failure import CurrentFailure, FailureIdentity, OutageMode
 from incident_commander.api.incident import Phase
 from incident_commander.api.statement import Severity
-from incident_commander.coordinator._attention.lingering import has_failure_ended
+from incident_commander.coordinator._attention.lingering import is_namespace_deleted
 from incident_commander.coordinator._severity.decision import add_severe_harm
 from incident_commander.coordinator._snapshot.reads import Read
 from incident_commander.coordinator.transition import Draft
@@ -17,9 +17,9 @@ from tests.unit.coordinator.board import NOW, Board
 
 
 @pytest.mark.parametrize("metadata", [{}, {"deletionTimestamp": "2026-01-05T09:00:00Z"}])
-async def test_a_failure_ends_with_its_namespace(metadata):
+async def test_a_terminating_namespace_is_recognised(metadata):
     cluster = SimpleNamespace(get=AsyncMock(return_value={"metadata": metadata}))
-    assert await has_failure_ended(SimpleNamespace(cluster=cluster, metrics=None), Board().view()) is bool(metadata)
+    assert await is_namespace_deleted(cluster, Board().view().incident) is bool(metadata)
 
 
 @pytest.mark.parametrize(

@@ -99,7 +99,6 @@ async def test_the_locks_cover_the_stored_decision_but_no_other_read(monkeypatch
     )
     monkeypatch.setattr(Relations, "read_hold", read_hold)
     monkeypatch.setattr(reconciler, "recheck_health", recheck_health)
-    monkeypatch.setattr(reconciler, "has_failure_ended", AsyncMock(return_value=False))
     monkeypatch.setattr(coordinator, "store", AsyncMock(side_effect=lambda *_: events.append("store")))
     await coordinator.reconcile("shop", "c")
     assert events == ["lock", "unlock", "read", "lock", "store", "unlock"]

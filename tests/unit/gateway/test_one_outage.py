@@ -108,5 +108,14 @@ async def test_alerts_of_a_deleted_namespace_are_ignored(bench, labels):
     assert not bench.incidents()
 
 
+@pytest.mark.parametrize("labels", [{"namespace": "gone", "pod": "api-0"}, {"instance": "http://api.gone.svc:80/"}])
+async def test_the_first_alert_about_a_deleted_namespace_is_ignored(bench, labels):
+    app, namespace = bench.app(), bench.api.create(kinds.NAMESPACE, None, {"metadata": {"name": "gone"}})
+    await app.state.gateway.forwarder.reconcile()
+    bench.api.store.remove(kinds.NAMESPACE, namespace)
+    response = await post(app, alert(1, **labels))
+    assert [entry["reason"] for entry in response.json()["left"]] == ["NamespaceDeleted"]
+
+
 async def test_an_alert_about_the_namespace_object_is_stored(bench):
     assert fates(await post(bench.app(), alert(1, alertname="NamespaceStuck", namespace="gone"))) == ["Created"]

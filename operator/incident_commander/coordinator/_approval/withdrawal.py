@@ -20,10 +20,16 @@ _MESSAGE = "the requests are served normally again, so the fix is withdrawn; wai
 
 def await_alerts(view: View, draft: Draft, proposal: Proposal) -> Transition | None:
     """Stay in Planning if the plan was withdrawn because its harm has ended. Otherwise return None."""
-    status, entry = view.incident.status, find_current_entry(view.incident, Reason.HARM_ENDED)
+    entry = find_current_entry(view.incident, Reason.HARM_ENDED)
     is_withdrawn = any(rejected.reason == Reason.HARM_ENDED for rejected in proposal.rejected or ())
     if not is_withdrawn or (entry is not None and view.now - entry.at > MAX_ALERT_WAIT):
         return None
+    return withdraw_plan(view, draft)
+
+
+def withdraw_plan(view: View, draft: Draft) -> Transition:
+    """Wait in Planning, with a recent proposal in case the failure returns."""
+    status, entry = view.incident.status, find_current_entry(view.incident, Reason.HARM_ENDED)
     if entry is None:
         draft.condition(ConditionType.PLANNED, False, Reason.HARM_ENDED, _MESSAGE).record(Reason.HARM_ENDED, _MESSAGE)
     seconds = view.settings.planning_seconds

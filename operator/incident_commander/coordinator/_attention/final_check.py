@@ -1,37 +1,65 @@
-"""Act on the check just before an escalation: wait if the failure has ended, or record what looked better. Pure."""
+"""Act on the check just before a page: wait if the failure has ended, or record what looked better. Pure."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 
-from incident_commander.api._attention import FinalCheck, FinalCheckResult
+from incident_commander.api._attention import AttentionState, FinalCheck, FinalCheckResult
 from incident_commander.api._cited_fields import CitedField
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import CheckResult, IncidentStatus, Phase
+from incident_commander.api.incident import CheckResult, Incident, IncidentStatus, Outcome, Phase
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import CitationKind, Hypothesis
-from incident_commander.coordinator._approval.withdrawal import MAX_ALERT_WAIT
+from incident_commander.coordinator._approval.revote import is_revote
+from incident_commander.coordinator._approval.withdrawal import MAX_ALERT_WAIT, withdraw_plan
 from incident_commander.coordinator._failure.identity import list_firing
 from incident_commander.coordinator._relations.failure import find_current_entry
+from incident_commander.coordinator._snapshot.reads import Read
+from incident_commander.coordinator.phases.execution import nothing_written
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.history.attention import get_phase_serial
 from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY
 
 _POLL_SECONDS = 15.0
+_MESSAGE = "the failure has ended; waiting for its alerts to resolve"
 _BEFORE_REQUEST = (Phase.DIAGNOSING, Phase.PLANNING, Phase.VOTING)
 
 
 def await_lingering_alerts(view: View, step: Transition) -> Transition:
-    """Postpone an escalation while the failure is measured to have ended. The alerts' end closes the Incident."""
-    is_escalating = view.incident.status.phase in _BEFORE_REQUEST and step.status.phase is Phase.ESCALATED
-    if not (view.has_failure_ended and is_escalating) or step.lacks or step.quarantines:
+    """Postpone a page while the failure is measured to have ended. The alerts' end closes the Incident."""
+    incident, wait = view.incident, find_current_entry(view.incident, Reason.HARM_ENDED)
+    is_overdue = wait is not None and view.now - wait.at >= MAX_ALERT_WAIT
+    if not _leads_to_page(incident, step.status, has_waited=wait is not None) or is_overdue or step.quarantines:
         return step
-    draft, wait = Draft(view.incident, view.now), find_current_entry(view.incident, Reason.HARM_ENDED)
+    if view.has_failure_ended is None:
+        return replace(step, lacks=step.lacks if step.lacks not in (None, Read.HOLD) else Read.FAILURE_END)
+    if not view.has_failure_ended or step.lacks:
+        return step
+    draft = Draft(incident, view.now)
+    if step.status.phase is not Phase.ESCALATED:
+        return withdraw_plan(view, draft)
     if wait is None:
-        message = "the failure has ended; waiting for its alerts to resolve"
-        return draft.set(message=message).record(Reason.HARM_ENDED, message).build(_POLL_SECONDS)
-    return draft.build(_POLL_SECONDS) if view.now - wait.at < MAX_ALERT_WAIT else step
+        draft.set(message=_MESSAGE).record(Reason.HARM_ENDED, _MESSAGE)
+    return draft.build(_POLL_SECONDS)
+
+
+def _leads_to_page(incident: Incident, after: IncidentStatus, *, has_waited: bool) -> bool:
+    """Return True for a request or an escalation before any fix of this failure, and for the vote that ends a wait."""
+    before = incident.status
+    if before.phase not in _BEFORE_REQUEST or after.phase is before.phase or before.fix_proposal or is_revote(before):
+        return False
+    is_page = after.phase in (Phase.ESCALATED, Phase.AWAITING_APPROVAL) or after.outcome is Outcome.RECOMMENDED
+    is_unfixed = nothing_written(incident) or not before.current_attempts
+    return is_unfixed and bool(list_firing(incident)) and (is_page or (has_waited and after.phase is Phase.VOTING))
+
+
+def check_namespace(view: View, step: Transition) -> Transition:
+    """Ask whether the namespace is being deleted, if the step is stored while a user is needed."""
+    attention = step.status.attention
+    is_needed = attention is not None and attention.state is AttentionState.NEEDED
+    is_due = is_needed and view.is_namespace_deleted is None and step.status != view.incident.status
+    return replace(step, lacks=step.lacks or Read.NAMESPACE) if is_due else step
 
 
 def add_final_check(view: View, step: Transition) -> Transition:

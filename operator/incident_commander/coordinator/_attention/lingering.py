@@ -7,6 +7,7 @@ from datetime import datetime, timedelta
 
 from incident_commander.api import kinds
 from incident_commander.api.detection import is_regression
+from incident_commander.api.incident import Incident
 from incident_commander.coordinator._attention.impact import has_service_recovered
 from incident_commander.coordinator._failure.alert_series import read_alert_series
 from incident_commander.coordinator._failure.courses import is_draining
@@ -19,20 +20,25 @@ from incident_commander.evidence._service.recovery import LOOKBACK
 from incident_commander.evidence._workloads.rollouts import desired_pods, ready_pods
 from incident_commander.evidence.kube import fields
 from incident_commander.history.words.story import began_at
+from incident_commander.ports import Cluster
 
 _MAX_ALERT_DELAY = timedelta(minutes=10)
 """How long before its alert starts a failure may have been at its worst."""
 
 
+async def is_namespace_deleted(cluster: Cluster, incident: Incident) -> bool:
+    """Return True if the Incident's namespace is seen to be terminating."""
+    with suppress(ClusterError):
+        namespace = await cluster.get(kinds.NAMESPACE, None, incident.metadata.namespace or "")
+        return bool(fields.text(namespace, "metadata", "deletionTimestamp"))
+    return False
+
+
 async def has_failure_ended(context: CoordinatorContext, view: View) -> bool:
-    """Return True if the namespace is being deleted, or the requests and every firing alert's series show a recovery.
+    """Return True if the requests and every firing alert's series show a recovery.
 
     Whatever cannot be measured has not ended.
     """
-    with suppress(ClusterError):
-        namespace = await context.cluster.get(kinds.NAMESPACE, None, view.incident.metadata.namespace or "")
-        if fields.text(namespace, "metadata", "deletionTimestamp"):
-            return True
     began, target = began_at(view.incident), view.target_object
     if (
         began is None

@@ -17,7 +17,11 @@ class Read(Enum):
     REVERTED_EDITS = auto()
     """The edits that a proposed fix reverted, which its verdict confirms or refutes as the cause."""
     FINAL_CHECK = auto()
-    """The target's health, alerts and requests, because an unchanged target may have been fixed externally."""
+    """The target's health and alerts, because an unchanged target may have been fixed externally."""
+    FAILURE_END = auto()
+    """The requests and the alerts' series, because an alert's range outlasts its failure."""
+    NAMESPACE = auto()
+    """Whether the namespace is being deleted, for a step that needs a user."""
     SEVERE_HARM = auto()
     """The present harm, so that a page has its final severity and is not repeated seconds later."""
     HOLD = auto()

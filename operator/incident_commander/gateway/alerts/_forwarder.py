@@ -181,6 +181,8 @@ class Forwarder:
 
     async def _read_consent(self) -> Consent:
         namespaces, policies = await self._cluster.list(kinds.NAMESPACE), await read_group_policies(self._cluster)
+        for namespace in namespaces:
+            self._targets.remember_namespace(fields.name(namespace))
         groups = {name: list_group_namespaces(policies, name) for name in map(fields.name, namespaces) if policies}
         return Consent(namespaces, {name: members for name, members in groups.items() if len(members) > 1})
 

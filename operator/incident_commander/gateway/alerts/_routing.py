@@ -11,6 +11,7 @@ from datetime import timedelta
 from incident_commander.api import kinds
 from incident_commander.api.incident import Alert
 from incident_commander.api.names import DNS_LABEL
+from incident_commander.evidence._workloads.calls import parse_service_host
 from incident_commander.gateway.alerts._consumers import ConsumerFinder
 from incident_commander.gateway.alerts._directory import Directory
 from incident_commander.gateway.alerts.targets import TargetFinder
@@ -81,6 +82,8 @@ class Router:
         if is_unevaluated(alert) or _is_named_directly(alert, candidates):
             lane = await self._find_labelled_lane(alert, candidates, permits)
         if lane is None or not (is_unevaluated(alert) or _is_conclusive(alert, lane)):
+            if await self._checks_deleted_service(alert):
+                return IgnoreReason.NAMESPACE_DELETED
             if (route := await self._find_recorded(alert, permits) or await self._infer(alert, permits)) is not None:
                 return route
             lane = lane or await self._find_labelled_lane(alert, candidates, permits)
@@ -94,6 +97,13 @@ class Router:
         if lane.target is None and is_unknown:
             alert = record_target(alert, None, f"{candidates.namespace} is not an active namespace of this cluster")
         return Route(alert, lane)
+
+    async def _checks_deleted_service(self, alert: Alert) -> bool:
+        """Return True for a probe of a Service's address in a namespace that is terminating or has been deleted."""
+        readings = list_readings(alert)
+        locations = (parse_location(r.value) for r in readings.entries if readings.is_check and r.form is Form.ADDRESS)
+        named = {parse_service_host(location.host, "")[0] for location in locations if location}
+        return any([self._targets.has_seen_namespace(name) and not await self._is_usable(name) for name in named])
 
     async def _find_labelled_lane(self, alert: Alert, candidates: Candidates, permits: Permission) -> Lane:
         namespace = await self._targets.resolve_namespace(candidates)

@@ -158,8 +158,12 @@ class TargetFinder:
         """Invalidate a cached namespace that may be deleted or terminating."""
         self._namespaces.forget(namespace)
 
+    def remember_namespace(self, namespace: str) -> None:
+        """Note that a namespace exists, so that its alerts are recognised after its deletion."""
+        self._seen_namespaces.put(namespace, True, self._clock.now() + _SEEN_NAMESPACE_TTL)
+
     def has_seen_namespace(self, namespace: str) -> bool:
-        """Return True if a lookup within the last day found the namespace, even if it was terminating."""
+        """Return True if the namespace was seen within the last day, even if it was terminating."""
         return namespace in self._seen_namespaces
 
     async def find_node_name(self, host: str) -> str | None:
@@ -199,7 +203,7 @@ class TargetFinder:
             return False
         except errors.Forbidden:
             return True
-        self._seen_namespaces.put(namespace, True, self._clock.now() + _SEEN_NAMESPACE_TTL)
+        self.remember_namespace(namespace)
         return not (obj.get("metadata") or {}).get("deletionTimestamp")
 
     async def _find_top_controller(self, ref: TargetRef) -> TargetRef | None:
