@@ -14,6 +14,8 @@ AWAITED_TOOL_LABEL = "awaited_tool"
 """On an alert that may page but starts no fix: the tool that may still roll the release back."""
 HELM_TOOL = "Helm"
 DOUBT_LABEL = "doubt"
+HEALED_ANNOTATION = "healed_by_itself"
+"""On a resolved alert: none of its namespace's objects was edited or replaced while it fired."""
 
 
 class AlertDoubt(enum.StrEnum):

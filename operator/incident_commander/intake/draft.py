@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, NamedTuple
 
+from incident_commander.api.detection import HEALED_ANNOTATION
 from incident_commander.api.evaluation import STATE_REASON, is_measured
 from incident_commander.api.incident import Alert, AlertStatus, IncidentSpec
 from incident_commander.api.kinds import INCIDENT
@@ -154,15 +155,16 @@ def patch_of(draft: Draft, base: StoredIncident) -> list[dict[str, Any]]:
 
 
 def _build_resolve_operations(alert: Alert, recorded: StoredAlert) -> list[dict[str, Any]]:
-    """Return the operations that set an alert's status, end time and any state reason (``api.evaluation``)."""
+    """Return the operations that set an alert's status, end time and any annotation on how it ended."""
     path = f"/spec/alerts/{recorded.index}"
     operations: list[dict[str, Any]] = [{"op": "add", "path": f"{path}/status", "value": AlertStatus.RESOLVED.value}]
     if alert.ends_at is not None:
         operations.append({"op": "add", "path": f"{path}/endsAt", "value": format_time(alert.ends_at)})
-    if (reason := alert.annotations.get(STATE_REASON)) and recorded.annotated:
-        operations.append({"op": "add", "path": f"{path}/annotations/{STATE_REASON}", "value": reason})
-    elif reason:
-        operations.append({"op": "add", "path": f"{path}/annotations", "value": {STATE_REASON: reason}})
+    notes = {name: text for name in (STATE_REASON, HEALED_ANNOTATION) if (text := alert.annotations.get(name))}
+    if recorded.annotated:
+        operations += ({"op": "add", "path": f"{path}/annotations/{name}", "value": notes[name]} for name in notes)
+    elif notes:
+        operations.append({"op": "add", "path": f"{path}/annotations", "value": notes})
     return operations
 
 

@@ -23,6 +23,7 @@ from incident_commander.ports.cluster import iter_pages
 from incident_commander.scanner.detection.symptoms import Symptom
 
 REVISION_LABEL = "revision"
+UNREADY_PODS = "unready_pods"
 
 
 def build_alert(symptom: Symptom, extra_labels: Mapping[str, str], at: datetime) -> Alert:
@@ -45,6 +46,7 @@ def build_alert(symptom: Symptom, extra_labels: Mapping[str, str], at: datetime)
         "nodes": [fields.text(pod, "spec", "nodeName") for pod in members],
     }
     annotations = {key: " ".join(dict.fromkeys(values))[:TEXT_LIMIT] for key, values in names.items() if values}
+    annotations[UNREADY_PODS] = str(sum(not pods.is_ready(pod) for pod in members))
     return Alert(
         fingerprint=compute_fingerprint(labels),
         status=AlertStatus.FIRING,

@@ -27,7 +27,7 @@ from incident_commander._releases.traffic import MIN_STEP_SECONDS
 from incident_commander._releases.verdict import Analysis, Reason, Verdict
 from incident_commander.api import kinds
 from incident_commander.api.detection import DOUBT_LABEL, REQUEST_SOURCE_LABEL, AlertDoubt, is_regression
-from incident_commander.api.incident import Alert, AlertStatus
+from incident_commander.api.incident import Alert
 from incident_commander.api.policy import ReleaseAnalysis, RemediationPolicy
 from incident_commander.errors import AlreadyExists, ClusterError, MetricsUnavailable, NotDelivered
 from incident_commander.evidence._requests.counts import read_counts
@@ -51,6 +51,7 @@ from incident_commander.planning.policy import (
 from incident_commander.ports import Metrics, Object
 from incident_commander.ports.cache import TTLCache
 from incident_commander.scanner.detection._alerts import build_webhook, iter_firing_alerts
+from incident_commander.scanner.detection._recurrences import resolve_alert
 from incident_commander.scanner.detection._regressions import Regression, build_regression, describe_analysis
 from incident_commander.scanner.detection.detector import Detector
 from incident_commander.scanner.detection.rollbacks import has_canary_analysis, is_canary_running
@@ -332,10 +333,10 @@ class ReleaseWatch:
             or await self._has_recovered(regression, workload, now)
         ):
             if regression.is_sent:
-                resolved = alert.model_copy(update={"status": AlertStatus.RESOLVED, "ends_at": now})
+                resolved = resolve_alert(alert, detector.store.read(alert.labels["namespace"]), now)
                 await detector.submit(build_webhook(resolved))
             del self._regressions[regression.key]
-        elif not regression.is_acknowledged:
+        elif not regression.is_acknowledged and (regression.is_sent or await detector.recurrences.admit(alert, now)):
             silence_id = find_silence(alert, await detector.silences() if detector.silences else ())
             if silence_id is None:
                 regression.is_sent = True

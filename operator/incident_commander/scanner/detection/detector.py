@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
+from functools import cached_property
 from typing import NamedTuple
 
 import structlog
 
 from incident_commander.api import kinds
 from incident_commander.api.detection import AWAITED_TOOL_LABEL, HELM_TOOL, SOURCE_LABELS
-from incident_commander.api.incident import Alert, AlertStatus
+from incident_commander.api.incident import Alert
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.owners import TEAM_KEYS, Objects
 from incident_commander.intake.silences import find_silence
@@ -25,6 +26,7 @@ from incident_commander.ports import Clock, Cluster, Object
 from incident_commander.ports.alert_states import Silences
 from incident_commander.ports.cluster import iter_pages
 from incident_commander.scanner.detection._alerts import REVISION_LABEL, build_alert, build_webhook, iter_firing_alerts
+from incident_commander.scanner.detection._recurrences import Recurrences, resolve_alert
 from incident_commander.scanner.detection._starts import StartRecord, find_stalled_start, record_starts
 from incident_commander.scanner.detection.endpoints import Serving, expects_endpoints, find_endpoint_loss, list_serving
 from incident_commander.scanner.detection.rollbacks import has_lost_capacity, is_canary_running, is_helm_upgrading
@@ -76,6 +78,11 @@ class Detector:
     cluster_labels: Mapping[str, str] = field(default_factory=dict)
     _namespaces: dict[str, _Namespace] = field(default_factory=dict, init=False)
 
+    @cached_property
+    def recurrences(self) -> Recurrences:
+        """The alerts that are withheld because their failure has healed by itself before."""
+        return Recurrences(self.cluster)
+
     async def restore(self) -> list[str]:
         """Load the alerts that an earlier process left firing, and return their namespaces. Raises ``ClusterError``."""
         async for alert in iter_firing_alerts(self.cluster):
@@ -119,7 +126,7 @@ class Detector:
         unhealthy |= {key.target for key in symptoms}
         state.logged_silences = {(key, id_) for key, id_ in state.logged_silences if key.target in unhealthy}
         for key in sorted(key for key in state.firing if key.target not in unhealthy):
-            await self._send(state.firing[key].model_copy(update={"status": AlertStatus.RESOLVED, "ends_at": now}))
+            await self._send(resolve_alert(state.firing[key], objects, now))
             del state.firing[key]
             state.unacknowledged.discard(key)
         if due := {key: symptoms[key] for key, at in state.due.items() if at <= now}:
@@ -191,9 +198,11 @@ class Detector:
             live[kind.resource] = [trim_object(kind, obj) async for page in pages for obj in page]
         confirmed, _ = self._assess(state, live, list_workloads(live, self.clock.now()))
         for key, alert in alerts.items():
-            if key in confirmed:
+            if key not in confirmed:
+                continue
+            if admitted := state.firing.get(key) or await self.recurrences.admit(alert, self.clock.now()):
                 state.unacknowledged.add(key)
-                await self._send(state.firing.setdefault(key, alert))
+                await self._send(state.firing.setdefault(key, admitted))
                 state.unacknowledged.discard(key)
 
     def _build_alert(self, symptom: Symptom, awaited_tool: str) -> Alert:

@@ -105,10 +105,10 @@ def _is_relevant_condition(condition: Object) -> bool:
 
 
 def _trim_manager(entry: Object) -> Object:
-    """Keep a field manager's name and time. Tools that embed Helm use their own name, but own Helm's annotation."""
+    """Keep who wrote and when. Tools that embed Helm use their own name, but own Helm's annotation."""
     name, owned = fields.text(entry, "manager"), fields.mapping(entry, "fieldsV1", "f:metadata", "f:annotations")
     is_helm = HELM_MANAGER in name.lower() or f"f:{HELM_RELEASE}" in owned
-    return {"manager": HELM_MANAGER if is_helm else name, **_pick(entry, "time")}
+    return {"manager": HELM_MANAGER if is_helm else name, **_pick(entry, "time", "subresource")}
 
 
 def _pick(source: Mapping[str, Any], *keys: str) -> Object:
