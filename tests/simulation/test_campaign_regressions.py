@@ -410,9 +410,11 @@ def test_a_useless_fix_stays_if_its_undo_would_stop_the_peers_of_a_crashing_memb
 
 def test_an_incident_about_a_service_pages_again_when_a_release_fails_more_requests():
     trial = generate_trial(950005, Inputs())
-    release = replace(trial.second_events[0], kind="release-with-errors")
+    release = replace(trial.second_events[0], kind="release-with-errors", phase="Diagnosing")
     trace = run_without_violations(replace(trial, second_events=(release,)))
+    assert re.search(r"Incident billing/cart-\w+ \(Pending\): EffectOfAnother", trace), trace
     assert re.search(r"Incident billing/cart-\w+ \(Diagnosing\): FailureChanged", trace), trace
+    assert re.search(r"Incident billing/cart-\w+ \((Escalated|AwaitingApproval|Executing)\)", trace), trace
 
 
 def test_the_undo_of_a_restart_is_no_further_restart():

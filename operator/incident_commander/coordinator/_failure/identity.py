@@ -12,6 +12,7 @@ from datetime import datetime, timedelta
 
 from incident_commander.api._failure import MAX_ALERT_NAMES, FailureIdentity, OutageMode
 from incident_commander.api.incident import Alert, AlertStatus, Incident, Outcome, Phase
+from incident_commander.api.meta import TargetRef
 from incident_commander.evidence._workloads.rollouts import desired_pods, ready_pods
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.health.crashing import describe_blocked_rollout
@@ -46,6 +47,8 @@ class Symptoms:
     """The latest time at which a failing pod of the newest revision stopped being ready."""
     stalled_at: datetime | None = None
     """The latest time at which any failing pod stopped being ready without exiting."""
+    released_backend: TargetRef | None = None
+    """A workload behind the target Service that was released after the diagnosis. The pod fields then describe it."""
     new_harm: str = ""
     """How requests fare worse than they ever did in the known failure. Empty if they do not or were not measured."""
     ready_since: datetime | None = None

@@ -67,7 +67,8 @@ def _continues_outage(view: View, identity: FailureIdentity) -> bool:
         return True
     known, began = failure.identity, failure.outage_changed_at or opened_at(incident) or now
     limit = AFTERMATH if identity.mode.rank > known.mode.rank else MAX_ALERT_SPREAD
-    return identity.revision in (known.revision, failure.fix_revision) and now - began <= limit
+    is_released = identity.revision not in (known.revision, failure.fix_revision)
+    return not (is_released or (view.symptoms and view.symptoms.released_backend)) and now - began <= limit
 
 
 def defer_failure(view: View, failure: CurrentFailure, change: str) -> Transition:

@@ -137,9 +137,10 @@ def _describe_change_while_held(view: View, known: FailureIdentity, symptoms: Sy
     """Describe new symptoms that follow a release, or that are too late to belong to the awaited Incident's outage."""
     observed = symptoms.identity
     has_news = symptoms.new_harm or observed.mode.rank > known.mode.rank or not {*observed.alerts} <= {*known.alerts}
+    has_news = has_news or (symptoms.released_backend is not None and symptoms.is_release_failing)
     if not (has_news and is_held(view.incident)) or (known.mode is OutageMode.DOWN and not symptoms.is_ready):
         return ""
-    if observed.revision != known.revision:
+    if observed.revision != known.revision or symptoms.released_backend:
         return "new symptoms follow a release"
     is_late = view.now - (began_at(view.incident) or view.now) > MAX_ALERT_SPREAD
     return "new symptoms began long after the first alert" if is_late else ""

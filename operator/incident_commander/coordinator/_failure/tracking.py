@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from datetime import timedelta
+from functools import partial
 
 from incident_commander.api import kinds
 from incident_commander.api._failure import CurrentFailure, OutageMode
@@ -21,6 +22,7 @@ from incident_commander.coordinator._failure.identity import (
     Symptoms,
     has_new_alert,
     has_verdict_of_recovery,
+    is_held,
     is_held_for_node,
     list_firing,
     observe_symptoms,
@@ -29,8 +31,10 @@ from incident_commander.coordinator._failure.request_harm import describe_new_ha
 from incident_commander.coordinator._failure.rule import find_unchecked_fix, follow_failure
 from incident_commander.coordinator._paging.gather import try_read_service
 from incident_commander.coordinator.view import TargetState, View
+from incident_commander.evidence._workloads.ownership import selects_template
 from incident_commander.evidence._workloads.rollouts import desired_pods, ready_pods
 from incident_commander.evidence.collect.listing import format_selector
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.kube.owners import Objects
 from incident_commander.evidence.situation import REVISION_KINDS
@@ -61,6 +65,9 @@ async def add_symptoms(cluster: Cluster, view: View, metrics: Metrics | None = N
     awaits_node = is_held_for_node(incident)
     related = await read_related(cluster, target) if is_released or is_degraded or awaits_node else {}
     symptoms = observe_symptoms(incident, target, related, view.now)
+    if is_held(incident) and fields.text(target, "kind") == kinds.SERVICE.kind:
+        symptoms = await _follow_backends(cluster, view, target, failure, symptoms)
+        is_released = symptoms.released_backend is not None
     is_silenced = (incident.status.problem or Problem()).silenced_since is not None
     if is_silenced and not has_new_alert(symptoms.identity, failure.identity):
         return view  # The silence may cover maintenance. An alert that it does not match still arrives.
@@ -72,12 +79,26 @@ async def add_symptoms(cluster: Cluster, view: View, metrics: Metrics | None = N
         symptoms = replace(symptoms, hidden_outage=outage)
     may_worsen = may_serve and not has_verdict_of_recovery(incident)
     if metrics is not None and (is_released or incident.status.phase is not Phase.VERIFYING) and may_worsen:
-        harm = await _measure_new_harm(cluster, metrics, view, failure, is_released)
+        harm = await _measure_new_harm(cluster, metrics, replace(view, symptoms=symptoms), failure, is_released)
         symptoms = replace(symptoms, new_harm=harm or await _measure_alerts(cluster, metrics, view, failure, symptoms))
     observed = replace(view, symptoms=symptoms)
     if incident.status.phase.terminal and follow_failure(observed) and await has_successor(cluster, incident):
         return view
     return observed
+
+
+async def _follow_backends(
+    cluster: Cluster, view: View, service: Object, failure: CurrentFailure, symptoms: Symptoms
+) -> Symptoms:
+    """Return the symptoms of the latest release behind a Service, which has no pods or revisions of its own."""
+    latest = failure.identity.observed_at
+    for kind in (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET):
+        for backend in filter(partial(selects_template, service), await cluster.list(kind, fields.namespace(service))):
+            seen = observe_symptoms(view.incident, backend, await read_related(cluster, backend), view.now)
+            if seen.released_at is not None and seen.released_at > latest:
+                latest = seen.released_at
+                symptoms = replace(seen, identity=symptoms.identity, released_backend=build_target_ref(backend))
+    return symptoms
 
 
 async def _measure_new_harm(
@@ -90,7 +111,8 @@ async def _measure_new_harm(
         return ""
     start = min(failure.changed_at or opened_at(view.incident) or known_at, known_at) - _MIN_HARM_TIME
     start = max(start, view.now - _MAX_HARM_HISTORY)
-    history = await try_read_service(cluster, metrics, view.incident.spec.target_ref, start, view.now)
+    workload = (view.symptoms and view.symptoms.released_backend) or view.incident.spec.target_ref
+    history = await try_read_service(cluster, metrics, workload, start, view.now)
     return describe_new_harm(history, start, max(known_at, view.now - _MAX_HARM_AGE)) if history else ""
 
 
@@ -104,7 +126,7 @@ async def _measure_alerts(
     if known.mode is not OutageMode.ALERT_ONLY and has_new_alert(symptoms.identity, known):
         with_pods = observe_symptoms(view.incident, target, await read_related(cluster, target), view.now)
         return await describe_harm_after_recovery(cluster, metrics, view, failure, with_pods.ready_since)
-    if symptoms.identity.revision not in (known.revision, failure.fix_revision):
+    if symptoms.released_backend or symptoms.identity.revision not in (known.revision, failure.fix_revision):
         return await describe_harm_since(cluster, metrics, view, symptoms.released_at)
     # Only the first failure qualifies without a release, so that a series that keeps climbing does not keep paging.
     settled_at = known.observed_at + _SETTLE_TIME if failure.changed_at is None else None

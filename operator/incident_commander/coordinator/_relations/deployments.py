@@ -83,8 +83,9 @@ def _explain_suspect(other: Incident, intent: Intent) -> str:
         return ""
     pattern = {"Job": re.escape(target.name), "CronJob": rf"{re.escape(target.name)}-\d+"}.get(target.kind)
     is_its_job = pattern is not None and re.match(rf"Job/{pattern} ", theirs) is not None
-    # A waiting Incident about a Service would miss a new failure of the workloads behind it.
-    is_shared = target.kind != "Service" and theirs == _get_suspected_change(intent.incident)
+    # The suspect explains the first outage. The other Incident's page does not report a later one of this target.
+    failure = intent.incident.status.failure
+    is_shared = theirs == _get_suspected_change(intent.incident) and not (failure and failure.outage_changed_at)
     return f"suspected change: {theirs}" if is_its_job or is_shared else ""
 
 
