@@ -120,9 +120,9 @@ async def test_an_outage_after_a_lasting_recovery_notifies_again(duty):
     assert duty.opened == 2, (duty.events, describe(shop.system))
 
 
-async def resolve(shop, firing):
+async def resolve(shop, firing, seconds=780):
     await shop.system.receive(webhook(firing | {"status": "resolved", "endsAt": kube_time(shop.world.clock.now())}))
-    await shop.run(780)
+    await shop.run(seconds)
 
 
 async def build_siblings(**options):
@@ -137,10 +137,21 @@ async def test_the_incidents_of_one_application_keep_one_page_open_until_the_las
     assert "Deployment/api" in duty.triggers[-1][-1]
     shop.system.engine.stop("notifier-pager")
     shop.system.engine.start("notifier-pager")
-    await resolve(shop, alerts[first])
+    await resolve(shop, alerts[first], 240)
     assert [*duty.open.values()] == ["trigger"]
     await resolve(shop, alerts[1 - first])
     assert (duty.opened, duty.open) == (1, {})
+
+
+@pytest.mark.parametrize(("first", "ongoing"), [(0, "api"), (1, "web")])
+async def test_a_shared_page_notifies_again_if_one_incident_outlasts_the_other(duty, first, ongoing):
+    shop = await build_siblings()
+    alerts = [await fire(shop, "web"), await fire(shop, "api")]
+    await resolve(shop, alerts[first], 1200)
+    assert (duty.opened, [*duty.open.values()]) == (2, ["trigger"]), duty.events
+    assert f"Deployment/{ongoing}" in duty.triggers[-1][-1]
+    await resolve(shop, alerts[1 - first])
+    assert (duty.opened, duty.open) == (2, {})
 
 
 @pytest.mark.parametrize("reason", ["unrelated", "more severe", "claimed", "late"])

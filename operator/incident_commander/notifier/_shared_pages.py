@@ -17,12 +17,16 @@ from incident_commander.evidence.kube import fields
 from incident_commander.notifier.batching import Key
 from incident_commander.notifier.ledger import Ledger
 from incident_commander.notifier.pages import desired_page, exceeds_page
+from incident_commander.notifier.schedule import is_recovering
 from incident_commander.ports import Clock, Cluster
 from incident_commander.ports.cache import LoadingCache
 from incident_commander.ports.cluster import iter_pages
 
 OutageReader = Callable[[Incident], Awaitable[Sequence[Incident]]]
 """Returns the other Incidents of an Incident's outage. It may raise ``ClusterError``."""
+
+RECOVERY_GRACE = timedelta(minutes=5)
+"""How long after one Incident's recovery the others of its page may take to recover, before the page notifies again."""
 
 _MAX_SEARCH_SECONDS = 5.0
 """After this, an Incident opens a page of its own. A second page is better than a late one."""
@@ -87,15 +91,26 @@ class SharedPages:
                 return state.thread
         return ""
 
+    async def find_ongoing(self, incident: Incident) -> Incident | None:
+        """Return another Incident of this one's page that still fails and needs a user. Raises ``ClusterError``."""
+        thread = self._ledger.mark(incident).status.thread
+        for other in await self._list_members(thread, _get_key(incident)) if thread else ():
+            desired = desired_page(other)
+            if desired and desired.state is self._get_need(other) is PageState.TRIGGERED and not is_recovering(other):
+                return other
+        return None
+
     async def _is_needed(self, thread: str, sender: Key, effect: PageState | None) -> bool:
         """Return True if another Incident needs the page in a more urgent state than ``effect``."""
+        members = await self._list_members(thread, sender)
+        return any(self._get_need(other) not in (PageState.RESOLVED, effect) for other in members)
+
+    async def _list_members(self, thread: str, sender: Key) -> list[Incident]:
+        """Return the other Incidents that have sent their messages to the thread."""
         threads = await self._index.get("", self._read_index) | {key: sent[0] for key, sent in self._sent.items()}
-        for key in sorted(key for key, other in threads.items() if other == thread and key != sender):
-            other = await self._ledger.read(*key)
-            is_member = other is not None and self._ledger.mark(other).status.thread == thread
-            if other is not None and is_member and self._get_need(other) not in (PageState.RESOLVED, effect):
-                return True
-        return False
+        keys = sorted(key for key, other in threads.items() if other == thread and key != sender)
+        others = [await self._ledger.read(*key) for key in keys]
+        return [other for other in others if other and self._ledger.mark(other).status.thread == thread]
 
     def _get_need(self, incident: Incident) -> PageState:
         """Return the state that the Incident's page would have if it were alone."""

@@ -16,14 +16,14 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.notification_policy import ACTIONABLE_EVENTS, NotificationEvent
 from incident_commander.api.paging import PageState
 from incident_commander.errors import NotDelivered
-from incident_commander.notifier._shared_pages import OutageReader, PageRoute, SharedPages
+from incident_commander.notifier._shared_pages import RECOVERY_GRACE, OutageReader, PageRoute, SharedPages
 from incident_commander.notifier.backoff import MAX_MESSAGE_AGE, DeliveryBackoff
 from incident_commander.notifier.batching import DigestBatcher
 from incident_commander.notifier.digest_pages import DigestPages
 from incident_commander.notifier.last_change import last_changes
 from incident_commander.notifier.ledger import Ledger, Mark
 from incident_commander.notifier.messages import build_digest, build_notice, digest_recovery
-from incident_commander.notifier.pages import OFFERED, is_page_outdated
+from incident_commander.notifier.pages import OFFERED, desired_page, is_page_outdated
 from incident_commander.notifier.schedule import (
     Rules,
     ScheduledNotification,
@@ -127,11 +127,40 @@ class Delivery:
             batch_delay = self._batcher.wait((namespace, name), digest, now)
             if batch_delay is not None:
                 return batch_delay.total_seconds() if batch_delay else await self._send_digest(rules, now)
+            if call is pending[-1] and (seconds := await self._hand_over_page(incident, call)) is not None:
+                return seconds
             message = await self._build_message(incident, call)
             finished, (incident,) = await self._deliver(message)
             if not finished:
                 return self._get_retry_delay(message)
         await self._ledger.settle(incident)
+        return None
+
+    async def _hand_over_page(self, incident: Incident, call: ScheduledNotification) -> float | None:
+        """Notify again for another Incident of a shared page that outlasts this one, since on-call may have left.
+
+        Return the seconds until the call is to be tried again, or None if it can be sent now.
+        """
+        shared = self._shared_pages if call.effect is PageState.RESOLVED else None
+        is_open = (page := self._ledger.mark(incident).status.page) is not None and page.is_open
+        other = await shared.find_ongoing(incident) if shared and is_open else None
+        if other is None or (desired := desired_page(other)) is None:
+            return None
+        now = self._clock.now()
+        if now < call.since + RECOVERY_GRACE:
+            return (call.since + RECOVERY_GRACE - now).total_seconds()
+        serial, suffix = desired.entry.serial or 0, f"/after/{incident.metadata.uid}"
+        trigger = ScheduledNotification(now, now, serial, desired.event, "", effect=desired.state, key_suffix=suffix)
+        message = await self._build_message(other, trigger)
+        thread = self._ledger.mark(other).status.thread
+        try:
+            await self._destination.send(replace(message.notice, new_failure=True), message.key, thread)
+        except NotDelivered as error:
+            self._telemetry.notified("Failed")
+            _log.error("Cannot renew a shared page", destination=self._name, problem=str(error))
+            self._backoff.failed(str(error), error.retry_after, now)
+            return None if error.final else self._backoff.rest(now).total_seconds()
+        self._telemetry.notified("Sent")
         return None
 
     def _can_digest(self, incident: Incident) -> bool:

@@ -347,7 +347,7 @@ def _reroute(
     """Trigger a page that is missing or outdated after a higher severity, a resume, a rejection or an offer."""
     entry, desired = pages.last_phase_entry(incident), pages.desired_page(incident)
     event = pages.paging_event(entry) if entry is not None else None
-    if entry is None or desired is None or event is None or _is_recovering(incident):
+    if entry is None or desired is None or event is None or is_recovering(incident):
         return
     if pages.is_unpaged(incident, entry):
         return
@@ -477,7 +477,7 @@ _AWAITING_USER_PHASES = (Phase.AWAITING_APPROVAL, Phase.AWAITING_MERGE, Phase.ES
 def _get_unresolved_entry(incident: Incident) -> TimelineEntry | None:
     """Return the timeline entry that reminders and escalation steps refer to, if they apply."""
     last = pages.last_phase_entry(incident)
-    if last is None or _is_recovering(incident) or pages.is_unpaged(incident, last):
+    if last is None or is_recovering(incident) or pages.is_unpaged(incident, last):
         return None
     declined = last.outcome in pages.USER_DECISIONS and not pages.predates_page_tracking(incident)
     is_blocked = (attention := incident.status.attention) and attention.reason == AttentionReason.FIX_BLOCKED
@@ -490,7 +490,7 @@ def _get_unresolved_entry(incident: Incident) -> TimelineEntry | None:
     return entry if entry is not None and entry.phase in _AWAITING_USER_PHASES and is_unanswered else None
 
 
-def _is_recovering(incident: Incident) -> bool:
+def is_recovering(incident: Incident) -> bool:
     """Return True if the Incident has ended and its alerts have stopped firing, by webhook or by measurement."""
     last, alerts = pages.last_phase_entry(incident), incident.spec.alerts
     problem = incident.status.problem or Problem()
