@@ -89,7 +89,7 @@ class _ActionTraits:
     past: str
     object: str = "{}"
     is_sizing: bool = False
-    """Whether the old and new values fit in a headline."""
+    """Whether it sets a size. The values then fit in a headline, and another size is no different fix."""
     subcommand: str = ""
     """The kubectl subcommand that makes the same change, given only the object."""
     undo: str = ""

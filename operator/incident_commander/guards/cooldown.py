@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import timedelta
 
 from incident_commander.api.incident import StepOutcome
-from incident_commander.api.plan import ActionName
+from incident_commander.api.plan import ACTION_TRAITS
 from incident_commander.api.policy import Limits, Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.guards.guard import GuardInput, GuardVerdict, PastAttempt, allow, deny
@@ -20,7 +20,7 @@ from incident_commander.guards.past_attempts import (
 )
 from incident_commander.planning.policy import allows_safe_fixes
 
-_RESIZES = {ActionName.SCALE_WORKLOAD, ActionName.PATCH_HPA, ActionName.SET_RESOURCES, ActionName.EXPAND_VOLUME}
+_RESIZES = {action for action, traits in ACTION_TRAITS.items() if traits.is_sizing}
 
 
 def check_cooldown(inputs: GuardInput) -> GuardVerdict:

@@ -97,7 +97,9 @@ def test_a_rollback_after_the_revert_changes_nothing(house: House, tool: str, tm
     assert (command.returncode, "has been rolled back" in output) == (1, True), output
     status = release.await_phase("Resolved", "Escalated", "Closed")
     assert (status["outcome"], has_escalated(status)) == ("Remediated", False), status["message"]
-    assert release.read_result() == ("app:1", 1, ["superseded", "failed", "deployed"])
+    # Helm's interrupted wait can store the first revision as deployed again, after its rollback has superseded it.
+    image, fixes, (_, *statuses) = release.read_result()
+    assert (image, fixes, statuses) == ("app:1", 1, ["failed", "deployed"])
 
 
 def test_a_rollback_between_the_vote_and_the_write_gets_the_credit(house: House, tool: str, tmp_path: Path) -> None:

@@ -44,9 +44,10 @@ def following() -> dict[str, set[str]]:
     overtaken = set(reached(decide._finish_if_obsolete, {decide.follow_healthy_target}))
     found = {phase: set(reached(handler, set())) for phase, handler in decide._PHASE_HANDLERS.items()}
     found[Phase.DIAGNOSING] |= set(reached(decide.follow_healthy_target, set()))  # It runs in no other phase.
-    # The code can reach every hold from any phase, but the table lets an Incident wait for a root only before a vote.
-    assert all(Stage.NEW in row.conditions for row in HOLD_TABLE if row.decision is Decision.WAIT)
-    for phase in found.keys() - {Phase.DIAGNOSING, Phase.PLANNING}:
+    # The code can reach every hold from any phase, but the table lets an Incident wait only before its first write.
+    waits = [row for row in HOLD_TABLE if row.decision is Decision.WAIT]
+    assert all({Stage.NEW, ~Stage.HANDLED} & {*row.conditions} for row in waits)
+    for phase in found.keys() - {Phase.DIAGNOSING, Phase.PLANNING, Phase.VOTING, Phase.AWAITING_APPROVAL}:
         found[phase].discard(Phase.PENDING)
     return {phase: (then if phase is Phase.PENDING else then | overtaken) - {phase} for phase, then in found.items()}
 
