@@ -8,6 +8,9 @@ from incident_commander.api import kinds
 from incident_commander.api._fix_proposal import FIX_PROPOSAL
 from incident_commander.api._presets import Preset, build_policy
 from incident_commander.api.incident import Outcome, Phase
+from incident_commander.coordinator._attention.facts import Cover
+from incident_commander.coordinator._attention.watch import assess_cover
+from incident_commander.coordinator._relations.failure import summarise_failure
 from incident_rehearsal.behaviour import Behaviour, Exit, Image
 from tests.simulation.preset_shop import PresetShop
 
@@ -122,6 +125,15 @@ async def test_a_slightly_slower_release_stays_and_pages_no_one(policy):
     assert (shop.status.phase, shop.status.outcome) == (Phase.CLOSED, Outcome.EXPIRED)
     assert (len(shop.system.incidents()), shop.writes, shop.pages) == (1, [], [])
     assert shop.notices
+
+
+@pytest.mark.parametrize(("seconds", "policy", "cover"), [(0.07, {}, Cover.NONE), (2, {"mode": "Approve"}, Cover.PAGE)])
+async def test_only_a_request_that_has_paged_covers_a_callers_failure(seconds, policy, cover):
+    shop = await release_slower(seconds, policy=policy)
+    await shop.run(60)
+    root, now = summarise_failure(shop.incident, lambda _: frozenset({"pager"})), shop.world.clock.now()
+    assert (shop.status.phase, bool(shop.pages)) == (Phase.AWAITING_APPROVAL, cover is Cover.PAGE)
+    assert assess_cover(replace(root, incident="shop/caller"), [root], now, now) is cover
 
 
 async def test_a_reported_plan_can_be_approved():

@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from itertools import pairwise
 
+from incident_commander.api._attention import AttentionReason
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import AlertStatus, Incident, Outcome, Phase, TimelineEntry
@@ -49,6 +50,8 @@ _SEVERITIES = (Severity.INFO, Severity.WARNING, Severity.CRITICAL)
 _DIGIT, _TERM = re.compile(r"\d"), re.compile(r"[a-z]{4,}")
 _ACCESS_LOG = re.compile(r"\b(?:GET|POST|PUT|PATCH|DELETE) /(?!.*: \S)")
 """A request line that no explanation follows shows that the request failed, and not why."""
+
+_UNPAGED_REQUESTS = (AttentionReason.MILD_HARM, AttentionReason.FORECAST_ONLY)
 
 Audience = Callable[[Incident], frozenset[str]]
 """Returns the names of the NotificationPolicies that route an Incident."""
@@ -181,10 +184,9 @@ def is_waiting(incident: Incident) -> bool:
 def summarise_failure(incident: Incident, audience: Audience) -> Failure:
     """Summarise the state of an Incident's fix and page."""
     status, reason = incident.status, get_planning_reason(incident)
-    paged = status.phase in (Phase.ESCALATED, Phase.AWAITING_APPROVAL, Phase.AWAITING_MERGE) or status.outcome in (
-        Outcome.RECOMMENDED,
-        Outcome.REJECTED,
-    )
+    is_asking = status.phase in (Phase.ESCALATED, Phase.AWAITING_APPROVAL, Phase.AWAITING_MERGE)
+    is_unpaged = status.attention is not None and status.attention.reason in _UNPAGED_REQUESTS
+    paged = (is_asking or status.outcome in (Outcome.RECOMMENDED, Outcome.REJECTED)) and not is_unpaged
     grouped = is_waiting(incident) and reason == Reason.SHARED_CAUSE_GROUPED
     consensus = find_condition(status.conditions, ConditionType.CONSENSUS_REACHED)
     blocked = (
