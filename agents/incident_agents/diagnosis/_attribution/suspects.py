@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from datetime import datetime
 from itertools import chain
 
 from incident_agents.diagnosis._attribution.alert_facts import observe_alert
@@ -26,12 +25,12 @@ from incident_agents.diagnosis._attribution.suspect import Observation, Suspect
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_commander.api.incident import Attempt, Phase
-from incident_commander.api.names import FIELD_MANAGER_REVERT
+from incident_commander.api.incident import Phase
 from incident_commander.evidence._attribution.facts import Alternative, Content, Harm, Link, Reach, Revert, Timing
 from incident_commander.evidence._attribution.table import POINTS, Decision, rank_change
 from incident_commander.evidence._causes.facts import FixResult
 from incident_commander.evidence._change_sets import Basis
+from incident_commander.evidence._workloads.approver_writes import is_delegated_write
 from incident_commander.evidence._workloads.changes import Change, ChangeKind
 from incident_commander.evidence.kube.authors import CREATION_WINDOW
 from incident_commander.planning._change_steps import SUSPECTED_CHANGE
@@ -155,17 +154,12 @@ def _is_left_to_verification(case: Case, change: Change) -> bool:
     status, written = case.incident.status, set(map(str, change.objects))
     if change.is_own:
         return any(attempt.started_at - CREATION_WINDOW <= change.at for attempt in status.execution.attempts)
-    if any(_is_approvers_write(attempt, change, case.now) for attempt in status.execution.attempts):
-        return True
+    for attempt in status.execution.attempts:
+        start, end = attempt.started_at - CREATION_WINDOW, (attempt.finished_at or case.now) + CREATION_WINDOW
+        if start <= change.at <= end and any(is_delegated_write(attempt.steps, edit) for edit in change.edits):
+            return True
     fixes = (other for other in list_candidates(case) if other.is_own and other.at >= change.at)
     return status.phase is Phase.VERIFYING and any(written.intersection(map(str, fix.objects)) for fix in fixes)
-
-
-def _is_approvers_write(attempt: Attempt, change: Change, now: datetime) -> bool:
-    """Return True if the command or Helm made the change while the attempt waited for its approver."""
-    is_during = attempt.started_at - CREATION_WINDOW <= change.at <= (attempt.finished_at or now) + CREATION_WINDOW
-    is_delegated = any(step.delegation for step in attempt.steps)
-    return is_delegated and is_during and change.main_edit.author in (FIELD_MANAGER_REVERT, "helm", "")
 
 
 def _iter_rivals(case: Case, suspect: Suspect, fitting: Sequence[Suspect]) -> Iterator[Observation]:

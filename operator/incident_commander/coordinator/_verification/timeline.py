@@ -9,7 +9,6 @@ from incident_commander.api import kinds
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import Attempt, Verification
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.names import FIELD_MANAGER_REVERT
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.coordinator._verification.capacity import find_capacity_doubts, read_suspect_nodes
@@ -17,6 +16,7 @@ from incident_commander.evidence._graph.build import build_object_graph
 from incident_commander.evidence._graph.edges import STORES
 from incident_commander.evidence._graph.inventory import Inventory
 from incident_commander.evidence._graph.stores import LOCAL_HOSTS
+from incident_commander.evidence._workloads.approver_writes import is_delegated_write
 from incident_commander.evidence._workloads.calls import list_configured_hosts
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, Interval, ObjectEdit, list_all_changes
 from incident_commander.evidence._workloads.possible_calls import PossibleCalls
@@ -181,7 +181,7 @@ def _split_changes(
         is_same_write = change.is_own or any(str(e.object) in targets and start <= e.at <= end for e in change.edits)
         for edit in change.edits:
             is_created = is_same_write and edit.verb in ("created", "re-created") and edit.at >= start
-            is_approvers = edit.at >= start and _is_delegated_write(plan, edit)
+            is_approvers = edit.at >= start and is_delegated_write(plan.steps, edit)
             is_effect = edit.cause is not None and edit.cause[0] in targets and start <= edit.cause[1] <= end
             if is_effect or ((str(edit.object) in targets or is_created or is_approvers) and edit.at <= end):
                 own += [edit] if edit.at >= start else []
@@ -190,14 +190,6 @@ def _split_changes(
                 foreign.append(replace(edit, effective=tuple(loads)))
         others += [Change(tuple(foreign))] if foreign else []
     return own, others
-
-
-def _is_delegated_write(plan: Plan, edit: ObjectEdit) -> bool:
-    """Return True for any object of a Helm rollback, or for a restart that follows an approver's revert."""
-    delegations = (step.delegation for step in plan.steps if step.delegation)
-    return any(
-        edit.author == FIELD_MANAGER_REVERT if d.revert else edit.helm_release == d.helm_release for d in delegations
-    )
 
 
 def _describe_fix(
