@@ -4995,6 +4995,12 @@ spec:
                         Time the workload became healthy after the change. Omitted unless it stayed healthy for 90 seconds.
                       type: string
                       format: date-time
+                    outlastedAt:
+                      description: >-
+                        Time fresh measurements showed that requests still fail with the fix in effect. Omitted once they
+                        recover.
+                      type: string
+                      format: date-time
                     result:
                       description: Overall result. Omitted while verification is in progress.
                       type: string

@@ -720,6 +720,8 @@ class Verification(Model):
     """End of the verification window."""
     well_since: Timestamp | None = None
     """Time the workload became healthy after the change. Omitted unless it stayed healthy for 90 seconds."""
+    outlasted_at: Timestamp | None = None
+    """Time fresh measurements showed that requests still fail with the fix in effect. Omitted once they recover."""
     result: CheckResult | None = None
     """Overall result. Omitted while verification is in progress."""
     checks: Annotated[list[Check], Field(max_length=16)] = []

@@ -51,7 +51,7 @@ from incident_commander.verification._service.harm import (
 )
 from incident_commander.verification._service.jobs import check_runs
 from incident_commander.verification._service.queues import excuse_slowdowns
-from incident_commander.verification._service.served import build_unknown_check, check_served, is_outage_lasting
+from incident_commander.verification._service.served import build_unknown_check, check_served, has_failure_outlasted, is_outage_lasting
 from incident_commander.verification._symptom import (
     FixTimes,
     SymptomVerdict,
@@ -62,7 +62,7 @@ from incident_commander.verification._symptom import (
     judge_symptoms,
     judge_thresholds,
 )
-from incident_commander.verification.delivery import estimate_delivery
+from incident_commander.verification.delivery import estimate_delivery, estimate_rollout
 from incident_commander.verification.observation import NewFailure, Observation
 
 _MAY_STOP_WORK = {name for name, traits in ACTION_TRAITS.items() if traits.may_stop_work}
@@ -128,12 +128,13 @@ async def observe_service(
             history, change, {plan.object.short_ref}
         )
         unsettled = replace(change, delivered_at=times.effective_at and max(times.effective_at, began_at))
+        subjects = {ref.short_ref for ref in (plan.object, incident.spec.target_ref, *workloads[:1]) if ref}
         observation = Observation(
             (),
             is_down,
             service_before=measure_before(history, change),
             service=measure_latest(history),
-            has_outage_outlasted_fix=is_outage_lasting(history, unsettled, {plan.object.short_ref}),
+            has_outage_outlasted_fix=has_failure_outlasted(history, unsettled, subjects),
         )
         if served or is_down:
             served = (await _observe_served(cluster, metrics, incident, plan, history, change),)
@@ -301,6 +302,7 @@ async def _read_times(cluster: Cluster, plan: Plan, attempt: Attempt, is_overtak
         return FixTimes(written_at, settled_at, None)
     if is_overtaken:
         return FixTimes(written_at, settled_at, None)
-    effective_at, delivered_at = (estimate_delivery(attempt, situations, at) for at in (written_at, settled_at))
+    delivered_at = estimate_delivery(attempt, situations, settled_at)
+    effective_at = estimate_rollout(situations, written_at) if situations else estimate_delivery(attempt, (), written_at)
     rolled_out_at = effective_at if len(situations) == len(plan.steps) else None
     return FixTimes(written_at, settled_at, delivered_at, rolled_out_at, effective_at)

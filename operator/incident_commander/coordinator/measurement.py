@@ -239,7 +239,8 @@ async def _add_measurements(
     elif is_passing and service.service and (doubt := check_residual_errors(service.service)):
         checks = (*checks, doubt)
     measured = replace(observation, service_before=service.service_before, service=service.service, is_complete=True)
-    measured = replace(measured, has_outage_outlasted_fix=service.has_outage_outlasted_fix)
+    has_outlasted = service.has_outage_outlasted_fix or bool(symptom and symptom.has_outlasted_fix)
+    measured = replace(measured, has_outage_outlasted_fix=has_outlasted)
     return replace(measured, checks=(*checks, *observation.checks), failed_permanently=has_failed), alerts
 
 

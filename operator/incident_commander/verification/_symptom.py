@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from incident_commander.api.incident import Alert, AlertStatus, Check, CheckResult
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.evidence._service.comparison import score_latency
-from incident_commander.evidence._symptoms.recovery import Course, Recovery, assess_recovery, has_gain, is_improving
+from incident_commander.evidence._symptoms.recovery import Course, Recovery, assess_recovery, has_gain, is_improving, is_unabated
 from incident_commander.evidence._symptoms.steps import average
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.verification.observation import NewFailure
@@ -42,7 +42,7 @@ class FixTimes:
     rolled_out_at: datetime | None = None
     """Like ``delivered_at``, without the settling time. None unless every step replaces pods."""
     effective_at: datetime | None = None
-    """Like ``rolled_out_at``, for any plan."""
+    """When the plan's new pods were serving or, if it replaces none, the old ones had received the change."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,6 +53,8 @@ class SymptomVerdict:
     outdated_alerts: frozenset[str] = frozenset()
     is_decisive: bool = False
     """Whether the fix has failed before the end of the window."""
+    has_outlasted_fix: bool = False
+    """Whether a series shows new failures since the fix took effect, even if it may yet settle."""
 
 
 def is_measurement_due(plan: VerificationPlan, elapsed: timedelta) -> bool:
@@ -109,6 +111,7 @@ def judge_symptoms(
         _build_combined_check(course, recoveries),
         frozenset(outdated),
         has_lasting_relapse or (course in _DECISIVE_AFTER and elapsed >= _DECISIVE_AFTER[course] * plan.window_seconds),
+        any(s.quantity.is_service_level and is_unabated(s, times.effective_at) for s in symptoms if times.effective_at),
     )
 
 

@@ -44,9 +44,14 @@ def is_fix_untested(attempt: Attempt, plan: VerificationPlan, target: TargetRef,
 
 def estimate_delivery(attempt: Attempt, rollouts: Sequence[Situation], settled_at: datetime) -> datetime | None:
     """Return since when most serving pods have run with the change, or None while the rollout has yet to serve."""
-    times = [settled_at]
     if any(step.target.kind == "ConfigMap" for step in attempt.steps):
-        times.append((attempt.finished_at or attempt.started_at) + _VOLUME_SYNC_DELAY)
+        settled_at = max(settled_at, (attempt.finished_at or attempt.started_at) + _VOLUME_SYNC_DELAY)
+    return estimate_rollout(rollouts, settled_at)
+
+
+def estimate_rollout(rollouts: Sequence[Situation], earliest: datetime) -> datetime | None:
+    """Return since when most pods of the rollouts have served, or None while one has yet to serve."""
+    times = [earliest]
     for rollout in rollouts:
         history = list_revisions(rollout.target, rollout.related)
         members = list_pods(rollout.target, rollout.related)
@@ -55,7 +60,7 @@ def estimate_delivery(attempt: Attempt, rollouts: Sequence[Situation], settled_a
         ready = list(filter(pods.is_ready, members))
         if any(is_in_newest_revision(pod, rollout.target, history) is False for pod in ready):
             return None
-        ready_since = sorted(readiness_changed_at(pod) or settled_at for pod in ready)
+        ready_since = sorted(readiness_changed_at(pod) or earliest for pod in ready)
         times += ready_since[len(ready) // 2 :][:1]
     return max(times)
 

@@ -90,7 +90,7 @@ class Observation:
     relapsed_at: datetime | None = None
     """When the first of the unready pods failed, if that was after the fix and none is still starting."""
     has_outage_outlasted_fix: bool = False
-    """Whether most requests have failed steadily since the fix took effect, even if it may yet settle."""
+    """Whether requests have failed steadily since the fix took effect, even if it may yet settle."""
     is_reverted: bool = False
     """Whether another client has restored a step's previous values."""
     edited_at: datetime | None = None

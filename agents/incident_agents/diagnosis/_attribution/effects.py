@@ -76,6 +76,15 @@ def is_addition(difference: Difference) -> bool:
         return True
     if difference.before is None:
         return bool(_OPTIONAL.search(difference.path)) and "KeyRef" not in repr(difference.after)
+    return _is_more_capacity(difference)
+
+
+def adds_capacity(change: Change) -> bool:
+    """Return True if the change only raises replicas, limits or timeouts."""
+    return all(differences and all(map(_is_more_capacity, differences)) for differences in map(list_differences, change.edits))
+
+
+def _is_more_capacity(difference: Difference) -> bool:
     before, after = (fields.quantity(difference._asdict(), side) for side in ("before", "after"))
     return bool(_CAPACITY.search(difference.path)) and before is not None and after is not None and after > before
 

@@ -100,7 +100,7 @@ def _estimate(suspect: Suspect, findings: Sequence[Finding], *, is_confirmed: bo
     if suspect.link:
         return estimate(Basis.OBSERVED, is_confirmed, timing=True, alternatives=not is_confirmed)
     has_baseline = facts.timing is not Timing.UNDATED
-    is_close = facts.timing is Timing.AT_ONSET and facts.harm is not Harm.INDIRECT
+    is_close = facts.timing in Timing.AT_ONSET | Timing.HIDDEN and facts.harm is not Harm.INDIRECT
     return estimate(Basis.CIRCUMSTANTIAL, has_baseline, timing=is_close or not has_baseline, alternatives=1)
 
 

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence, Set
 from datetime import timedelta
 
 from incident_agents.diagnosis._attribution.alternatives import iter_alternatives
+from incident_agents.diagnosis._attribution.candidates import is_undo
 from incident_agents.diagnosis._attribution.caveats import iter_change_caveats
 from incident_agents.diagnosis._attribution.change_sets import (
     APPLIED_TOGETHER,
@@ -15,12 +16,13 @@ from incident_agents.diagnosis._attribution.change_sets import (
     list_deployed_with,
     list_siblings,
 )
-from incident_agents.diagnosis._attribution.effects import is_new_client
+from incident_agents.diagnosis._attribution.effects import adds_capacity, is_new_client
 from incident_agents.diagnosis._attribution.links import iter_links, iter_neighbour_links, logs_another_error
 from incident_agents.diagnosis._attribution.outages import Outage, list_dependants
 from incident_agents.diagnosis._attribution.replicas import AFFECTED, NORMAL, Replicas, iter_replicas
 from incident_agents.diagnosis._attribution.suspect import Observation, Suspect
 from incident_agents.diagnosis._attribution.traffic import is_traffic_known
+from incident_agents.diagnosis._attribution.trials import find_outlasted_revert
 from incident_agents.diagnosis._attribution.workers import list_producers
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
@@ -38,6 +40,7 @@ from incident_commander.ports import Object
 
 _MAX_LOG_SKEW = timedelta(seconds=5)
 _WAS_HEALTHY = "the service was healthy for a while after that"
+_WAS_HIDDEN = "it was made during the failure, and is suspected because another change's revert did not end that"
 _Rollout = tuple[Replicas, Sequence[Object]]
 """The per-pod series of a workload that the change rolled out, and the pods that it created."""
 
@@ -49,7 +52,10 @@ def observe_requests(
     timing = compare_with_step(change, outage.onset, is_abrupt=is_abrupt(outage))
     if timing is Timing.OUTLIVED:
         return
-    rollouts = list(_iter_rollouts(case, outage, change))
+    is_hidden = timing is Timing.LATER and _was_hidden(case, outage, change)
+    if is_hidden:
+        yield Timing.HIDDEN, _WAS_HIDDEN
+    rollouts = [] if is_hidden else list(_iter_rollouts(case, outage, change))  # All pods failed, with it or not.
     if any(_has_only_new_pods_affected(*rollout) for rollout in rollouts):
         yield Link.PROOF, "only the new pods are affected"
         yield from ((Timing.AT_ONSET, ""), (Reach.FITS, ""), (Alternative.NONE, ""))
@@ -89,6 +95,14 @@ def observe_logs(case: Case, outage: Outage, suspect: Suspect) -> Iterator[Obser
     healthy_seconds = (began - max(log_began, change.effective[-1].end)).total_seconds()
     if is_loaded_by_pods(change) and healthy_seconds > PROPAGATION_SECONDS and is_abrupt(outage):
         yield Timing.EARLIER, _WAS_HEALTHY
+
+
+def _was_hidden(case: Case, outage: Outage, change: Change) -> bool:
+    """Return True for a user's edit between the onset and a failed revert, unless it looks like a mitigation."""
+    if not change.effective or change.is_own or (reverted_at := find_outlasted_revert(case, outage)) is None:
+        return False
+    is_mitigation = is_undo(case, change) or adds_capacity(change)
+    return change.at <= reverted_at + timedelta(seconds=PROPAGATION_SECONDS) and not is_mitigation
 
 
 def _iter_timing(outage: Outage, change: Change, timing: Timing, rollouts: Sequence[_Rollout]) -> Iterator[Observation]:

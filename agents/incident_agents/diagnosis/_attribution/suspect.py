@@ -27,6 +27,7 @@ _DOUBTS = (
     Link.NONE,
     Link.NEIGHBOUR,
     Timing.DELAYED,
+    Timing.HIDDEN,
     Alternative.FINDING,
     Alternative.POSSIBLE,
     Reach.UNCERTAIN,

@@ -148,7 +148,7 @@ def _classify_revert(case: Case, change: Change) -> Revert:
 
 
 def _is_left_to_verification(case: Case, change: Change) -> bool:
-    """Return True for this Incident's own fix, and for a change whose fix is being verified."""
+    """Return True for this Incident's own fix, and for a change of an object whose fix may yet work."""
     if case.incident is None:
         return False
     status, written = case.incident.status, set(map(str, change.objects))
@@ -159,7 +159,8 @@ def _is_left_to_verification(case: Case, change: Change) -> bool:
         if start <= change.at <= end and any(is_delegated_write(attempt.steps, edit) for edit in change.edits):
             return True
     fixes = (other for other in list_candidates(case) if other.is_own and other.at >= change.at)
-    return status.phase is Phase.VERIFYING and any(written.intersection(map(str, fix.objects)) for fix in fixes)
+    is_open = status.phase is Phase.VERIFYING and not (status.verification and status.verification.outlasted_at)
+    return is_open and any(written.intersection(map(str, fix.objects)) for fix in fixes)
 
 
 def _iter_rivals(case: Case, suspect: Suspect, fitting: Sequence[Suspect]) -> Iterator[Observation]:

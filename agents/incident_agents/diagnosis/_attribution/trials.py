@@ -7,15 +7,17 @@ from dataclasses import dataclass
 from datetime import datetime
 from statistics import median
 
-from incident_agents.diagnosis._attribution.candidates import list_timeline
+from incident_agents.diagnosis._attribution.candidates import is_undo, list_timeline
 from incident_agents.diagnosis._attribution.effects import list_differences
 from incident_agents.diagnosis._attribution.outages import Outage, find_outages
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.workload import Workload
+from incident_commander.api.names import FIELD_MANAGER_REVERT
 from incident_commander.evidence._attribution.reverts import FieldEdit, invert, list_field_edits
 from incident_commander.evidence._attribution.timing import is_loaded_by_pods
 from incident_commander.evidence._requests.namespace import ERRORS
 from incident_commander.evidence._symptoms.reader import POD_LABELS
+from incident_commander.evidence._symptoms.recovery import is_unabated
 from incident_commander.evidence._symptoms.steps import Points
 from incident_commander.evidence._symptoms.symptom import Quantity
 from incident_commander.evidence._workloads.changes import Change, ChangeKind, ObjectEdit
@@ -60,6 +62,19 @@ def list_trials(case: Case) -> Iterator[Trial]:
         until = next(later, case.now)
         if _has_failure_continued(case, change, until):
             yield Trial(objects, written, change.at, until)
+
+
+def find_outlasted_revert(case: Case, outage: Outage) -> datetime | None:
+    """Return the time of this operator's last revert during the outage, if requests have kept failing with it."""
+    verification = case.incident.status.verification if case.incident else None
+    if verification and verification.started_at and verification.outlasted_at:
+        return verification.started_at if outage.onset[0] < verification.started_at.timestamp() else None
+    own = (c for c in list_timeline(case) if c.is_own or c.main_edit.author == FIELD_MANAGER_REVERT)
+    for revert in [c for c in own if outage.path & (c.workloads | c.callers) and is_undo(case, c)][-1:]:
+        is_during = outage.onset[0] < revert.at.timestamp() and _has_taken_effect(case, revert, case.now)
+        if is_during and is_unabated(outage.symptom, revert.effective[-1].end):
+            return revert.at
+    return None
 
 
 def _iter_reverts(timeline: Sequence[Change]) -> Iterator[Change]:

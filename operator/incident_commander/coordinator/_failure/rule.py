@@ -29,7 +29,7 @@ from incident_commander.coordinator._failure.identity import (
 from incident_commander.coordinator._failure.restart import defer_failure, has_deferred_failure, restart_diagnosis
 from incident_commander.coordinator._relations.failure import get_planning_reason
 from incident_commander.coordinator._relations.writes import LINGERING_CAUSES
-from incident_commander.coordinator._results.hypotheses import has_other_suspect
+from incident_commander.coordinator._results.hypotheses import has_next_suspect
 from incident_commander.coordinator._results.verdict import is_revert_plan
 from incident_commander.coordinator.phases.again import blames_own_undo, has_recurred, is_harm_fading
 from incident_commander.coordinator.phases.diagnosis import is_diagnosis_due_again, is_next_suspect_due
@@ -42,7 +42,7 @@ from incident_commander.history.words.story import began_at
 from incident_commander.intake.correlate import MAX_ALERT_SPREAD
 from incident_commander.intake.naming import short_hash
 from incident_commander.intake.severity import get_severity
-from incident_commander.verification._outage.signals import Signal, read_checks
+from incident_commander.verification._outage.signals import AGAINST_FIX, Signal, read_checks
 from incident_commander.verification._symptom import SYMPTOM_RECOVERED
 from incident_commander.verification.cause import is_cause_check_requested
 
@@ -56,7 +56,6 @@ MAX_HARM_DELAY = timedelta(minutes=15)
 """Harm that shows later than this after a release needs a diagnosis to be a different failure."""
 _MEMORY_CAUSES = frozenset({Cause.MEMORY_LEAK, Cause.MEMORY_LIMIT_TOO_LOW})
 _MIN_CHECK_INTERVAL = timedelta(seconds=30)
-_AGAINST_FIX = Signal.HARM | Signal.SYMPTOM_WORSE | Signal.REVERTED
 _STILL_FAILING = Signal.SYMPTOM_UNCHANGED | Signal.SYMPTOM_BETTER
 _RELEASE_WAIT, _RELEASE_POLL_SECONDS = timedelta(minutes=2), 10.0
 
@@ -96,7 +95,7 @@ def _follow_unfixed(view: View, failure: CurrentFailure, symptoms: Symptoms) -> 
     top = hypotheses[0] if hypotheses else None
     if job is not None:
         return defer_failure(view, failure, change or "the workload has a new failure")
-    if (revert := _find_applied_revert(view)) and has_other_suspect(hypotheses or (), revert):
+    if _find_applied_revert(view) and has_next_suspect(view, view.incident, hypotheses or ()):
         return restart_diagnosis(view, symptoms.identity, _NEXT_SUSPECT)
     if change := _describe_diagnosed_change(view, failure.identity, suspected, top):
         return restart_diagnosis(view, symptoms.identity, change)
@@ -228,7 +227,7 @@ def _needs_check(view: View, failure: CurrentFailure, symptoms: Symptoms) -> boo
 
 
 def _has_failure_outlasted_revert(view: View, known: FailureIdentity, symptoms: Symptoms) -> bool:
-    """Return True once per revert that has taken effect, has done no harm and has not restored the service.
+    """Return True if a revert has taken effect without harm or recovery, and no diagnosis has seen that.
 
     A first fault can hide a second, which the verdict would leave undiagnosed for minutes.
     """
@@ -236,13 +235,15 @@ def _has_failure_outlasted_revert(view: View, known: FailureIdentity, symptoms: 
     fixed_at = status.verification.started_at if status.verification else None
     if seen is None or fixed_at is None or _find_applied_revert(view) is None or _is_acknowledged(view):
         return False
-    is_due = known.observed_at <= fixed_at <= view.now - _MIN_CHECK_INTERVAL
+    outlasted_at = status.verification.outlasted_at if status.verification else None
+    is_unseen = outlasted_at is not None and (known.observed_at < outlasted_at or has_new_alert(symptoms.identity, known))
+    is_due = is_unseen or known.observed_at <= fixed_at <= view.now - _MIN_CHECK_INTERVAL
     signals = read_checks(seen.checks)
-    if not is_due or is_cause_check_requested(status.verification) or seen.changed_since or signals & _AGAINST_FIX:
+    if not is_due or is_cause_check_requested(status.verification) or seen.changed_since or signals & AGAINST_FIX:
         return False
     was_down = any(a.before and a.before.failure and not a.before.serving for a in status.current_attempts[-1:])
     is_down = symptoms.identity.mode is OutageMode.DOWN and seen.progress is RolloutProgress.FAILING
-    return (was_down and is_down) or seen.has_outage_outlasted_fix or bool(signals & _STILL_FAILING)
+    return (was_down and is_down) or is_unseen or bool(signals & _STILL_FAILING)
 
 
 def _find_applied_revert(view: View) -> Plan | None:

@@ -39,6 +39,7 @@ from incident_commander.coordinator._relations.writes import (
     includes_writes,
     loads_fix,
 )
+from incident_commander.coordinator._results.hypotheses import has_next_suspect
 from incident_commander.evidence import dependencies
 from incident_commander.intake.cascade import Effect
 
@@ -137,8 +138,15 @@ def _iter_roots(intent: Intent, around: Surroundings, audience: Audience) -> Ite
     if around.topology is not None:
         others = drop_outdated_roots(intent.incident, [*around.neighbours, *around.cluster_incidents])
         fix = intent.plan if intent.step is Step.WRITE else None
-        ongoing = list(filter(is_ongoing, others))
+        ongoing = [other for other in others if is_ongoing(other) and not _has_outlasted_fix(intent, other)]
         yield from iter_root_links(intent.incident, ongoing, around.topology, audience, intent.view.now, fix)
+
+
+def _has_outlasted_fix(intent: Intent, other: Incident) -> bool:
+    """Return True if requests still fail with the other Incident's fix, and this one has another change to revert."""
+    verification = other.status.verification if other.status.phase is Phase.VERIFYING else None
+    is_outlasted = verification is not None and verification.outlasted_at is not None
+    return is_outlasted and has_next_suspect(intent.view, other, intent.incident.status.hypotheses)
 
 
 def _iter_explained(intent: Intent, others: Sequence[Incident]) -> Iterator[Link]:

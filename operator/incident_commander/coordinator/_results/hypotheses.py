@@ -11,17 +11,19 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import Incident
 from incident_commander.api.plan import Plan
+from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MAX_FACTS, Brief, Certainty, Explanation, Hypothesis
 from incident_commander.api.stored_text import read_brief
 from incident_commander.coordinator.transition import Draft
+from incident_commander.coordinator.view import View
 from incident_commander.evidence import citing
 from incident_commander.evidence._causes.facts import FixResult
 from incident_commander.evidence._causes.table import explain_result
 from incident_commander.evidence.differences import summarise_differences
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.history.words.plans import get_written_object
-from incident_commander.planning._change_steps import HELM_ROLLBACKS, SUSPECTED_CHANGE
+from incident_commander.planning._change_steps import HELM_ROLLBACKS, MEASURED_HARM, SUSPECTED_CHANGE
 from incident_commander.planning._failed_reverts import (
     CHANGE_CAUSES,
     advise_after_revert,
@@ -31,6 +33,7 @@ from incident_commander.planning._failed_reverts import (
     list_editing_steps,
     list_failed_reverts,
 )
+from incident_commander.planning.policy import allows_safe_fixes
 from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 
 _MAX_HYPOTHESES, _MAX_TEXT_LENGTH = 8, 1024
@@ -47,10 +50,24 @@ def find_tested(hypotheses: Sequence[Hypothesis], plan: Plan, edits: Sequence[Ob
     return next((h for h in own if SUSPECTED_CHANGE not in h.facts or _names_written_object(h, plan)), None)
 
 
-def has_other_suspect(hypotheses: Sequence[Hypothesis], plan: Plan) -> bool:
-    """Return True if a diagnosis offers the revert of a change to objects that the plan has not edited."""
+def has_next_suspect(view: View, fixer: Incident, hypotheses: Sequence[Hypothesis]) -> bool:
+    """Return True if the hypotheses offer the revert of another change than the one that ``fixer`` has reverted.
+
+    Another edit of the same object counts once requests have outlasted the revert. Without safe fixes, a revert that
+    may be automatic waits for the verdict.
+    """
+    plan, verification = fixer.status.plan, fixer.status.verification
+    if plan is None or verification is None:
+        return False
+    may_write = view.mode is not Mode.AUTO or allows_safe_fixes(view.policy)
+    tested = find_tested(fixer.status.hypotheses, plan, ())
+    reverted = tested.facts.get(SUSPECTED_CHANGE) if tested else None
     offers = (h for h in hypotheses if {SUSPECTED_CHANGE, "revertCommand"} <= h.facts.keys() and not is_refuted(h))
-    return any(h.confidence >= MIN_ACTION_CONFIDENCE and not _names_written_object(h, plan) for h in offers)
+    return any(
+        not _names_written_object(h, plan) or (verification.outlasted_at and h.facts[SUSPECTED_CHANGE] != reverted)
+        for h in offers
+        if h.confidence >= MIN_ACTION_CONFIDENCE and (may_write or MEASURED_HARM not in h.facts)
+    )
 
 
 def _names_written_object(hypothesis: Hypothesis, plan: Plan) -> bool:

@@ -16,6 +16,7 @@ from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 from incident_commander.verification._outage.assess import MIN_HEALTHY_TIME, Fix, get_crash_soak
 from incident_commander.verification._outage.facts import Basis, Failure
 from incident_commander.verification._outage.follow_up import Findings, read_follow_up
+from incident_commander.verification._outage.signals import AGAINST_FIX, read_checks
 from incident_commander.verification.cause import is_cause_check_requested
 from incident_commander.verification.observation import WORKLOAD_HEALTHY, Observation
 
@@ -30,7 +31,16 @@ def update_record(view: View, verification: Verification, plan: Plan, observatio
     before = verification.before or observation.service_before
     # The attempt has the pods, so only a proposer needs a measure without requests.
     is_useful = before is not None and (plan.fix_proposal or any(workload.requests for workload in before.workloads))
-    return verification.model_copy(update={"well_since": since, "before": before if is_useful else None})
+    update = {"well_since": since, "before": before if is_useful else None}
+    return verification.model_copy(update=update | {"outlasted_at": _date_outlasting(view, verification, observation)})
+
+
+def _date_outlasting(view: View, verification: Verification, observation: Observation) -> datetime | None:
+    """Return since when measurements have shown the failure with the fix, unless the fix is gone or does harm."""
+    if not observation.is_complete:
+        return verification.outlasted_at
+    is_against = observation.changed_since or read_checks(observation.checks) & AGAINST_FIX
+    return (verification.outlasted_at or view.now) if observation.has_outage_outlasted_fix and not is_against else None
 
 
 def find_follow_up(

@@ -29,7 +29,8 @@ def record_progress(view: View, verification: Verification, plan: Plan, assessme
         verification = verification.model_copy(update={"checks": list(observation.checks)[:16]})
     if verification != incident.status.verification:
         draft.set(verification=verification)
-    return draft.build(assessment.poll_seconds)
+    was_outlasted = incident.status.verification and incident.status.verification.outlasted_at
+    return draft.build(0.0 if verification.outlasted_at and not was_outlasted else assessment.poll_seconds)
 
 
 def track_recovery(draft: Draft, plan: Plan, verification: Verification, observation: Observation) -> None:

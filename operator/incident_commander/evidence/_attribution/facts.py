@@ -21,6 +21,8 @@ class Timing(Flag):
     """Long before the failure, but no pod has started successfully since."""
     OUTLIVED = auto()
     """So long before the failure that the service is known to work with it."""
+    HIDDEN = auto()
+    """During the failure, which has since outlasted this operator's revert of another change."""
     LATER = auto()
     """After the failure began, or not yet."""
 

@@ -67,6 +67,7 @@ class Rule(Enum):
     AT_ONSET = "The failure began with the change, but another fault at that moment would look the same."
     PRECEDES = "The change precedes the alert, and nothing else explains it."
     DELAYED = "The edit may have needed minutes to show, and nothing else explains the failure."
+    HIDDEN = "An earlier fault hid the effect of the change, and the failure has outlasted that fault's revert."
     WEAK = "A healthy period or another explanation weakens the change, but does not clear it."
 
 
@@ -114,6 +115,7 @@ ATTRIBUTION_TABLE: tuple[Row[Rule, Decision], ...] = (
     Row(Rule.AT_ONSET, Decision.OFFER, Timing.AT_ONSET, ~Harm.INDIRECT),
     Row(Rule.PRECEDES, Decision.OFFER, Timing.AT_ONSET | Timing.UNDATED, Alternative.NONE),
     Row(Rule.DELAYED, Decision.OFFER, Timing.DELAYED, Alternative.NONE, Content.EDIT | Content.STOP),
+    Row(Rule.HIDDEN, Decision.OFFER, Timing.HIDDEN, Link.PATH, ~Harm.INDIRECT),
     Row(Rule.WEAK, Decision.LIST),
 )
 

@@ -17,6 +17,8 @@ _MIN_POINTS, _MIN_DEVIATIONS = 4, 4
 _MIN_GAIN, _MIN_DECLINE = 0.15, 0.005
 """The smallest drop that counts, as a fraction of the level at the fix: in one step, and in a steady decline."""
 _MAX_GROWTH_RATIO, _MAX_DELAY_SECONDS = 0.7, 60
+_UNABATED, _MIN_EXCESS = 0.9, 0.08
+"""Fractions of the level at a fix: what must remain of it, and how much of that the rule's range must not explain."""
 
 
 class Course(enum.StrEnum):
@@ -83,6 +85,22 @@ def assess_recovery(symptom: Symptom, fixed_at: datetime, settled_at: datetime, 
     is_recovered = position <= (min(limit, _RECOVERED) if limit > 0 else _RECOVERED)
     course = Course.RECOVERED if is_recovered else Course.BETTER
     return Recovery(course, message, has_gain(symptom, level.value, current))
+
+
+def is_unabated(symptom: Symptom, effective_at: datetime) -> bool:
+    """Return True if a ratio shows as many new failures since a fix took effect as before, however long its range.
+
+    Had the failures ended, the ratio would have stopped rising, and would fall as they leave the range.
+    """
+    step, ended_at = symptom.step, effective_at.timestamp() + symptom.scrape_seconds
+    points = [point for point in symptom.points if point[0] >= ended_at]
+    if step is None or step.first_bad_at > ended_at or not (points and symptom.quantity.is_ratio):
+        return False
+    (first_at, first), (last_at, last) = points[0], points[-1]
+    earlier, later = (ended_at - max(at - symptom.window_seconds, step.last_normal_at) for at in (first_at, last_at))
+    remainder = max(0.0, later / earlier) if earlier > 0 else 0.0
+    is_high = step.scale(last) > _BETTER and step.scale(last) >= max(_UNABATED, remainder + _MIN_EXCESS) * step.scale(first)
+    return is_high and last_at - first_at >= symptom.scrape_seconds / 2
 
 
 def is_improving(before: Points, after: Points, sign: int, *, is_backlog: bool = False) -> bool:

@@ -66,6 +66,8 @@ class Signal(Flag):
     OVERWRITTEN = auto()
 
 
+AGAINST_FIX = Signal.HARM | Signal.SYMPTOM_WORSE | Signal.REVERTED
+"""With any of these, a failure after a fix is left to the verdict."""
 _DEFAULTS = {CheckResult.FAIL: Signal.CHECK_FAILS, CheckResult.INCONCLUSIVE: Signal.NO_DATA}
 _BY_RESULT = {
     (WORKLOAD_HEALTHY, CheckResult.FAIL): Signal.PODS_FAIL,

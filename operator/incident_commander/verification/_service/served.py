@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import enum
 import math
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
-from datetime import timedelta
+from datetime import datetime, timedelta
 
 from incident_commander.api._effect import ServiceMeasure, WorkloadService
 from incident_commander.api.incident import Check, CheckResult
+from incident_commander.evidence._requests.counts import Interval
 from incident_commander.evidence._requests.sources import RequestSignal
 from incident_commander.evidence._service.comparison import (
     MIN_ERROR_INCREASE,
@@ -31,6 +32,9 @@ _MIN_CHANCE_ERROR_RATIO = 0.01
 """Even a service without failures before the outage is allowed this many by chance."""
 _MIN_RESTORED_REQUESTS, _MIN_OUTAGE_FAILURES = 20, 10
 _MIN_DECLINE = 0.05
+_MIN_FRESH_FAILURES, _MAX_NOISE_DEVIATIONS = 5, 2
+_MIN_FRESH_SECONDS, _FRESH_LAG_SECONDS = 45, 20
+"""How long a fix gets, and how long after it took effect a scrape mostly counts requests that it served."""
 _START_UP_MINUTES, _MIN_BASELINE_MINUTES = 2, 4
 _MINUTE, _SCRAPE_DELAY = timedelta(minutes=1), timedelta(seconds=30)
 
@@ -207,6 +211,41 @@ def is_outage_lasting(history: ServiceHistory, change: Change, subjects: Collect
         for old, new in periods
         if old and new
     )
+
+
+def has_failure_outlasted(history: ServiceHistory, change: Change, subjects: Collection[str]) -> bool:
+    """Return True if a subject's healthy pods still fail requests since the write's delivery, without a decline."""
+    if (since := change.delivered_at) is None or (history.now - since).total_seconds() < _MIN_FRESH_SECONDS:
+        return False
+    named = (w for w in history.callers if w.name in subjects and w.pods.is_healthy)
+    workloads = (history.target, *named) if history.target.pods.is_healthy else ()
+    return any(_is_failing_steadily(s.intervals, change.began_at, since) for w in workloads for s in w.series)
+
+
+def _is_failing_steadily(intervals: Sequence[Interval], written_at: datetime, effective_at: datetime) -> bool:
+    """Compare the last scrape with the usual level and with the one before. One is enough if nearly all requests fail."""
+    fresh = [i for i in intervals if i.end >= effective_at.timestamp() + _FRESH_LAG_SECONDS]
+    if not fresh:
+        return False
+    last, period = max(i.end for i in fresh), _SCRAPE_DELAY.total_seconds()
+    earlier = [i for i in fresh if i.end <= last - period]
+    ratio, count = _measure_failures([i for i in fresh if i.end > last - period])
+    previous, _ = _measure_failures([i for i in earlier if i.end > earlier[-1].end - period])
+    usual_until = min(intervals[0].end + BASELINE.total_seconds(), (written_at - _MINUTE).timestamp())
+    usual, _ = _measure_failures([i for i in intervals if i.end <= usual_until])
+    usual = usual if usual < _OUTAGE_ERROR_RATIO else 0.0
+    if ratio * count < _MIN_FRESH_FAILURES or ratio < usual + max(_MIN_DECLINE, min(usual, _MAX_USUAL_ERROR_RATIO)):
+        return False
+    if not earlier:
+        return ratio >= _OUTAGE_ERROR_RATIO
+    noise = math.sqrt(2 * previous * (1 - previous) / count)
+    return previous > usual and ratio >= previous - max(_MIN_DECLINE * previous, _MAX_NOISE_DEVIATIONS * noise)
+
+
+def _measure_failures(intervals: Sequence[Interval]) -> tuple[float, float]:
+    """Return the fraction of requests with a server or client error, and the number of requests."""
+    count = sum(i.requests + i.client_errors for i in intervals)
+    return (min(1.0, sum(i.failures + i.client_errors for i in intervals) / count) if count else 0.0), count
 
 
 def _describe_blind_spot(signals: Signals, has_gains: bool, has_successes: bool, was_failing: bool) -> str:
