@@ -161,7 +161,7 @@ ACTION_TRAITS = {
     ActionName.ESCALATE: _ActionTraits("escalate", "escalated"),
     ActionName.REVERT_AS_APPROVER: _ActionTraits("revert", "reverted", "a change that affects {}"),
     ActionName.ROLLBACK_HELM_RELEASE: _ActionTraits(
-        "roll back", "rolled back", "the Helm release of {}", is_proposable=True
+        "roll back", "started to roll back", "the Helm release of {}", is_proposable=True
     ),
 }
 

@@ -8,6 +8,7 @@ from datetime import datetime, timedelta
 from incident_commander.actions._delegated.progress import Progress, read_progress
 from incident_commander.api._delegation import NOT_CARRIED_OUT
 from incident_commander.api.incident import Attempt, Incident, Phase, StepOutcome
+from incident_commander.api.meta import TargetRef
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Conflict
 from incident_commander.executor import journal, record
@@ -49,6 +50,8 @@ def _record_writes(
         change, values = step.delegation.description, None
         if state is Progress.REVERTED:
             values = {"outcome": StepOutcome.APPLIED, "reason": "Applied"}
+            if step.delegation.helm_release:
+                values["message"] = _describe_rollback(step.delegation.helm_release, step.target)
         elif is_over and state is Progress.OVERWRITTEN:
             message = f"another change has replaced {change}"
             values = {"outcome": StepOutcome.REFUSED, "reason": Reason.PLAN_STALE, "message": message}
@@ -60,6 +63,14 @@ def _record_writes(
         return record.conclude(attempt, now), False
     message = f"waiting for the approver's write; if the command was interrupted, run {command} again"
     return attempt.model_copy(update={"reason": AWAITING_WRITE, "message": message}), True
+
+
+def _describe_rollback(release: str, workload: TargetRef) -> str:
+    """State only what was seen. Helm can fail after it has written the workload, and its history is in Secrets."""
+    return (
+        f"the approver's rollback of Helm release {release} has restored the pod template of {workload}; "
+        f"helm history {release} -n {workload.namespace} shows whether Helm completed it"
+    )
 
 
 def _record_undo(

@@ -3,16 +3,20 @@
 from __future__ import annotations
 
 import asyncio
+from contextlib import suppress
 from datetime import timedelta
 
 from incident_commander.api.incident import Attempt, Incident, Phase, StepOutcome
 from incident_commander.api.plan import Plan
+from incident_commander.cli._delegated.helm import RollbackFailed
 from incident_commander.cli._delegated.prepare import prepare_writes, require_certified
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.decide import Verdict, decide, explain_refusals, print_request, record_decision
+from incident_commander.cli.work.failure import CommandError
 from incident_commander.cli.work.session import CommandContext
 from incident_commander.decisions.preflight import check_guards, check_targets
 from incident_commander.decisions.rules import Action, DecisionRequest, get_pending_plan, require_digest
+from incident_commander.errors import ClusterError
 
 _CLEARANCE_TIMEOUT = timedelta(minutes=3)
 """Enough for another round of votes, and for the guards."""
@@ -58,9 +62,21 @@ async def _approve_and_write(
             )
             ctx.out.print(styled((await record_decision(ctx, incident, request)).confirmation))
         await _await_clearance(ctx, incident, plan)
-        await write()
+        try:
+            await write()
+        except RollbackFailed as failure:
+            await _note_failure(ctx, incident, failure)
+            raise
     ctx.print_command("The operator now verifies the fix. To follow it", follow)
     ctx.print_command("To undo it", f"{ctx.program} undo {incident.metadata.name} {ctx.flag()}")
+
+
+async def _note_failure(ctx: CommandContext, incident: Incident, failure: RollbackFailed) -> None:
+    """Tell the Incident's readers, because the operator cannot see Helm's result. Helm's error may quote a Secret."""
+    with suppress(CommandError, ClusterError):
+        _, current = await ctx.incident(incident.metadata.name)
+        request = DecisionRequest(Action.NOTE, await ctx.username(), reason=f"helm rollback failed: {failure.advice}")
+        await record_decision(ctx, current, request)
 
 
 def _find_approved_plan(incident: Incident) -> Plan | None:

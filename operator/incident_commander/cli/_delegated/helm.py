@@ -37,6 +37,10 @@ class HistoryEntry:
     """By the clock of the client that made the revision."""
 
 
+class RollbackFailed(CommandError):
+    """``helm rollback`` failed, possibly after it had written some objects."""
+
+
 class HelmRelease:
     """One release in the command's namespace. Every method raises ``CommandError``."""
 
@@ -116,7 +120,8 @@ class HelmRelease:
         if is_denied and verb != "rollback":
             advice = "send this command to a user with that access"
         code = ExitCode.FORBIDDEN if is_denied else ExitCode.NO
-        return CommandError(self._ctx.operation, f"helm {verb} failed: {message}", advice, code)
+        error = RollbackFailed if verb == "rollback" else CommandError
+        return error(self._ctx.operation, f"helm {verb} failed: {message}", advice, code)
 
 
 def _run_detached(command: Sequence[str]) -> tuple[int, bytes]:
