@@ -5,7 +5,7 @@ import pytest
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase, StepOutcome
 from incident_rehearsal.behaviour import Exit
-from tests.simulation.release_shop import BAD, CRASH, ERRORS, KUBECTL, ReleaseShop, when_changed
+from tests.simulation.release_shop import BAD, CRASH, ERRORS, HELM, KUBECTL, ReleaseShop, when_changed
 
 UNKNOWN_MODE = {"exit_after": 1.0, "exit": Exit(1, ("FATAL: unknown MODE turbo",))}
 ONE_PER_NODE = {"labelSelector": {"matchLabels": {"app": "web"}}, "topologyKey": "kubernetes.io/hostname"}
@@ -48,6 +48,53 @@ async def test_an_edit_that_the_first_fault_hid_is_reverted_next_without_a_coold
     assert (len(shop.system.incidents()), shop.status.outcome, shop.tags) == (1, Outcome.REMEDIATED, {"web": "1"})
 
 
+def fail_with_any_edit(_, context):
+    return ERRORS if context.tag == "2" or "EXTRA" in context.env or context.env["MODE"] == "turbo" else {}
+
+
+EDITS = {
+    "image": lambda shop: shop.release("web", tag="2"),
+    "variable": lambda shop: shop.release("web", env=BAD),
+    "setting": lambda shop: shop.edit(kinds.CONFIG_MAP, "web", {"data": {"MODE": "turbo"}}, manager="kubectl-edit"),
+    "selector": lambda shop: select(shop, "wbe"),
+}
+
+
+async def break_twice(shop, second, seconds):
+    """Release the second image and make another edit, at two requests a second. Then apply the first fix."""
+    await shop.run(10)
+    shop.change_pods("users", requests_per_second={"web": 2})
+    await shop.settle()
+    EDITS["image"](shop)
+    await shop.run(seconds)
+    EDITS[second](shop)
+    await apply_first_fix(shop)
+
+
+@pytest.mark.parametrize(
+    ("manager", "second", "seconds"), [(HELM, "variable", 70), (KUBECTL, "setting", 40), (KUBECTL, "selector", 40)]
+)
+async def test_requests_that_outlast_a_revert_lead_to_the_next_within_90_seconds(manager, second, seconds):
+    shop = ReleaseShop(fail_with_any_edit, manager=manager)
+    await break_twice(shop, second, seconds)
+    assert await shop.run(90, lambda: shop.find(Phase.VOTING)), shop.status.message
+    await shop.wait_for(Phase.AWAITING_APPROVAL)
+    shop.approve()
+    assert await shop.run(200, lambda: shop.status.recovery), shop.status.message
+    assert (shop.tags, shop.get_env("web"), shop.settings["MODE"]) == ({"web": "1"}, {}, "fast")
+    assert [attempt.outcome for attempt in shop.writes] == [StepOutcome.APPLIED] * 2
+
+
+async def test_a_revert_that_warms_up_makes_no_suspect_of_a_later_edit():
+    shop = ReleaseShop(lambda _, context: ERRORS if context.tag == "2" else {}, manager=KUBECTL)
+    await break_twice(shop, "setting", 40)
+    for step in range(30):
+        shop.change_pods("web", error_ratio=0.88**step if step < 29 else 0)
+        assert not await shop.run(5, lambda: shop.status.phase is not Phase.VERIFYING), shop.status.message
+    assert await shop.run(200, lambda: shop.status.recovery), shop.status.message
+    assert (shop.settings["MODE"], len(shop.writes)) == ("turbo", 1)
+
+
 async def test_a_useless_revert_is_followed_by_the_right_one_without_a_cooldown():
     shop = await ReleaseShop(when_changed(web=ERRORS), manager=KUBECTL).settle()
     shop.release("web", tag="2")
@@ -55,7 +102,7 @@ async def test_a_useless_revert_is_followed_by_the_right_one_without_a_cooldown(
     shop.edit(kinds.SERVICE, "web", {"spec": {"sessionAffinity": "ClientIP"}}, manager="kubectl-edit")
     await apply_first_fix(shop)
     assert shop.status.plan.steps[0].target.kind == "Service"
-    await await_page(shop, 120)
+    await await_page(shop, 105)
     shop.approve()
     assert await shop.run(10, lambda: shop.tags == {"web": "1"})
 

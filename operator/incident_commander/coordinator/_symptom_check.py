@@ -51,7 +51,12 @@ from incident_commander.verification._service.harm import (
 )
 from incident_commander.verification._service.jobs import check_runs
 from incident_commander.verification._service.queues import excuse_slowdowns
-from incident_commander.verification._service.served import build_unknown_check, check_served, has_failure_outlasted, is_outage_lasting
+from incident_commander.verification._service.served import (
+    build_unknown_check,
+    check_served,
+    has_failure_outlasted,
+    is_outage_lasting,
+)
 from incident_commander.verification._symptom import (
     FixTimes,
     SymptomVerdict,
@@ -303,6 +308,8 @@ async def _read_times(cluster: Cluster, plan: Plan, attempt: Attempt, is_overtak
     if is_overtaken:
         return FixTimes(written_at, settled_at, None)
     delivered_at = estimate_delivery(attempt, situations, settled_at)
-    effective_at = estimate_rollout(situations, written_at) if situations else estimate_delivery(attempt, (), written_at)
+    effective_at = (
+        estimate_rollout(situations, written_at) if situations else estimate_delivery(attempt, (), written_at)
+    )
     rolled_out_at = effective_at if len(situations) == len(plan.steps) else None
     return FixTimes(written_at, settled_at, delivered_at, rolled_out_at, effective_at)

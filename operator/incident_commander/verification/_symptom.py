@@ -9,7 +9,14 @@ from datetime import datetime, timedelta
 from incident_commander.api.incident import Alert, AlertStatus, Check, CheckResult
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.evidence._service.comparison import score_latency
-from incident_commander.evidence._symptoms.recovery import Course, Recovery, assess_recovery, has_gain, is_improving, is_unabated
+from incident_commander.evidence._symptoms.recovery import (
+    Course,
+    Recovery,
+    assess_recovery,
+    has_gain,
+    is_improving,
+    is_unabated,
+)
 from incident_commander.evidence._symptoms.steps import average
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.verification.observation import NewFailure

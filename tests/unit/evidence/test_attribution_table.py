@@ -49,6 +49,7 @@ CASES = {
     Rule.AT_ONSET: (Decision.OFFER, Alternative.POSSIBLE),
     Rule.PRECEDES: (Decision.OFFER, Timing.UNDATED, Harm.INDIRECT),
     Rule.DELAYED: (Decision.OFFER, Timing.DELAYED),
+    Rule.HIDDEN: (Decision.OFFER, Timing.HIDDEN),
     Rule.WEAK: (Decision.LIST, Timing.EARLIER),
 }
 

@@ -81,7 +81,9 @@ def is_addition(difference: Difference) -> bool:
 
 def adds_capacity(change: Change) -> bool:
     """Return True if the change only raises replicas, limits or timeouts."""
-    return all(differences and all(map(_is_more_capacity, differences)) for differences in map(list_differences, change.edits))
+    return all(
+        differences and all(map(_is_more_capacity, differences)) for differences in map(list_differences, change.edits)
+    )
 
 
 def _is_more_capacity(difference: Difference) -> bool:

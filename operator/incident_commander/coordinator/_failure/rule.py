@@ -236,7 +236,9 @@ def _has_failure_outlasted_revert(view: View, known: FailureIdentity, symptoms: 
     if seen is None or fixed_at is None or _find_applied_revert(view) is None or _is_acknowledged(view):
         return False
     outlasted_at = status.verification.outlasted_at if status.verification else None
-    is_unseen = outlasted_at is not None and (known.observed_at < outlasted_at or has_new_alert(symptoms.identity, known))
+    is_unseen = outlasted_at is not None and (
+        known.observed_at < outlasted_at or has_new_alert(symptoms.identity, known)
+    )
     is_due = is_unseen or known.observed_at <= fixed_at <= view.now - _MIN_CHECK_INTERVAL
     signals = read_checks(seen.checks)
     if not is_due or is_cause_check_requested(status.verification) or seen.changed_since or signals & AGAINST_FIX:

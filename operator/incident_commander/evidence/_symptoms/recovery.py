@@ -99,7 +99,9 @@ def is_unabated(symptom: Symptom, effective_at: datetime) -> bool:
     (first_at, first), (last_at, last) = points[0], points[-1]
     earlier, later = (ended_at - max(at - symptom.window_seconds, step.last_normal_at) for at in (first_at, last_at))
     remainder = max(0.0, later / earlier) if earlier > 0 else 0.0
-    is_high = step.scale(last) > _BETTER and step.scale(last) >= max(_UNABATED, remainder + _MIN_EXCESS) * step.scale(first)
+    is_high = step.scale(last) > _BETTER and step.scale(last) >= max(_UNABATED, remainder + _MIN_EXCESS) * step.scale(
+        first
+    )
     return is_high and last_at - first_at >= symptom.scrape_seconds / 2
 
 

@@ -14,6 +14,7 @@ from incident_commander.evidence._requests.counts import Interval
 from incident_commander.evidence._requests.sources import RequestSignal
 from incident_commander.evidence._service.comparison import (
     MIN_ERROR_INCREASE,
+    MIN_SLOWDOWN_MILLISECONDS,
     Aspect,
     Difference,
     Trend,
@@ -32,7 +33,7 @@ _MIN_CHANCE_ERROR_RATIO = 0.01
 """Even a service without failures before the outage is allowed this many by chance."""
 _MIN_RESTORED_REQUESTS, _MIN_OUTAGE_FAILURES = 20, 10
 _MIN_DECLINE = 0.05
-_MIN_FRESH_FAILURES, _MAX_NOISE_DEVIATIONS = 5, 2
+_MIN_FRESH_FAILURES, _MAX_NOISE_DEVIATIONS, _MIN_SLOWDOWN = 5, 2, 3
 _MIN_FRESH_SECONDS, _FRESH_LAG_SECONDS = 45, 20
 """How long a fix gets, and how long after it took effect a scrape mostly counts requests that it served."""
 _START_UP_MINUTES, _MIN_BASELINE_MINUTES = 2, 4
@@ -214,7 +215,7 @@ def is_outage_lasting(history: ServiceHistory, change: Change, subjects: Collect
 
 
 def has_failure_outlasted(history: ServiceHistory, change: Change, subjects: Collection[str]) -> bool:
-    """Return True if a subject's healthy pods still fail requests since the write's delivery, without a decline."""
+    """Return True if a subject's healthy pods have failed requests, or been slow, steadily since the delivery."""
     if (since := change.delivered_at) is None or (history.now - since).total_seconds() < _MIN_FRESH_SECONDS:
         return False
     named = (w for w in history.callers if w.name in subjects and w.pods.is_healthy)
@@ -223,23 +224,38 @@ def has_failure_outlasted(history: ServiceHistory, change: Change, subjects: Col
 
 
 def _is_failing_steadily(intervals: Sequence[Interval], written_at: datetime, effective_at: datetime) -> bool:
-    """Compare the last scrape with the usual level and with the one before. One is enough if nearly all requests fail."""
+    """Compare the last scrape with the usual level, and with the previous scrape if that had the fix too."""
     fresh = [i for i in intervals if i.end >= effective_at.timestamp() + _FRESH_LAG_SECONDS]
     if not fresh:
         return False
-    last, period = max(i.end for i in fresh), _SCRAPE_DELAY.total_seconds()
-    earlier = [i for i in fresh if i.end <= last - period]
-    ratio, count = _measure_failures([i for i in fresh if i.end > last - period])
-    previous, _ = _measure_failures([i for i in earlier if i.end > earlier[-1].end - period])
+    period = _SCRAPE_DELAY.total_seconds()
+    earlier = [i for i in fresh if i.end <= fresh[-1].end - period]
+    last, previous = ([i for i in part if i.end > part[-1].end - period] for part in (fresh, earlier))
     usual_until = min(intervals[0].end + BASELINE.total_seconds(), (written_at - _MINUTE).timestamp())
-    usual, _ = _measure_failures([i for i in intervals if i.end <= usual_until])
-    usual = usual if usual < _OUTAGE_ERROR_RATIO else 0.0
-    if ratio * count < _MIN_FRESH_FAILURES or ratio < usual + max(_MIN_DECLINE, min(usual, _MAX_USUAL_ERROR_RATIO)):
+    usual = [i for i in intervals if i.end <= usual_until]
+    return _has_steady_errors(usual, previous, last) or _is_steadily_slow(usual, previous, last)
+
+
+def _has_steady_errors(usual: Sequence[Interval], previous: Sequence[Interval], last: Sequence[Interval]) -> bool:
+    """One scrape is enough if nearly all of its requests fail. Fewer failures may be a decline."""
+    (normal, _), (before, _), (ratio, count) = map(_measure_failures, (usual, previous, last))
+    normal = normal if normal < _OUTAGE_ERROR_RATIO else 0.0
+    if ratio * count < _MIN_FRESH_FAILURES or ratio < normal + max(_MIN_DECLINE, min(normal, _MAX_USUAL_ERROR_RATIO)):
         return False
-    if not earlier:
+    if not previous:
         return ratio >= _OUTAGE_ERROR_RATIO
-    noise = math.sqrt(2 * previous * (1 - previous) / count)
-    return previous > usual and ratio >= previous - max(_MIN_DECLINE * previous, _MAX_NOISE_DEVIATIONS * noise)
+    noise = math.sqrt(2 * before * (1 - before) / count)
+    return before > normal and ratio >= before - max(_MIN_DECLINE * before, _MAX_NOISE_DEVIATIONS * noise)
+
+
+def _is_steadily_slow(*periods: Sequence[Interval]) -> bool:
+    """Return True if the second and third periods are far slower than the first, and show no decline."""
+    counts = [sum(i.timed for i in period) for period in periods]
+    if min(counts) < _MIN_RESTORED_REQUESTS:
+        return False
+    normal, before, latency = (sum(i.latency_seconds for i in p) / n for p, n in zip(periods, counts, strict=True))
+    is_slow = min(before, latency) >= max(_MIN_SLOWDOWN * normal, normal + MIN_SLOWDOWN_MILLISECONDS / 1000)
+    return is_slow and latency >= (1 - _MIN_DECLINE) * before
 
 
 def _measure_failures(intervals: Sequence[Interval]) -> tuple[float, float]:
