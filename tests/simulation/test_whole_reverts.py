@@ -293,7 +293,7 @@ async def test_the_page_names_a_sibling_that_was_left_if_the_revert_does_not_hel
         shop.release(name, tag="2")
     assert list_targets(await decide(shop)) == ["Deployment/web"]
     assert (await finish(shop)).phase is Phase.ESCALATED
-    assert "Review what was not reverted: Deployment/api" in shop.read_summary()
+    assert "Revert the change to Deployment/api: `kubectl incident revert" in shop.read_summary()
 
 
 async def interrupt_second_step(error, times):
