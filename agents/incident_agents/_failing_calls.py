@@ -6,6 +6,7 @@ from collections import Counter
 from contextlib import closing
 
 from incident_agents._group_dependencies import list_called_services, list_path_workloads
+from incident_agents.diagnosis._brief import append_note
 from incident_agents.diagnosis.engine import build_case
 from incident_commander.api import kinds
 from incident_commander.api._forwarding import LABEL_REPORTED_BY_CALLER, REMOTE_SERVICE_FACT, Consent, list_own_alerts
@@ -13,7 +14,6 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.statement import MAX_FACTS, MIN_CONFIDENCE, Diagnosis
 from incident_commander.evidence.addresses import parse_hosts
-from incident_commander.evidence.citing import redact_and_truncate
 from incident_commander.evidence.collect.gaps import format_names
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.logs.heads import get_level
@@ -48,13 +48,13 @@ def mark_failing_call(evidence: Evidence, incident: Incident, diagnosis: Diagnos
         return diagnosis
     callee, name = services[0]
     if consent.allows(namespace, callee):
-        note = f"; calls to Service {name} fail, so the alert is forwarded to namespace {callee}"
+        note = f"calls to Service {name} fail, so the alert is forwarded to namespace {callee}"
     elif consent.allows_report(namespace, callee):
-        note = f"; if Service {name} has no ready pod, its owners get an Incident"
+        note = f"if Service {name} has no ready pod, its owners get an Incident"
     else:
         return diagnosis
     facts = dict([*top.facts.items()][: MAX_FACTS - 1]) | {REMOTE_SERVICE_FACT: f"{callee}/{name}"}
-    top = top.model_copy(update={"facts": facts, "summary": redact_and_truncate(top.summary, 1024 - len(note)) + note})
+    top = append_note(top.model_copy(update={"facts": facts}), note)
     return diagnosis.model_copy(update={"hypotheses": [top, *others]})
 
 
@@ -81,15 +81,8 @@ def name_uninspected_services(evidence: Evidence, diagnosis: Diagnosis) -> Diagn
         return diagnosis
     names = format_names(addresses, _MAX_ADDRESSES)
     note = f"the settings name {names}, which could not be inspected outside a namespace group"
-    update: dict[str, object] = {"summary": _append(lead.summary, note)}
-    if lead.brief and (lead.brief.cause or lead.cause is Cause.UNKNOWN):
-        update["brief"] = lead.brief.model_copy(update={"cause": _append(lead.brief.cause, note)})
-    hypotheses = [h.model_copy(update=update) if h is lead else h for h in diagnosis.hypotheses]
+    hypotheses = [append_note(h, note) if h is lead else h for h in diagnosis.hypotheses]
     return diagnosis.model_copy(update={"hypotheses": hypotheses})
-
-
-def _append(text: str, note: str) -> str:
-    return "; ".join(filter(None, (redact_and_truncate(text, 1022 - len(note)), note)))
 
 
 def require_owners_approval(incident: Incident, diagnosis: Diagnosis) -> Diagnosis:

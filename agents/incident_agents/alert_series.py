@@ -9,8 +9,9 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 from datetime import timedelta
-from functools import partial
+from functools import partial, reduce
 
+from incident_agents.diagnosis._brief import append_note
 from incident_agents.diagnosis.symptoms.alert_values import (
     describe_contributors,
     describe_trend,
@@ -95,8 +96,7 @@ class AlertSeries:
         if self._sources:
             more = f" and {len(self._sources) - _MAX_LISTED} more" if self._sources[_MAX_LISTED:] else ""
             notes.append(f"the alert's series come from {', '.join(map(str, self._sources[:_MAX_LISTED]))}{more}")
-        summary = citing.redact_and_truncate("; ".join((top.summary, *notes)), 1024)
-        top = top.model_copy(update={"summary": summary, "evidence": [*cited, *top.evidence][:12]})
+        top = reduce(append_note, notes, top).model_copy(update={"evidence": [*cited, *top.evidence][:12]})
         gaps = [*diagnosis.gaps, *map(citing.redact_and_truncate, self._gaps.format_messages(_MAX_LISTED))]
         return diagnosis.model_copy(update={"hypotheses": [top, *others], "gaps": gaps[:16]})
 

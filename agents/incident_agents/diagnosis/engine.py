@@ -14,7 +14,7 @@ from incident_agents.diagnosis._attribution.stage import (
     settle_offer,
     withhold_unproven_rollback,
 )
-from incident_agents.diagnosis._brief import build_brief
+from incident_agents.diagnosis._brief import build_brief, extract_commands
 from incident_agents.diagnosis._causes.assess import compare_findings
 from incident_agents.diagnosis._causes.explanation import add_guidance, explain_finding
 from incident_agents.diagnosis._causes.scores import score_attributed, score_findings, score_unknown
@@ -161,13 +161,14 @@ def build_hypothesis(
 ) -> Hypothesis:
     """Convert a finding to a redacted, size-limited hypothesis."""
     citations = list(dict.fromkeys(finding.evidence))
+    facts, brief = extract_commands(dict(list(finding.facts.items())[:MAX_FACTS]), brief)
     return Hypothesis(
         cause=finding.cause,
         object=finding.object,
         confidence=finding.confidence,
         summary=citing.redact_and_truncate(finding.summary, 1024),
         evidence=citations[:_MAX_CITATIONS],
-        facts={k: citing.redact_and_truncate(v, 256) for k, v in list(finding.facts.items())[:MAX_FACTS]},
+        facts=facts,
         analyser=finding.analyser or None,
         checks=list(finding.checks) or None,
         brief=brief,

@@ -127,6 +127,10 @@ class Finding:
     """The cause alone, if the summary opens with the measured symptom."""
     check_command: str = field(default="", kw_only=True)
     """The command that tells the possible causes of an ambiguous error apart."""
+    sentences: tuple[str, ...] = field(default=(), kw_only=True)
+    """The ``explanation``, or else the summary, as separate sentences for a page. Empty if it is only one."""
+    damaged: TargetRef | None = field(default=None, kw_only=True)
+    """Another object that the cause may have damaged, which is inspected before the cause is fixed."""
     shared_change: SharedChange | None = field(default=None, kw_only=True, compare=False)
     """The suspected change, if it is in another namespace of the group. The finding's object is then its caller."""
 
@@ -157,11 +161,18 @@ class Finding:
         """Return a copy with the summary and each fact reduced to one line of bounded length."""
         facts = {name: truncate_fact(value) for name, value in self.facts.items()}
         parts = self.summary if isinstance(self.summary, Summary) else Summary(self.headline)
-        summary, headline, quote = (
+        summary, headline, quote, *sentences = (
             truncate_middle(clean_line(str(text)), _MAX_SUMMARY_LENGTH)
-            for text in (self.summary, parts.headline, self.quote or parts.detail)
+            for text in (self.summary, parts.headline, self.quote or parts.detail, *self.sentences)
         )
-        return replace(self, summary=summary, headline=headline, quote=quote, facts=facts)
+        return replace(self, summary=summary, headline=headline, quote=quote, facts=facts, sentences=tuple(sentences))
+
+    def add_note(self, note: str, *, label: str = "", sentence: str = "") -> Finding:
+        """Append a note to the summary. A page shows it as a ``sentence`` of its own, and without the ``label``."""
+        if not note:
+            return self
+        sentences = self.sentences if self.explanation else (*(self.sentences or [self.summary]), sentence or note)
+        return replace(self, summary=f"{self.summary}; {label and f'{label}: '}{note}", sentences=sentences)
 
     @property
     def key(self) -> Key:

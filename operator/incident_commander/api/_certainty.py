@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from incident_commander.api.causes import Cause
-from incident_commander.api.statement import MIN_CONFIDENCE, Certainty, Citation, CitationKind, Hypothesis
+from incident_commander.api.statement import MIN_CONFIDENCE, Brief, Certainty, Citation, CitationKind, Hypothesis
 from incident_commander.api.stored_text import split_confirming_command
 
 RESTARTED_DATASTORE = "restartedDatastore"
@@ -50,6 +50,17 @@ def describe_certainty(hypothesis: Hypothesis) -> str:
 def read_summary(hypothesis: Hypothesis) -> str:
     """Return the summary without a confirming command, so that shortening it cannot cut one."""
     return split_confirming_command(hypothesis.summary)[0]
+
+
+def read_brief(hypothesis: Hypothesis) -> Brief:
+    """Return the field ``brief``, or an empty one."""
+    return hypothesis.brief or Brief()
+
+
+def list_cause_sentences(hypothesis: Hypothesis) -> list[str]:
+    """Return the sentences that the diagnosis recorded, or else the stored text as one."""
+    brief = read_brief(hypothesis)
+    return brief.sentences or [brief.cause or read_summary(hypothesis)]
 
 
 def state_cause(hypothesis: Hypothesis) -> str:

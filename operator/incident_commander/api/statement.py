@@ -98,6 +98,8 @@ MIN_CONFIDENCE = 60
 MAX_FACTS = 64
 """Maximum number of facts per hypothesis."""
 
+MAX_BRIEF_ITEMS = 10
+
 
 class Brief(Model):
     """The parts of a hypothesis from which an escalation is built. They are only displayed."""
@@ -107,11 +109,17 @@ class Brief(Model):
     cause: Text = ""
     """The summary without the symptom, if they differ. For the cause Unknown, the leads."""
     suspect: TargetRef | None = None
-    """For the cause Unknown, the object to inspect first."""
+    """The object to inspect first, if the cause is Unknown or may have damaged another object."""
     advice: ShortText = ""
     """For the cause Unknown, the advice on a quoted error."""
     command: Text | None = None
     """The command in the fact remedy."""
+    sentences: Annotated[list[Text], Field(max_length=MAX_BRIEF_ITEMS)] | None = None
+    """The cause or the leads as the sentences of a page, the main one first. Without it, they are shown whole."""
+    commands: Annotated[list[ShortText], Field(max_length=MAX_BRIEF_ITEMS)] | None = None
+    """The further commands in the advice."""
+    placeholders: Annotated[list[ShortText], Field(max_length=MAX_BRIEF_ITEMS)] | None = None
+    """The words in those commands that a user must replace."""
 
 
 class Certainty(enum.StrEnum):

@@ -8,10 +8,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 
-from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Check
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.statement import Brief, Diagnosis, Hypothesis, RejectedPlan
+from incident_commander.api.statement import Diagnosis, RejectedPlan
 
 ATTEMPTS_FAILED = "attempts failed or were undone"
 """Marks an automatic trip in the breaker ConfigMap's reason. The names of the Incidents follow it."""
@@ -28,9 +27,6 @@ CONFIRMATION_SEPARATOR = "; to tell them apart: "
 _PROGRAM = re.compile(r"(?:^|(?<=: )|(?<=run ))(?:kubectl|helm)(?= )")
 _LOGS_UNREAD = "the workload's logs could not be read after the fix; check the kubelet and the pods/log permission"
 _CAUSE_CODE = re.compile(r"((?<=no sign of )[A-Z]\w+|[A-Z]\w+(?= is still present: ))|[A-Z]\w+(?= may affect new pods)")
-_VERDICT = re.compile(
-    r"(did not help|service worse|still unhealthy)(?: and was undone)?(?: \((?:[^()]|\([^()]*\))*\))?"
-)
 _REJECTED_PLAN = re.compile(r"([a-z0-9.-]{1,253}): ([A-Z]\w{1,255}) \((.*?)(?:\); (?=[a-z0-9.-]+: [A-Z]\w+ \()|\)?$)")
 
 
@@ -106,16 +102,6 @@ def strip_step_name(message: str) -> str:
     return re.sub(r"(?:^|(?<=: ))step [\w-]+: ", "", message)
 
 
-def parse_conclusion(message: str, failed_checks: Iterable[str], undo_command: str) -> str:
-    """Reduce a status message to what the field ``conclusion`` would hold: no prefix, check or undo command."""
-    for detail in failed_checks:
-        message = message.replace(f" ({detail})", "").replace(f": {detail}", "")
-    message = _VERDICT.sub(r"\1", re.sub(r"^(proposed fix \S+|waiting|undoing): ", "", message))
-    return re.sub(
-        rf"(\. To revert the change|; to revert it), run {re.escape(undo_command)}", "", strip_step_name(message)
-    )
-
-
 def parse_overwriting_manager(message: str) -> str:
     """Return the field manager from the Verified condition of a fix that another client has overwritten."""
     match = re.match(r"(\S+)(?: at \S+)? changed ", message)
@@ -168,18 +154,6 @@ def strip_commands(advice: str, commands: Iterable[tuple[str, TargetRef]]) -> st
     return rest[:1].upper() + rest[1:]
 
 
-def read_brief(hypothesis: Hypothesis) -> Brief:
-    """Return the field ``brief``. Without it, the symptom is the text before the plot in its citation."""
-    if hypothesis.brief is not None:
-        return hypothesis.brief
-    symptom = next((c.value.partition(" [")[0] for c in hypothesis.evidence if c.path == "alert_symptom"), "")
-    rest = hypothesis.summary.partition(symptom)[2] if symptom and hypothesis.cause is not Cause.UNKNOWN else ""
-    cause = f"it began{rest[1:]}" if rest.startswith(",") else rest.removeprefix("; ")
-    if hypothesis.cause is Cause.UNKNOWN and ";" not in hypothesis.summary:
-        cause = hypothesis.summary
-    return Brief(symptom=symptom[:256], cause=cause[:1024], suspect=hypothesis.object)
-
-
 def parse_changed_object(facts: Mapping[str, str]) -> str:
     """Return the ``Kind/name`` with which the signed fact ``suspectedChange`` begins, or an empty string."""
     return facts.get("suspectedChange", "").partition(" ")[0]
@@ -206,9 +180,3 @@ def parse_partial_revert(message: str) -> str:
     """Return the fields that a final message reports as still changed, with their object, or an empty string."""
     match = re.search(r"An edit of (\S+) was only partly reverted\. Still changed: (.*?)(?:\. |\.?$)", message)
     return f"{match[2]} of {match[1]}" if match else ""
-
-
-def parse_workload_failing_after_job(summary: str) -> str:
-    """Return the ``Kind/name`` that a Job's signed summary reports as failing since its run, or an empty string."""
-    match = re.search(r"; (\w+/[a-z0-9.-]+) has been failing since the Job ran", summary)
-    return match[1] if match else ""

@@ -39,14 +39,14 @@ from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.reports.verdicts import get_closure, is_mitigated
 from incident_commander.history.words.blast_radius import describe_blast_radius
 from incident_commander.history.words.citations import describe_source, find_error
-from incident_commander.history.words.differences import list_changes
+from incident_commander.history.words.differences import list_line_changes
 from incident_commander.history.words.git import (
     describe_commit,
     iter_git_facts,
 )
 from incident_commander.history.words.headline import build_headline
 from incident_commander.history.words.members import list_members
-from incident_commander.history.words.plans import describe_changes, describe_step, describe_votes
+from incident_commander.history.words.plans import describe_changes, describe_field, describe_step, describe_votes
 from incident_commander.history.words.story import describe_status
 from incident_commander.history.words.text import format_age
 from incident_commander.notifier._proposed_fix import add_proposed_fix, defuse_markup
@@ -306,9 +306,9 @@ def _describe_plan(incident: Incident, plan: Plan) -> str:
 def _list_other_changes(plan: Plan, plan_text: str) -> Iterator[str]:
     """Yield the changed fields that the plan's description does not already mention."""
     steps = (step for step in plan.steps if step.delegation is None)  # A Helm step has only a part of its changes.
-    diff = [change for step in steps for change in list_changes(step.operations, step.pre_image)]
-    descriptions = [describe_changes([change]) for change in diff if not _is_trigger(f"{change.path}{change.after}")]
-    yield from [text for text in descriptions if text not in plan_text][:_MAX_CHANGE_LINES]
+    diff = [c for step in steps for c in list_line_changes(step.operations, step.pre_image, masks_new_values=True)]
+    edits = (change for change in diff if not _is_trigger(f"{change.path}{change.after}"))
+    yield from [describe_field(edit) for edit in edits if describe_changes([edit]) not in plan_text][:_MAX_CHANGE_LINES]
 
 
 def _is_trigger(change: str) -> bool:

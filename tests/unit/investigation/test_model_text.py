@@ -7,7 +7,6 @@ import pytest
 from incident_agents.investigation.checks import check_answer, disarm
 from incident_agents.investigation.prompt import Answer
 from incident_commander.decisions._fix_proposals.investigator import InvestigatorFixSession
-from incident_commander.views._summary.clauses import mark_commands
 from tests.unit.cli.stage import incident
 from tests.unit.investigation.harness import CLOCK, cite
 

@@ -17,7 +17,6 @@ from incident_commander.api.statement import Hypothesis, RejectedPlan
 from incident_commander.cli.work.targets import TARGETS
 from incident_commander.notifier.messages import build_notice
 from incident_commander.views._summary import suggest_manual_fix, summarise
-from incident_commander.views._summary.clauses import mark_commands
 from incident_commander.views._summary.facts import Facts
 from incident_commander.views._summary.options import suggest_trigger
 from incident_commander.views._summary.steps import _WORDINGS

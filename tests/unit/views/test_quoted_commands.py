@@ -17,7 +17,6 @@ from incident_commander.notifier.messages import build_notice
 from incident_commander.planning.template import expand_for_display
 from incident_commander.verification.cause import ONGOING_ERRORS, check_service_restored
 from incident_commander.views._summary import summarise
-from incident_commander.views._summary.clauses import mark_commands
 from tests.unit.cli.stage import applied
 from tests.unit.consensus.council import NOW
 from tests.unit.diagnosis import builders

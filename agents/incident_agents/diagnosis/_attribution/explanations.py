@@ -61,7 +61,7 @@ def explain(
     grounds += "" if is_measured or (link and not suspect.doubt) else f", but {doubt}"
     effect = f"; {mechanism.summary}" if mechanism else ""
     cause = "; ".join(filter(None, (event + grounds, *_list_notes(case, suspect)))) + effect
-    explanation = f"{event} by {change.authors}{grounds}{effect}"
+    headline = f"{event} by {change.authors}{grounds}"
     error = chosen.citation if chosen and chosen.citation.kind is CitationKind.LOG and not mechanism else None
     summary = f"{failure.describe()}, {'when' if is_measured else 'after' if link else 'possibly because'} {cause}"
     summary += f"; it logs: {extract_message(error.value, _MAX_QUOTE_LENGTH)}" if error else ""
@@ -86,9 +86,9 @@ def explain(
     affected = finding.affected | ({failure.workload.ref} if failure.workload else set())
     comparison = _compare(case, suspect, chosen.citation if chosen else None)
     coincides = is_offer or not is_measured
-    return replace(
-        finding, facts=facts, affected=affected, explanation=explanation, coincides=coincides, comparison=comparison
-    )
+    sentences = (headline, *(mechanism.sentences or [mechanism.summary])) if mechanism else ()
+    finding = replace(finding, explanation=headline + effect, sentences=sentences)
+    return replace(finding, facts=facts, affected=affected, coincides=coincides, comparison=comparison)
 
 
 def _estimate(suspect: Suspect, findings: Sequence[Finding], *, is_confirmed: bool) -> int:

@@ -199,7 +199,8 @@ def _add_runner_up(case: Case, finding: Finding, best: Suspect, suspects: Sequen
         return finding
     other = build_change_finding(case, change, confidence=0, summary="", evidence=(), measured=False).facts
     remedy = ("That release may have migrated data. " if "migrationUnknown" in other else "") + other["remedy"]
-    next_remedy = {NEXT_REMEDY: remedy} if "revertCommand" in other and len(remedy) <= MAX_FACT_LENGTH else {}
+    remedy = remedy.replace(command, f"`{command}`") if (command := other.get("revertCommand")) else remedy
+    next_remedy = {NEXT_REMEDY: remedy} if command and len(remedy) <= MAX_FACT_LENGTH else {}
     return replace(finding, facts={**finding.facts, **next_remedy})
 
 

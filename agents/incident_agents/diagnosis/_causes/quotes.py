@@ -8,9 +8,11 @@ from dataclasses import replace
 from itertools import takewhile
 
 from incident_agents.diagnosis._failure.errors import choose_error
+from incident_agents.diagnosis._failure.fit import predates_failure
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.complaints.lead import quote_message
 from incident_agents.diagnosis.finding import Finding
+from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.evidence.logs.gist import extract_message
 
@@ -25,12 +27,17 @@ def settle_quote(case: Case, finding: Finding) -> tuple[Finding, Citation | None
     quoted = sorted(spans, key=lambda line: (spans[line].start, -len(spans[line])))
     error = next((line for line in quoted if _choose(case, finding, line) == line), None)
     error = error or _choose(case, finding, *finding.evidence)
+    is_basis = error in quoted and finding.cause is not Cause.HARMFUL_CHANGE
+    error = None if error and not is_basis and predates_failure(case, error) else error
     for line in (line for line in quoted if line != error):
         repetition = quote_message(extract_message(line.value))
-        summary, explanation = (_remove_excerpts(text, line, error) for text in (finding.summary, finding.explanation))
+        texts = (finding.summary, finding.explanation, *finding.sentences)
+        summary, explanation, *sentences = (_remove_excerpts(text, line, error) for text in texts)
         if summary != finding.summary:
             facts = {name: value for name, value in finding.facts.items() if repetition not in value}
-            finding = replace(finding, summary=summary, explanation=explanation, facts=facts)
+            finding = replace(
+                finding, summary=summary, explanation=explanation, sentences=tuple(sentences), facts=facts
+            )
     return finding, error
 
 

@@ -15,7 +15,7 @@ from incident_agents.diagnosis._failure.background import (
 )
 from incident_agents.diagnosis._failure.errors import is_new_error
 from incident_agents.diagnosis._failure.failure import find_failure
-from incident_agents.diagnosis._failure.fit import assess_fit
+from incident_agents.diagnosis._failure.fit import assess_fit, predates_failure
 from incident_agents.diagnosis._failure.timing import find_onset
 from incident_agents.diagnosis._failure.visible import find_visible_failure
 from incident_agents.diagnosis.advice import filter_advice
@@ -99,7 +99,7 @@ def build_unknown(
     suspect = next((symptom.suspect for symptom in symptoms if symptom.suspect), source)
     facts = {"remedy": best_lead.remedy} if best_lead is not None else {}
     if not facts and suspect is not None and suspect.kind == "Node":
-        facts["remedy"] = f"Check the kubelet, container runtime and CNI plugin: kubectl describe node {suspect.name}"
+        facts["remedy"] = f"Check the kubelet, container runtime and CNI plugin: `kubectl describe node {suspect.name}`"
     chronic = describe_chronic_error(case) if best_lead is None and failure is None else ""
     unknown = Finding(
         cause=Cause.UNKNOWN,
@@ -118,6 +118,7 @@ def build_unknown(
         brief = Brief(cause=citing.redact_and_truncate(state, 1024))
         return unknown, brief, Explanation(certainty=Certainty.NOT_IDENTIFIED)
     quoted = best_lead if best_lead and is_new_error(case, best_lead.error) else None
+    quoted = None if quoted and predates_failure(case, quoted.error.citation) else quoted
     explanation = explain_unknown(case, quoted.error.citation if quoted else None)
     return unknown, build_unknown_brief(case, unknown, quoted, observation), explanation
 

@@ -60,10 +60,24 @@ def assess_fit(case: Case, citation: Citation) -> Fit:
     """Return whether a cited log line or Event belongs to the failure."""
     if citation.kind is CitationKind.EVENT:
         return _assess_event(case, citation)
+    workload = _find_logger(case, citation)
+    return _assess_quote(case, workload, citation.value) if workload else Fit.UNKNOWN
+
+
+def predates_failure(case: Case, citation: Citation) -> bool:
+    """Return True for a log line that does not fit the failure, and that ready pods logged well before it."""
+    workload, key = _find_logger(case, citation), mask_variables(citation.value)
+    onset = min((outage.onset[0] for outage in find_outages(case)), default=None)
+    if workload is None or onset is None or case.list_unhealthy_pods(workload):
+        return False
+    unfitting = (message for message, fit in list_fits(case, workload) if message.key == key and fit not in FITS)
+    return any(time < onset - _MAX_LEAD_SECONDS for message in unfitting for time in message.seen.times[:1])
+
+
+def _find_logger(case: Case, citation: Citation) -> Workload | None:
     source = citation.source
     pod = case.find(kinds.POD, source.namespace, source.name) if citation.kind is CitationKind.LOG else None
-    workload = case.workload_of(pod) if pod is not None else None
-    return _assess_quote(case, workload, citation.value) if workload else Fit.UNKNOWN
+    return case.workload_of(pod) if pod is not None else None
 
 
 @cached_per_case

@@ -8,7 +8,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.complaints.lead import Lead, find_lead_for
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_agents.diagnosis.reasons.meanings import append_explanation
+from incident_agents.diagnosis.reasons.meanings import add_meaning
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.known_errors import KnownErrorMatch, match_known_error, prefilter_known_errors
 from incident_commander.api.causes import Cause
@@ -59,16 +59,9 @@ def add_error_detail(case: Case, finding: Finding) -> Finding:
         )
         # the summary already quotes the log
         has_exit_message = finding.cause in (Cause.CRASH_LOOP, Cause.CRON_JOB_FAILING)
-        summary = (
-            finding.summary
-            if quoted or has_exit_message
-            else f"{finding.summary}; it reports: {excerpt}{known_error.meaning}"
-        )
-        return replace(
-            finding,
-            summary=append_explanation(summary, Remedy.of(known_error.advice["remedy"])),
-            facts={**finding.facts, **known_error.advice},
-        )
+        finding = finding.add_note("" if quoted or has_exit_message else f"it reports: {excerpt}{known_error.meaning}")
+        finding = add_meaning(finding, Remedy.of(known_error.advice["remedy"]))
+        return replace(finding, facts={**finding.facts, **known_error.advice})
     if finding.cause is Cause.DEPENDENCY_SLOW and finding.facts.get("reason"):
         remedy = _EXTERNAL_HOST_REMEDIES.get(finding.facts["reason"], "").format(
             finding.facts.get("dependency", "it")[:80]
@@ -78,8 +71,7 @@ def add_error_detail(case: Case, finding: Finding) -> Finding:
     if best is None:
         return finding
     return replace(
-        finding,
-        summary=f"{finding.summary}{_format_quote(finding, best)}",
+        finding.add_note(_format_quote(finding, best)),
         evidence=tuple(dict.fromkeys((*finding.evidence[:6], best.error.citation, *finding.evidence[6:]))),
         facts={**finding.facts, "remedy": best.remedy},
     )
@@ -94,11 +86,11 @@ def _find_known_error(finding: Finding) -> KnownErrorMatch | None:
 
 
 def _format_quote(finding: Finding, best: Lead) -> str:
-    """Return a summary suffix that quotes the error and its source, or nothing if the summary already quotes it."""
+    """Return a note that quotes the error and its source, or nothing if the summary already quotes it."""
     excerpt = extract_message(best.error.message, _MAX_QUOTE_LENGTH)
     about = best.error.subject
     source = "it" if about is None or about == finding.object else str(about)
-    return "" if excerpt[:_QUOTE_PREFIX_LENGTH] in finding.summary else f"; {source} reports: {excerpt}"
+    return "" if excerpt[:_QUOTE_PREFIX_LENGTH] in finding.summary else f"{source} reports: {excerpt}"
 
 
 def _get_node_refs(case: Case, finding: Finding) -> frozenset[str]:

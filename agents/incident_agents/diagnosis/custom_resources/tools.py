@@ -47,8 +47,8 @@ def build_remedy_facts(obj: Object, message: str, *, final: bool, full_message: 
         instruction = (
             "Fix the reported error, then retry" if not final else "The controller has stopped retrying. Retry manually"
         )
-        return {"remedy": _fill_placeholders(f"{instruction}: {entry['again']}", obj)}
-    return {"remedy": _fill_placeholders(f"Check the details: {entry['look']}", obj)} if "look" in entry else {}
+        return {"remedy": _fill_placeholders(f"{instruction}: `{entry['again']}`", obj)}
+    return {"remedy": _fill_placeholders(f"Check the details: `{entry['look']}`", obj)} if "look" in entry else {}
 
 
 def build_advice_facts(entry: str, obj: Object, message: str) -> dict[str, str]:
@@ -81,7 +81,7 @@ def _match_known_error(entry: Mapping[str, Any], obj: Object, message: str) -> d
         if facts and "again" in entry and not _RATE_LIMITED.search(message)
         else ""
     )
-    with_retry = f"{facts['remedy'].rstrip('.')}. Then: {retry_command}" if retry_command else ""
+    with_retry = f"{facts['remedy'].rstrip('.')}. Then: `{retry_command}`" if retry_command else ""
     return (
         {**facts, "remedy": Remedy.of(facts["remedy"]).with_text(with_retry)}
         if 0 < len(with_retry) <= MAX_FACT_LENGTH

@@ -49,8 +49,9 @@ def add_possible_causes(case: Case, finding: Finding) -> Finding:
         return finding
     runner = _build_exec_command(case, quote, finding.facts.get("container", ""))
     check = entry["check"].format(exec=runner, object=shlex.quote(error.object if error and error.object else "PATH"))
-    summary = f"{finding.summary}; possible causes: {', or '.join(entry['causes'])}{CONFIRMATION_SEPARATOR}{check}"
-    return replace(finding, summary=summary, check_command=check) if len(summary) <= _MAX_SUMMARY_LENGTH else finding
+    causes = f"possible causes: {', or '.join(entry['causes'])}"
+    noted = finding.add_note(f"{causes}{CONFIRMATION_SEPARATOR}{check}", sentence=causes)
+    return replace(noted, check_command=check) if len(noted.summary) <= _MAX_SUMMARY_LENGTH else finding
 
 
 def _hide_separator(text: str) -> str:

@@ -14,7 +14,7 @@ from incident_agents.diagnosis.reasons.config_crashes import explain_config_cras
 from incident_agents.diagnosis.reasons.dependency_errors import explain_dependency_error
 from incident_agents.diagnosis.reasons.disk_writers import explain_disk_writer
 from incident_agents.diagnosis.reasons.lost_claims import explain_dropped_claim
-from incident_agents.diagnosis.reasons.meanings import append_explanation
+from incident_agents.diagnosis.reasons.meanings import add_meaning, append_explanation, find_meaning
 from incident_agents.diagnosis.reasons.pod_errors import explain_known_pod_error
 from incident_agents.diagnosis.reasons.poison_messages import explain_poison_message
 from incident_agents.diagnosis.reasons.reason import Reason
@@ -49,19 +49,12 @@ def _add_cause_chain(case: Case, finding: Finding, others: Sequence[Finding]) ->
     """
     reasons = list(_iter_reasons(case, finding, others))[::-1]
     prior_change = _find_prior_change(case, finding) if not reasons else None
-    summary = (
-        append_explanation(finding.summary, Remedy.of(finding.facts.get("remedy", "")))
-        if not reasons
-        else finding.summary
+    effect = _describe_impact(finding, others)
+    finding = (
+        _open_with(reasons, finding) if reasons else add_meaning(finding, Remedy.of(finding.facts.get("remedy", "")))
     )
-    if reasons:
-        finding = replace(finding, explanation="", reason_is_guess=not all(reason.confirmed for reason in reasons))
-        chain = "; ".join(append_explanation(reason.description, Remedy.of(reason.remedy)) for reason in reasons)
-        summary = f"{chain}; {'probably ' if finding.reason_is_guess else ''}as a result, {summary}"
-    if prior_change is not None:
-        summary = f"{summary}; before that, {prior_change.description}"
-    if effect := _describe_impact(finding, others):
-        summary = f"{summary}; impact: {effect}"
+    finding = finding.add_note(f"before that, {prior_change.description}" if prior_change else "")
+    finding = finding.add_note(effect, label="impact", sentence=f"as a result, {effect}")
     facts = dict(finding.facts)
     remedy = next((r.remedy for r in reasons if r.remedy), "") or (
         "" if "remedy" in facts else _get_remedy_from_effects(finding, others)
@@ -74,7 +67,19 @@ def _add_cause_chain(case: Case, finding: Finding, others: Sequence[Finding]) ->
         finding = replace(finding, advises_rollback=False)
     cited = [cited for reason in reasons for cited in reason.evidence]
     existing = [*finding.evidence, *(prior_change.evidence if prior_change is not None else ())]
-    return replace(finding, summary=summary, evidence=tuple(dict.fromkeys((*cited, *existing))), facts=facts)
+    return replace(finding, evidence=tuple(dict.fromkeys((*cited, *existing))), facts=facts)
+
+
+def _open_with(reasons: Sequence[Reason], finding: Finding) -> Finding:
+    """Put the reasons before the summary, the deepest first."""
+    is_guess = not all(reason.confirmed for reason in reasons)
+    link = "probably as a result, " if is_guess else "as a result, "
+    pairs = [(reason.description, Remedy.of(reason.remedy)) for reason in reasons]
+    chain = "; ".join(append_explanation(*pair) for pair in pairs)
+    opening = (sentence for text, remedy in pairs for sentence in (text, find_meaning(text, remedy)) if sentence)
+    first, *rest = finding.sentences if finding.sentences and not finding.explanation else [finding.summary]
+    summary, sentences = f"{chain}; {link}{finding.summary}", (*opening, link + first, *rest)
+    return replace(finding, summary=summary, sentences=sentences, explanation="", reason_is_guess=is_guess)
 
 
 def _get_remedy_from_effects(finding: Finding, effects: Sequence[Finding]) -> str:

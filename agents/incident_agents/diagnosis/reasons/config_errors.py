@@ -44,7 +44,7 @@ def add_config_reaction(case: Case, finding: Finding) -> Finding:
     if workload is None or not (config_map or workload.kind == "CronJob"):
         return finding
     if config_map and finding.cause in (Cause.MEMORY_LIMIT_TOO_LOW, Cause.MEMORY_LEAK):
-        return replace(finding, summary=f"{finding.summary}; ConfigMap {config_map} was edited shortly before")
+        return finding.add_note(f"ConfigMap {config_map} was edited shortly before")
     errors = (find_config_error(log.lines) for pod in case.list_unhealthy_pods(workload) for log in case.logs(pod))
     error = next(filter(None, errors), None)
     return replace(finding, facts={**finding.facts, "configError": error}) if error else finding

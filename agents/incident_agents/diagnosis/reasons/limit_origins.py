@@ -105,7 +105,7 @@ def _find_vpa_origin(
         tuple(cited),
         remedy=(
             f"Set minAllowed.{resource} to cover peak usage{template_note}, or set updateMode Off, then delete the "
-            f"pods: kubectl edit vpa {name} -n {namespace}"
+            f"pods: `kubectl edit vpa {name} -n {namespace}`"
         ),
         avoid=f"changing only {workload.short_ref}: its autoscaler overrides the pods' resources",
         autoscaler=vpa,

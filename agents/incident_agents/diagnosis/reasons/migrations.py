@@ -83,8 +83,8 @@ def flag_migration(case: Case, finding: Finding) -> Finding:
         facts["remedy"] = ROLL_FORWARD_REMEDY
     if "servedRevision" in facts and "remedy" in KNOWN[finding.cause]:
         facts.setdefault("remedy", facts.get("lasting", ROLL_FORWARD_REMEDY))
-    summary = f"{finding.summary}; that revision ran a data migration: {excerpt}"
-    return replace(finding, summary=summary, evidence=(citation, *finding.evidence), facts=facts)
+    finding = finding.add_note(f"that revision ran a data migration: {excerpt}")
+    return replace(finding, evidence=(citation, *finding.evidence), facts=facts)
 
 
 def add_way_back(case: Case, finding: Finding) -> Finding:

@@ -18,7 +18,7 @@ def describe_shared_claim(workload: Workload, known_error: KnownErrorMatch | Non
     if not shared:
         return "", {}
     scale_down = (
-        f"Scale to 1 replica: kubectl scale {workload.kind}/{workload.name} -n {workload.namespace} --replicas=1. "
+        f"Scale to 1 replica: `kubectl scale {workload.kind}/{workload.name} -n {workload.namespace} --replicas=1`. "
     )
     remedy = scale_down + known_error.advice["remedy"]
     suffix = f"; {len(claims_by_pod)} replicas share PVC {min(shared)}"

@@ -37,6 +37,6 @@ def advise_grant(account: Object, resource: str) -> str:
     kind, group = fields.text(account, "kind"), fields.text(account, "apiVersion").partition("/")[0]
     where = f"{fields.name(account)} -n {fields.namespace(account)}"
     return (
-        f"Allow {resource or 'the operation'} in {kind} {fields.name(account)}: kubectl edit {kind.lower()}.{group} "
-        f"{where}"
+        f"Allow {resource or 'the operation'} in {kind} {fields.name(account)}: `kubectl edit {kind.lower()}.{group} "
+        f"{where}`"
     )

@@ -44,7 +44,7 @@ def without_role(case: Case, workload: Workload, pod: Object) -> WithoutRole | N
             "which "
             f"{webhook} should have injected",
             f"Check why {webhook} is not responding (API server log; its caBundle after a CA rotation), then: "
-            f"kubectl rollout restart {workload.kind}/{workload.name} -n {namespace}",
+            f"`kubectl rollout restart {workload.kind}/{workload.name} -n {namespace}`",
             citing.cite_object(account, "metadata.annotations"),
         )
     return None

@@ -127,12 +127,12 @@ def advise_on_missing_metrics(case: Case, message: str) -> tuple[str, list[Workl
         return f"Fix {unhealthy[0].ref}: it serves the metrics API and is unhealthy.", unhealthy
     if not servers and case.evidence.pasted:
         return (
-            "Run kubectl get apiservices | grep metrics. If the API is missing, install its provider (metrics-server "
+            "Run `kubectl get apiservices | grep metrics`. If the API is missing, install its provider (metrics-server "
             "for CPU and memory, an adapter for others). If it is unavailable, check the provider's pods."
         ), []
     if not servers:
         return (
             "Install a metrics API provider (metrics-server for CPU and memory, an adapter for others): none was "
-            "found. Then check: kubectl get apiservices | grep metrics"
+            "found. Then check: `kubectl get apiservices | grep metrics`"
         ), []
-    return f"Check why the API server cannot reach {servers[0].ref}: kubectl get apiservices | grep metrics", []
+    return f"Check why the API server cannot reach {servers[0].ref}: `kubectl get apiservices | grep metrics`", []

@@ -14,7 +14,7 @@ from incident_commander.ports import Object
 _KRUISE = "kubectl-kruise rollout undo {kind}/{name} -n {namespace}"
 _ROLLBACK_ADVICE: Mapping[tuple[str, str], str] = {
     # https://argo-rollouts.readthedocs.io/en/stable/generated/kubectl-argo-rollouts/kubectl-argo-rollouts_abort/
-    ("argoproj.io", "Rollout"): "Roll back to the stable version: kubectl argo rollouts abort {name} -n {namespace}",
+    ("argoproj.io", "Rollout"): "Roll back to the stable version: `kubectl argo rollouts abort {name} -n {namespace}`",
     # https://github.com/openkruise/kruise-tools/blob/master/pkg/cmd/rollout/rollout_undo.go
     ("apps.kruise.io", "CloneSet"): f"Roll back to the previous version: {_KRUISE.replace('{kind}', 'cloneset')}",
     ("apps.kruise.io", "StatefulSet"): f"Roll back to the previous version: {_KRUISE.replace('{kind}', 'asts')}",
@@ -26,11 +26,11 @@ _ROLLBACK_ADVICE: Mapping[tuple[str, str], str] = {
 """Rollback advice by API group and kind, with placeholders for the resource's namespace and name."""
 _TROUBLESHOOTING_ADVICE: Mapping[tuple[str, str], str] = {
     # https://argo-rollouts.readthedocs.io/en/stable/generated/kubectl-argo-rollouts/kubectl-argo-rollouts_retry_rollout/
-    ("argoproj.io", "Rollout"): "Fix the reported error, then: kubectl argo rollouts retry rollout {name} -n "
-    "{namespace}",
+    ("argoproj.io", "Rollout"): "Fix the reported error, then: `kubectl argo rollouts retry rollout {name} -n "
+    "{namespace}`",
     # https://cloudnative-pg.io/documentation/current/kubectl-plugin/
-    ("postgresql.cnpg.io", "Cluster"): "Check what the cluster is waiting for: kubectl cnpg status {name} -n "
-    "{namespace}",
+    ("postgresql.cnpg.io", "Cluster"): "Check what the cluster is waiting for: `kubectl cnpg status {name} -n "
+    "{namespace}`",
 }
 """Troubleshooting advice for a resource that reports a failure."""
 
@@ -57,7 +57,7 @@ def _format_advice(table: Mapping[tuple[str, str], str], owner: Object) -> str:
 def _format_edit_command(owner: Object) -> str:
     group, kind = fields.text(owner, "apiVersion").partition("/")[0], fields.text(owner, "kind")
     where = f" -n {fields.namespace(owner)}" if fields.namespace(owner) else ""
-    return f"{kind} {fields.name(owner)}: kubectl edit {kind.lower()}.{group} {fields.name(owner)}{where}"
+    return f"{kind} {fields.name(owner)}: `kubectl edit {kind.lower()}.{group} {fields.name(owner)}{where}`"
 
 
 def describe_reverted_edit(owner: Object, workload: Object) -> str:

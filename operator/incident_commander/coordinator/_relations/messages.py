@@ -8,11 +8,11 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from incident_commander.api._cautions import describe_migration
+from incident_commander.api._certainty import read_brief
 from incident_commander.api.incident import Incident
 from incident_commander.api.paging import RelatedIncident
 from incident_commander.api.plan import Verb
 from incident_commander.api.statement import Hypothesis
-from incident_commander.api.stored_text import read_brief
 from incident_commander.coordinator._relations.failure import Failure, find_specific_cause, get_onset
 from incident_commander.evidence._workloads.calls import parse_service_host
 from incident_commander.evidence.collect.gaps import format_names

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from incident_commander.api._certainty import describe_certainty, find_suspect, is_likely, read_certainty
+from incident_commander.api._certainty import describe_certainty, find_suspect, is_likely, read_brief, read_certainty
 from incident_commander.api._reverts import FailedRevert
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType
@@ -13,7 +13,6 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MAX_FACTS, Brief, Certainty, Explanation, Hypothesis
-from incident_commander.api.stored_text import read_brief
 from incident_commander.coordinator.transition import Draft
 from incident_commander.evidence import citing
 from incident_commander.evidence._causes.facts import FixResult
@@ -100,8 +99,19 @@ def describe_change(tested: Hypothesis | None, plan: Plan) -> str:
 
 def _state_cause(hypothesis: Hypothesis) -> str:
     """Return the cause without the doubt that the revert has settled."""
-    cause = read_brief(hypothesis).cause or hypothesis.summary
-    return cause.replace(f", but {doubt}", "") if (doubt := hypothesis.facts.get("doubt")) else cause
+    return _drop_doubt(read_brief(hypothesis).cause or hypothesis.summary, hypothesis)
+
+
+def _drop_doubt(text: str, hypothesis: Hypothesis) -> str:
+    return text.replace(f", but {doubt}", "") if (doubt := hypothesis.facts.get("doubt")) else text
+
+
+def _restate(hypothesis: Hypothesis, cause: str) -> Brief:
+    """Return the brief with this cause. Its sentences remain only if they are about the change."""
+    brief = read_brief(hypothesis)
+    sentences = brief.sentences if hypothesis.cause is Cause.HARMFUL_CHANGE else None
+    sentences = sentences and [_drop_doubt(sentence, hypothesis) for sentence in sentences]
+    return brief.model_copy(update={"cause": cause, "sentences": sentences})
 
 
 def record_confirmed(draft: Draft, tested: Hypothesis) -> None:
@@ -153,7 +163,7 @@ def _judge(hypothesis: Hypothesis, revert: FailedRevert) -> Hypothesis:
     if revert.is_still_suspected:
         return _explain(hypothesis.model_copy(update={"facts": facts}), FixResult.LASTING)
     # Only the change is refuted, not the symptom with which an analyser's summary begins.
-    brief = read_brief(hypothesis).model_copy(update={"cause": revert.change})
+    brief = _restate(hypothesis, revert.change)
     return _explain(hypothesis.model_copy(update={"facts": facts, "brief": brief}), FixResult.UNCHANGED)
 
 
@@ -168,7 +178,7 @@ def _explain(hypothesis: Hypothesis, result: FixResult) -> Hypothesis:
     explanation = _keep_failure(explain_result(result), hypothesis).model_copy(update={"path": path})
     if not hypothesis.facts.get("doubt"):
         return hypothesis.model_copy(update={"explanation": explanation})
-    brief = read_brief(hypothesis).model_copy(update={"cause": _state_cause(hypothesis)})
+    brief = _restate(hypothesis, _state_cause(hypothesis))
     summary = ", after ".join(filter(None, (brief.symptom, brief.cause)))[:_MAX_TEXT_LENGTH]
     facts = {name: value for name, value in hypothesis.facts.items() if name != "doubt"}
     return hypothesis.model_copy(

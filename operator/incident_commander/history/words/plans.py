@@ -25,7 +25,7 @@ from incident_commander.api.plan import (
 from incident_commander.api.statement import Decision
 from incident_commander.evidence._excerpts import cut_around_difference, describe_edit, diff_items, shorten
 from incident_commander.evidence.redaction.outbound import redact
-from incident_commander.evidence.redaction.settings import mask_field
+from incident_commander.evidence.redaction.settings import HIDDEN_VALUE, mask_field
 from incident_commander.history.words._writes import get_written_object as get_written_object
 from incident_commander.history.words.blast_radius import describe_blast_radius
 from incident_commander.history.words.differences import Change, list_changes, list_remaining_undo, parse_recorded_value
@@ -180,7 +180,9 @@ def describe_manual_undo(steps: Sequence[tuple[StepRecord, object]]) -> str:
     for step, live in steps:
         if live and step.verb is Verb.PATCH and not is_restart_only(changes := list_remaining_undo(step, live)):
             flag = f" -n {step.target.namespace}" if step.target.namespace else ""
-            edits.append(f"kubectl edit {step.target.short_ref.lower()}{flag} (the undo: {describe_changes(changes)})")
+            edits.append(
+                f"`kubectl edit {step.target.short_ref.lower()}{flag}` (the undo: {describe_changes(changes)})"
+            )
     return f"Part of the fix is still applied. To revert it, run {' and '.join(edits)}" if edits else ""
 
 
@@ -200,6 +202,17 @@ def describe_changes(field_changes: Sequence[Change]) -> str:
         parts.append(container + _describe_change(change, match["field"] if match is not None else change.path))
     more = f"; and {len(field_changes) - _MAX_LISTED} more fields" if len(field_changes) > _MAX_LISTED else ""
     return ("; ".join(parts) or "nothing changes") + more
+
+
+def describe_field(change: Change) -> str:
+    """Describe one changed field or line with what it removes, and say in words which values are withheld."""
+    text = describe_changes([change])
+    before, after = (redact(_format_value(value)).strip() for value in (change.before, change.after))
+    if change.after is None:
+        text += f": {shorten(before, _MAX_VALUE_LENGTH)}" if before and "[REDACTED:" not in before else ""
+    elif before == after and "[REDACTED:" in after:
+        text += " (its value is withheld)"
+    return text.replace(HIDDEN_VALUE, "(withheld)")
 
 
 def _describe_change(change: Change, field: str) -> str:

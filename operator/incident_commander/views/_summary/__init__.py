@@ -16,7 +16,6 @@ from incident_commander.history.words.text import join_sentences, shorten_clause
 from incident_commander.ports.destination import Summary
 from incident_commander.views._summary.advice import list_open_reverts
 from incident_commander.views._summary.cause import describe_cause, select_subject
-from incident_commander.views._summary.clauses import describe_placeholders
 from incident_commander.views._summary.facts import read_facts
 from incident_commander.views._summary.opinion import describe_opinion
 from incident_commander.views._summary.options import iter_options
@@ -42,8 +41,7 @@ def summarise(incident: Incident, program: str = "kubectl incident", obstacle: s
     cause = _render(incident, describe_cause(subject))
     reason = _render(incident, describe_reason(subject, facts.stage))
     caution = _render(incident, describe_cautions(subject, facts.stage, cause, reason))
-    parts = ((_strip_repeated_cause(text, cause), describe_placeholders(text)) for text in describe_step(step, subject))
-    next_step = _render(incident, [sentence for part in parts for sentence in part])
+    next_step = _render(incident, [_strip_repeated_cause(text, cause) for text in describe_step(step, subject)])
     done, offers = _render(incident, describe_work(subject)), [*filter(None, iter_options(step, facts, subject))]
     offers += describe_switches(incident, " ".join((done, caution, next_step, *offers)))
     options = (_render(incident, [option]) for option in offers)

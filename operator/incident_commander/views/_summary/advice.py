@@ -6,6 +6,7 @@ import re
 import shlex
 
 from incident_commander.api._certainty import (
+    read_brief,
     read_certainty,
     read_confirming_command,
 )
@@ -20,7 +21,6 @@ from incident_commander.api.statement import Certainty, CitationKind, CitedSourc
 from incident_commander.api.stored_text import (
     mentions_command,
     parse_partial_revert,
-    read_brief,
     strip_readiness_note,
     strip_rejected_plans,
 )
@@ -33,7 +33,6 @@ from incident_commander.history.words.git import describe_git_follow_up
 from incident_commander.planning._advice import advise_by_default, is_default_advice, select_advice
 from incident_commander.verification.cause import CAUSE_GONE, SERVICE_RESTORED
 from incident_commander.verification.observation import WORKLOAD_HEALTHY
-from incident_commander.views._summary.clauses import mark_commands, select_product
 from incident_commander.views._summary.subject import Subject
 
 _KINDS_WITH_LOGS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "Pod", "Job", "Service"})
@@ -69,7 +68,7 @@ def describe_revert_effects(subject: Subject) -> str:
 def find_next_remedy(subject: Subject) -> str:
     """Return the advice for the second suspected change, or an empty string."""
     remedies = (hypothesis.facts.get("nextRemedy") for hypothesis in subject.incident.status.hypotheses)
-    return mark_commands(next(filter(None, remedies), ""))
+    return subject.mark_commands(next(filter(None, remedies), ""))
 
 
 def find_remainder(subject: Subject) -> str:
@@ -101,7 +100,9 @@ def get_runbook_advice(subject: Subject) -> str:
     """Return the message of the Runbook's Escalate step, unless it is only the general advice for the cause."""
     incident, status, reason = subject.incident, subject.incident.status, subject.reason
     if reason == Reason.ESCALATED and status.plan is not None:
-        return mark_commands(next((s.summary for s in status.plan.steps if s.action is ActionName.ESCALATE), ""))
+        return subject.mark_commands(
+            next((s.summary for s in status.plan.steps if s.action is ActionName.ESCALATE), "")
+        )
     if reason != Reason.ESCALATION_PLANNED or subject.is_reopened:
         return ""
     planned = find_condition(status.conditions, ConditionType.PLANNED)
@@ -114,7 +115,7 @@ def get_runbook_advice(subject: Subject) -> str:
         is_default_advice(advice, incident, hypothesis) or rest in advise_by_default(incident, hypothesis)
         for hypothesis in status.hypotheses
     )
-    return "" if is_general else mark_commands(advice)
+    return "" if is_general else subject.mark_commands(advice)
 
 
 def advise_on(subject: Subject, hypothesis: Hypothesis) -> list[str]:
@@ -122,18 +123,29 @@ def advise_on(subject: Subject, hypothesis: Hypothesis) -> list[str]:
     ref = hypothesis.object or subject.incident.spec.target_ref
     if (advice := select_advice(hypothesis)) is None:
         return [suggest_inspection(subject, ref)]
-    text, is_specific = select_product(advice.text, hypothesis), advice.template in hypothesis.cause.record.next_steps
+    text, is_specific = advice.text, advice.template in hypothesis.cause.record.next_steps
     if hypothesis.facts.get("expandable") == "false":
         text = "delete or archive data through the application, or move it to a larger claim" if is_specific else text
-        return [mark_commands(text), "expanding this claim first needs allowVolumeExpansion in its StorageClass"]
+        return [
+            subject.mark_commands(text),
+            "expanding this claim first needs allowVolumeExpansion in its StorageClass",
+        ]
     if advice.command:
-        later = advice.permanent_fix and f"before the next release: {select_product(advice.permanent_fix, hypothesis)}"
-        return [f"{text}: `{advice.command}`", later]
+        later = advice.permanent_fix and f"before the next release: {advice.permanent_fix}"
+        return [f"{text}: `{advice.command}`", subject.mark_commands(later)]
     if ref is None or "remedy" in hypothesis.facts or is_specific or mentions_command(text):
         revert = hypothesis.facts.get("revertCommand")
         effects = hypothesis.facts.get("revertEffects") if revert and revert in text else ""
-        return [mark_commands(text, read_brief(hypothesis).command), f"that {effects}" if effects else ""]
+        return [*format_advice(subject, hypothesis, text), f"that {effects}" if effects else ""]
     return [text, f"start with {format_kubectl('describe', ref)}"]
+
+
+def format_advice(subject: Subject, hypothesis: Hypothesis, text: str) -> list[str]:
+    """Return the advice with its commands as code, and the request to fill in their placeholders."""
+    names = dict.fromkeys(name for name in read_brief(hypothesis).placeholders or () if name in text)
+    *first, last = names or [""]
+    request = last and f"fill in {' and '.join(filter(None, (', '.join(first), last)))} first"
+    return [subject.mark_commands(text), request]
 
 
 def suggest_confirmation(subject: Subject) -> str:

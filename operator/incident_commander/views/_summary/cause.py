@@ -6,6 +6,7 @@ import re
 
 from incident_commander.api._certainty import (
     describe_certainty,
+    list_cause_sentences,
 )
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType, find_condition
@@ -13,13 +14,12 @@ from incident_commander.api.evaluation import is_measured
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Certainty, CitationKind, Hypothesis
-from incident_commander.api.stored_text import read_brief, strip_shared_cause_advice
+from incident_commander.api.stored_text import strip_shared_cause_advice
 from incident_commander.history._current import describe_correction
 from incident_commander.history.reports.verdicts import get_root_incident
 from incident_commander.history.words._explanation import describe_revert_result, name_cause
 from incident_commander.history.words.citations import find_error, quote_error
 from incident_commander.ports.recording import UNNAMED
-from incident_commander.views._summary.clauses import read_cause, split_clauses
 from incident_commander.views._summary.problem import WORKLOAD_KINDS
 from incident_commander.views._summary.subject import Subject
 
@@ -69,7 +69,8 @@ def _describe_diagnosis(subject: Subject) -> list[str]:
     if root := get_root_incident(incident):
         return [f"probably the outage of Incident {root}"]
     verdict = "not identified yet" if status.phase in (Phase.PENDING, Phase.DIAGNOSING) else "not identified"
-    leads = split_clauses(read_brief(subject.lead).cause) if subject.lead else []
+    brief = subject.lead.brief if subject.lead else None
+    leads = list_cause_sentences(subject.lead) if subject.lead and (not brief or brief.cause or brief.sentences) else []
     sentences = [verdict, *_describe_refuted(incident), *leads]
     source = subject.lead or next((h for h in status.hypotheses if h.explanation), None)
     return [*sentences, _describe_error(source, sentences) if source else ""]
@@ -79,7 +80,7 @@ def _describe_refuted(incident: Incident) -> list[str]:
     """Name the best cause that was refuted, and the reason."""
     for hypothesis in incident.status.hypotheses:
         if hypothesis.explanation and hypothesis.explanation.certainty is Certainty.REFUTED:
-            return [f"Refuted: {read_cause(hypothesis)[0]}", hypothesis.explanation.link]
+            return [f"Refuted: {list_cause_sentences(hypothesis)[0]}", hypothesis.explanation.link]
     return []
 
 
@@ -98,12 +99,12 @@ def _describe_trigger(subject: Subject) -> str:
     """Name the suspected change behind another cause, because the plan or an option reverts it."""
     if (change := subject.other_change) is None:
         return ""
-    return f"possible trigger: {read_cause(change)[0]}"
+    return f"possible trigger: {list_cause_sentences(change)[0]}"
 
 
 def _explain(incident: Incident, hypothesis: Hypothesis, label: str) -> list[str]:
     """Return the cause, with its object and its error unless the text or the Incident's target names them."""
-    first, *rest = read_cause(hypothesis)
+    first, *rest = list_cause_sentences(hypothesis)
     rest.append(_describe_error(hypothesis, [first, *rest]))
     ref = hypothesis.object
     if ref is None or ref.short_ref == incident.status.target or _names_object(first, ref.name):

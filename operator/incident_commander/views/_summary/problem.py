@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
-import re
-
 from incident_commander.api._attention import FinalCheckResult
-from incident_commander.api._certainty import find_suspect
+from incident_commander.api._certainty import find_suspect, read_brief
 from incident_commander.api._failure import OutageMode
 from incident_commander.api.detection import DetectedFailure, is_detected
 from incident_commander.api.incident import Alert, AlertStatus, Incident, Phase
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Hypothesis
-from incident_commander.api.stored_text import read_brief
 from incident_commander.history.reports.verdicts import get_applied_attempt, get_outage_end, has_changes, is_mitigated
 from incident_commander.intake._subjects.backlogs import read_backlog
 from incident_commander.intake._subjects.record import RESOLVED_BY
@@ -46,7 +43,7 @@ def _describe_symptom(subject: Subject) -> list[str]:
     if subject.reason == Reason.PAUSE_NEEDS_ATTENTION and any(a.active_pause for a in status.execution.attempts):
         return ["GitOps reconciliation is paused for a fix, so new commits are not deployed"]
     measured = next(filter(None, (read_brief(hypothesis).symptom for hypothesis in status.hypotheses)), "")
-    symptom = _name_target(incident, measured or _describe_alert(incident))
+    symptom = measured or _name_target(incident, _describe_alert(incident))
     if outage := subject.overdue[0]:
         is_stated = not measured and _reports_no_ready_pod(incident)
         return [outage] if status.execution.attempts else [symptom, "" if is_stated else outage]
@@ -64,11 +61,11 @@ def _describe_symptom(subject: Subject) -> list[str]:
 
 
 def _name_target(incident: Incident, symptom: str) -> str:
-    """Open the symptom with the target, unless it names that or another object."""
-    target = incident.spec.target_ref
-    if target is None or re.search(rf"\b[A-Z][a-z]\w+/|{target.kind} {re.escape(target.name)}\b", symptom):
+    """Open an alert's text with the target, unless the alert's author has named it."""
+    if (target := incident.spec.target_ref) is None:
         return symptom
-    return f"{target.short_ref}: {symptom}"
+    is_named = any(name in symptom for name in (str(target), target.short_ref, f"{target.kind} {target.name}"))
+    return symptom if is_named else f"{target.short_ref}: {symptom}"
 
 
 def _select_alert(incident: Incident) -> Alert | None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import reduce
+
 from incident_commander.api._autonomy import AutonomyDecision
 from incident_commander.api._cautions import goes_back, list_avoided, list_cautions, list_plan_warnings
 from incident_commander.api._phrases import strip_namespace
@@ -12,13 +14,14 @@ from incident_commander.api.statement import Hypothesis
 from incident_commander.history._request import is_blocked_by_claim, is_report, is_unattended
 from incident_commander.history.words.text import join_sentences, shorten_clauses
 from incident_commander.views._summary.advice import find_revert_offer, list_open_reverts
-from incident_commander.views._summary.clauses import mark_commands, split_clauses
 from incident_commander.views._summary.facts import AWAITING_APPROVAL, Stage
 from incident_commander.views._summary.subject import Subject
 
 _OFFERING_PLAN = AWAITING_APPROVAL | Stage.BLOCKED | Stage.TRYING | Stage.UNAPPLIED
 _WITHOUT_ADVICE = Stage.WORKING | Stage.VERIFYING | Stage.FINISHED | Stage.CLOSED | Stage.UNDO_FAILED
 _MAX_CAUTIONS_LENGTH = 980
+_GENERAL_EDIT_WARNING, _EXACT_EDIT_WARNINGS = "SensitiveEdit", ("ProtectiveEdit", "ChangedAddress")
+"""Approval rules that report the same edit. The exact ones also name its setting."""
 
 
 def describe_reason(subject: Subject, stage: Stage) -> list[str]:
@@ -28,7 +31,7 @@ def describe_reason(subject: Subject, stage: Stage) -> list[str]:
         return []
     if stage in AWAITING_APPROVAL or (stage is Stage.UNAPPLIED and is_report(subject.incident)):
         is_mode = autonomy.decision is AutonomyDecision.APPLY and status.mode == Mode.APPROVE
-        reason = "the policy requires an approval of every fix" if is_mode else mark_commands(autonomy.reason)
+        reason = "the policy requires an approval of every fix" if is_mode else autonomy.reason
         # Whatever decides, an approver must know that the reverted workloads may not belong together.
         return [reason, *(c.message for c in autonomy.concerns if c.code == "TimedGroup" and c.message not in reason)]
     is_applied = status.phase in (Phase.EXECUTING, Phase.VERIFYING, Phase.RESOLVED)
@@ -72,10 +75,15 @@ def _drop_advice(hypothesis: Hypothesis) -> Hypothesis:
 
 
 def _list_new_warnings(plan: Plan, subject: Subject, cause: str, reason: str) -> list[str]:
-    """Return the plan's warnings, except the one for which ``reason`` is the whole or a shorter wording."""
-    namespace, shown = subject.incident.metadata.namespace or "", reason.replace("`", "").rstrip(".").lower()
-    clauses = (strip_namespace(c, namespace) for warning in list_plan_warnings(plan) for c in split_clauses(warning))
-    new = (c for c in clauses if not (shown and (c.rstrip(".").lower() in shown or c.lower().startswith(shown))))
-    parts = (clause.partition(": ") for clause in new)
-    texts = (lead if detail in cause else f"{lead}: {detail}" for lead, _, detail in parts)
-    return list(dict.fromkeys(map(mark_commands, texts)))
+    """Return the plan's warnings, without those that ``reason``, ``cause`` or a more exact warning has."""
+    concerns = plan.autonomy.concerns if plan.autonomy else []
+    has_exact = any(concern.code in _EXACT_EDIT_WARNINGS and concern.warns for concern in concerns)
+    shown = {concern.message for concern in concerns if has_exact and concern.code == _GENERAL_EDIT_WARNING}
+    doubts = {doubt for h in subject.incident.status.hypotheses if (doubt := h.facts.get("doubt")) and doubt in cause}
+    namespace, reason = subject.incident.metadata.namespace or "", reason.rstrip(".").lower()
+    warnings = []
+    for warning in (strip_namespace(text, namespace) for text in list_plan_warnings(plan) if text not in shown):
+        rest = warning[len(reason) :].partition("; ")[2] if reason and warning.lower().startswith(reason) else warning
+        if rest.rstrip(".").lower() not in reason:
+            warnings.append(reduce(lambda text, doubt: text.removesuffix(f": {doubt}"), doubts, rest))
+    return list(dict.fromkeys(warnings))

@@ -8,6 +8,7 @@ from datetime import timedelta
 from incident_commander.actions.helm_drift import describe_outdated_releases
 from incident_commander.api._cautions import goes_back, list_plan_warnings
 from incident_commander.api._certainty import (
+    read_brief,
     read_confirming_command,
 )
 from incident_commander.api.causes import Cause
@@ -18,8 +19,6 @@ from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.stored_text import (
     mentions_command,
-    parse_workload_failing_after_job,
-    read_brief,
     strip_commands,
 )
 from incident_commander.history._attempts import has_undoable_change, list_unwritten_steps
@@ -38,6 +37,7 @@ from incident_commander.views._summary.advice import (
     find_next_remedy,
     find_remainder,
     find_revert_offer,
+    format_advice,
     format_kubectl,
     format_reverts,
     get_runbook_advice,
@@ -47,7 +47,6 @@ from incident_commander.views._summary.advice import (
     suggest_confirmation,
     suggest_inspection,
 )
-from incident_commander.views._summary.clauses import mark_commands, split_clauses
 from incident_commander.views._summary.subject import Subject
 from incident_commander.views._summary.table import NextStep
 
@@ -172,7 +171,7 @@ def _fulfil_request(subject: Subject) -> list[str]:
     status, entry = subject.incident.status, subject.entry
     is_merging = status.phase is Phase.AWAITING_MERGE and subject.reason != Reason.PAUSE_NEEDS_ATTENTION
     request = status.message if is_merging or entry is None else entry.message
-    return [mark_commands(request) or "merge the pull request"]
+    return [request or "merge the pull request"]
 
 
 def _follow_up(subject: Subject) -> list[str]:
@@ -268,13 +267,13 @@ def _fix_cause(subject: Subject) -> list[str]:
         return _inspect(subject)
     target = subject.incident.spec.target_ref
     is_foreign = suspect.object and target and suspect.object.namespace not in (None, target.namespace)
-    affected = parse_workload_failing_after_job(suspect.summary)
+    affected = first if (first := read_brief(suspect).suspect) != suspect.object else None
     caution = "confirm the cause before you act" if not subject.is_cause_likely else ""
     advice, confirmation = advise_on(subject, suspect), suggest_confirmation(subject)
     is_repeated = f"`{read_confirming_command(suspect)}`" in " ".join(advice)
     return [
         confirmation if confirmation and not is_repeated else caution,
-        affected and f"check {affected} before you fix the Job, whose unfinished run may have broken it",
+        f"check {affected} before you fix the Job, whose unfinished run may have broken it" if affected else "",
         *advice,
         get_specifics(subject),
         "skip what the proposed fix already tried" if has_changes(subject.incident) else "",
@@ -296,10 +295,13 @@ def _inspect_suspect(subject: Subject) -> str:
 
 def _inspect(subject: Subject) -> list[str]:
     incident = subject.incident
-    brief = next((read_brief(h) for h in incident.status.hypotheses if h.cause is Cause.UNKNOWN), None)
-    advice, ref = (brief.advice, brief.suspect) if brief else ("", None)
+    unknown = next((h for h in incident.status.hypotheses if h.cause is Cause.UNKNOWN), None)
+    advice, ref = (
+        (unknown.brief.advice, unknown.brief.suspect) if unknown and unknown.brief else ("", unknown and unknown.object)
+    )
     inspection = suggest_inspection(subject, ref or incident.spec.target_ref)
-    return [mark_commands(advice), "" if mentions_command(advice) else inspection, get_specifics(subject)]
+    sentences = format_advice(subject, unknown, advice) if unknown else []
+    return [*sentences, "" if mentions_command(advice) else inspection, get_specifics(subject)]
 
 
 _WORDINGS: dict[NextStep, Callable[[Subject], list[str]]] = {
@@ -322,7 +324,7 @@ _WORDINGS: dict[NextStep, Callable[[Subject], list[str]]] = {
     NextStep.APPLY_PLAN: _apply_plan,
     NextStep.FIX_OTHERWISE: _fix_otherwise,
     NextStep.FOLLOW_RUNBOOK: _follow_runbook,
-    NextStep.FIX_REMAINDER: lambda subject: split_clauses(f"fix what remains: {find_remainder(subject)}"),
+    NextStep.FIX_REMAINDER: lambda subject: [f"fix what remains: {find_remainder(subject)}"],
     NextStep.CONFIRM_RECOVERY: _confirm_recovery,
     NextStep.REVERT_CAUSE: _revert_cause,
     NextStep.REVERT_NEXT_SUSPECT: lambda subject: ["another change may be at fault", find_next_remedy(subject)],

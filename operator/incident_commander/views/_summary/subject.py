@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass
 from functools import cached_property
 
-from incident_commander.api._certainty import find_suspect, is_likely
+from incident_commander.api._certainty import find_suspect, is_likely, read_brief
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import CheckResult, Incident, Outcome, Phase, TimelineEntry
 from incident_commander.api.reasons import Reason
@@ -122,6 +123,15 @@ class Subject:
         """Remove the names of verification checks from a stored message, and the causes that earlier releases named."""
         verification = self.incident.status.verification
         return strip_cause_codes(strip_check_names(message, verification.checks if verification else []))
+
+    def mark_commands(self, text: str) -> str:
+        """Format the commands that the Incident records as code, so that no output wraps them."""
+        commands = {self.incident.undo_command}
+        for hypothesis in self.incident.status.hypotheses:
+            brief, facts = read_brief(hypothesis), hypothesis.facts
+            commands |= {brief.command or "", facts.get("revertCommand", ""), *(brief.commands or ())}
+        known = "|".join(map(re.escape, sorted(filter(None, commands), key=len, reverse=True)))
+        return re.sub(rf"`[^`]*`|({known})(?![\w-]| -)", lambda match: f"`{match[1]}`" if match[1] else match[0], text)
 
     def format_command(self, verb: str, *flags: str) -> str:
         """Format a command about the Incident as code."""

@@ -9,17 +9,17 @@ from incident_commander.api.incident import IncidentStatus, Outcome, Phase
 from incident_commander.api.plan import ActionName
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Decision
-from incident_commander.api.stored_text import strip_step_name
+from incident_commander.api.stored_text import strip_rejected_plans, strip_step_name
 from incident_commander.guards._blockers import SOURCES
 from incident_commander.history._current import list_rejected_plans
 from incident_commander.history.attention import list_follow_ups
 from incident_commander.history.reports.verdicts import get_closure, get_root_incident, has_changes
 from incident_commander.history.words._writes import get_written_object
 from incident_commander.history.words.headline import describe_operator_change, describe_state
+from incident_commander.planning._advice import advise_by_default
 from incident_commander.verification.cause import SERVICE_RESTORED
 from incident_commander.views._proposed_fix import describe_blind_spot, find_author
 from incident_commander.views._summary.advice import list_open_reverts
-from incident_commander.views._summary.clauses import mark_commands, read_status, split_clauses
 from incident_commander.views._summary.subject import Subject
 from incident_commander.views.blockers import describe_blocker
 
@@ -92,11 +92,12 @@ def _describe_details(subject: Subject) -> list[str]:
 
 
 def _read_conclusion(subject: Subject) -> list[str]:
-    """Return why the fix was undone or kept. Earlier releases stored that only in the status message."""
-    verification = subject.incident.status.verification
+    """Return why the fix was undone or kept, or else the status message."""
+    status, verification = subject.incident.status, subject.incident.status.verification
     if verification is not None and verification.conclusion and subject.reason in _CONCLUDED:
-        return split_clauses(mark_commands(subject.strip_codes(verification.conclusion)))
-    return read_status(subject)
+        return [subject.mark_commands(subject.strip_codes(verification.conclusion))]
+    advice = "".join(advise_by_default(subject.incident, top) for top in status.hypotheses[:1])  # It is the next step.
+    return [subject.mark_commands(subject.strip_codes(strip_rejected_plans(status.message)).removesuffix(advice))]
 
 
 def _name_planned_objects(status: IncidentStatus, text: str) -> str:
@@ -122,7 +123,7 @@ def _describe_stop(subject: Subject, change: str) -> list[str]:
         return [change, _EXPLANATIONS[reason]]
     if objection := find_objection(incident.status, reason):
         lead = "the executor refused the fix: " if reason == Reason.GUARD_REFUSED else ""
-        return [change, *split_clauses(lead + strip_step_name(objection[1]))]
+        return [change, lead + strip_step_name(objection[1])]
     return _explain_missing_fix(subject, change) if reason in _NO_FIX else [change, *_read_conclusion(subject)]
 
 
@@ -133,7 +134,7 @@ def _explain_missing_fix(subject: Subject, change: str) -> list[str]:
             return [change, "the fix failed verification"]
         if condition.status == "False":
             _, message = find_objection(incident.status, condition.reason) or ("", condition.message)
-            return [change, *split_clauses(strip_step_name(message))]
+            return [change, strip_step_name(message)]
     if has_changes(incident) or describe_blocker(incident):
         return [change]
     rejected = list_rejected_plans(incident)

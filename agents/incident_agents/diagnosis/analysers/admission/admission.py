@@ -128,8 +128,8 @@ def _classify_rejection(case: Case, workload: Workload, refusal: Refusal) -> _Re
         facts = {"policy": security["policy"], "violation": security["what"]}
         if workload.kind == "DaemonSet" and _HOST_ACCESS.search(security["what"]):
             facts["remedy"] = (
-                "Host access requires the privileged level. Use a dedicated namespace, or run: kubectl label "
-                f"namespace {workload.namespace} --overwrite pod-security.kubernetes.io/enforce=privileged"
+                "Host access requires the privileged level. Use a dedicated namespace, or run: `kubectl label "
+                f"namespace {workload.namespace} --overwrite pod-security.kubernetes.io/enforce=privileged`"
             )
         return _Reason(
             Cause.POD_SECURITY_REFUSED,

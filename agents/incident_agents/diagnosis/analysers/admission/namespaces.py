@@ -59,7 +59,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         fallback_facts = {
             "remedy": Remedy(
                 explanation="The namespace conditions list the remaining resources:",
-                action=f"kubectl describe namespace {name}",
+                action=f"`kubectl describe namespace {name}`",
             )
         }
         yield build_object_finding(
@@ -123,7 +123,7 @@ def _advise_on_blocker(reason: str) -> dict[str, str]:
         return {
             "remedy": Remedy(
                 explanation="The aggregated API is unavailable.",
-                action=f"Restore its server or, if it was uninstalled, run: kubectl delete apiservice {name}",
+                action=f"Restore its server or, if it was uninstalled, run: `kubectl delete apiservice {name}`",
             )
         }
     if (remaining := _FINALIZERS_REMAINING.search(reason)) is not None:

@@ -170,13 +170,13 @@ def _choose_remedy(
         delete_command = f"kubectl delete {fields.text(configuration, 'kind').lower()} {fields.name(configuration)}"
     if deadlocked is not None and delete_command:
         return (
-            f"Remove the webhook to unblock pods: {delete_command} (its tool recreates it). Then exclude kube-system "
+            f"Remove the webhook to unblock pods: `{delete_command}` (its tool recreates it). Then exclude kube-system "
             "from the webhook."
         )
     if _SERVICE_NOT_FOUND.search(call.error) and delete_command:
         return (
             f"Reinstall the tool that provides Service {call.service[1]} or, if it is no longer needed, run: "
-            f"{delete_command}"
+            f"`{delete_command}`"
         )
     if backend is None:
         return f"Fix {service}: it serves webhook {call.name} and is not responding."
@@ -184,7 +184,7 @@ def _choose_remedy(
     if _CERTIFICATE.search(call.error):
         reload = "Restart the webhook to load its new certificate"
         first_step = "Renew the webhook's certificate, then restart it" if _EXPIRED.search(call.error) else reload
-        return f"{first_step}: {restart}. If calls still fail, renew the certificate and caBundle together."
+        return f"{first_step}: `{restart}`. If calls still fail, renew the certificate and caBundle together."
     if backend.ready and _TIMEOUT.search(call.error):
         return Remedy(
             f"Allow the control plane to reach the pods of {backend.short_ref}: a firewall or NetworkPolicy may block "
@@ -192,7 +192,7 @@ def _choose_remedy(
             target=backend.short_ref,
         )
     first_step = f"Fix {backend.short_ref} in namespace {backend.namespace} first: {backend.health.message[:60]}"
-    return f"{first_step}. If its own webhook blocks it: {delete_command}" if delete_command else first_step
+    return f"{first_step}. If its own webhook blocks it: `{delete_command}`" if delete_command else first_step
 
 
 def _describe_configuration_change(backend: Workload | None, configuration: Object | None, call: _FailedCall) -> str:

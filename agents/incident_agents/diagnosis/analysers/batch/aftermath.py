@@ -8,6 +8,7 @@ from typing import NamedTuple
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.symptoms.failure_rate import fails_since, find_downstream_failure
 from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees
+from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
@@ -25,6 +26,7 @@ class Aftermath(NamedTuple):
     description: str
     citation: Citation
     advice: dict[str, str]
+    workload: TargetRef | None = None
 
 
 def find_failure_after_job(case: Case, job: Object) -> Aftermath | None:
@@ -47,7 +49,7 @@ def find_failure_after_job(case: Case, job: Object) -> Aftermath | None:
         ):
             continue
         if (failure := find_downstream_failure(case, workload)) is not None:
-            suffix = f"; {workload.short_ref} has been failing since the Job ran{failure.after(workload, 200)}"
+            note = f"{workload.short_ref} has been failing since the Job ran{failure.after(workload, 200)}"
             advice = {"remedy": _MANUAL_CLEANUP_REMEDY.format(case.by_ref[shared[0]].name)} if shared else {}
-            return Aftermath(suffix, failure.citation, advice)
+            return Aftermath(note, failure.citation, advice, workload.target)
     return None

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from datetime import timedelta
 from itertools import takewhile
 from typing import Any
@@ -249,7 +250,7 @@ def _check_hung_run(case: Case, cron_job: Object) -> Finding | None:
     else:
         delete_command = f"kubectl delete job {fields.name(job)} -n {fields.namespace(job)}"
         facts["remedy"] = (
-            f"Check what the Job is waiting for, then delete it: {delete_command}. Set activeDeadlineSeconds in the "
+            f"Check what the Job is waiting for, then delete it: `{delete_command}`. Set activeDeadlineSeconds in the "
             "Job template."
         )
     log_citations = [cited for pod in case.topology.pods_of(job) for cited in cite_last_lines(case, pod)]
@@ -315,14 +316,10 @@ def _check_failed_job(case: Case, job: Object) -> Finding | None:
     if (code := next(codes, None)) is not None:
         facts["exitCode"] = str(code)
     exit_message, advice = _explain_exit(case, job)
-    if interrupted is None and (impact := find_failure_after_job(case, job)) is not None:
-        exit_message, evidence, advice = (
-            exit_message + impact.description,
-            [*evidence, impact.citation],
-            impact.advice | advice,
-        )
+    if impact := find_failure_after_job(case, job) if interrupted is None else None:
+        evidence, advice = [*evidence, impact.citation], impact.advice | advice
     detail = exit_message if exit_message and failure == _NO_REASON else f": {failure}{exit_message}"
-    return build_object_finding(
+    finding = build_object_finding(
         Cause.JOB_FAILED,
         job,
         confidence=estimate(
@@ -335,6 +332,10 @@ def _check_failed_job(case: Case, job: Object) -> Finding | None:
         facts=advice | facts,
         affected=[*case.topology.pods_of(job), *find_managers_and_services(case, job)],
     )
+    if impact is None:
+        return finding
+    sentence = f"possibly as a result, {impact.description}"
+    return replace(finding.add_note(impact.description, sentence=sentence), damaged=impact.workload)
 
 
 def _advise_on_deadline(job: Object, failure: str, other_runs: Sequence[Object]) -> dict[str, str]:

@@ -201,8 +201,8 @@ def _build_duplicate_hpa_finding(ref: str, hpas: Sequence[Object]) -> Finding:
         facts={
             "hpa": fields.name(redundant),
             "reason": "AmbiguousSelector",
-            "remedy": f"Merge the metrics into one HPA, then run: kubectl delete hpa {fields.name(redundant)} -n "
-            f"{fields.namespace(redundant)}",
+            "remedy": f"Merge the metrics into one HPA, then run: `kubectl delete hpa {fields.name(redundant)} -n "
+            f"{fields.namespace(redundant)}`",
         },
         affected=[ref, *hpas],
     )

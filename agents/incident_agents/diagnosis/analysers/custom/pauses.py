@@ -76,7 +76,7 @@ def analyse(case: Case) -> Iterator[Finding]:
             evidence=(_cite_pause(obj, pause), *((citing.cite_alert(alert),) if alert is not None else ())),
             facts={
                 "reason": pause.description,
-                "remedy": f"If the pause is no longer needed, run: {_build_resume_command(obj, pause)}",
+                "remedy": f"If the pause is no longer needed, run: `{_build_resume_command(obj, pause)}`",
             },
             affected=relations.workloads,
         )

@@ -41,8 +41,8 @@ def find_retired_label_selectors(case: Case) -> Iterator[Finding]:
             evidence=[citing.cite_object(first, "spec")],
             facts={
                 "remedy": (
-                    f"Change the selector to {RENAMED[old]}. As a quick workaround, restore the old label: kubectl "
-                    f"label node NODE {old}="
+                    f"Change the selector to {RENAMED[old]}. As a quick workaround, restore the old label: `kubectl "
+                    f"label node <NODE> {old}=`"
                 ),
                 "avoid": "restarting the unreachable workload: the selector would still match no nodes",
             },

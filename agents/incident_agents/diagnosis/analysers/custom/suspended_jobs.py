@@ -53,7 +53,7 @@ def find_suspended_cron_jobs(case: Case) -> Iterator[Finding]:
                 facts={
                     "reason": "spec.suspend: true",
                     "remedy": (
-                        f"If the pause is no longer needed, run: kubectl patch cronjob {name} -n {namespace} {patch}"
+                        f"If the pause is no longer needed, run: `kubectl patch cronjob {name} -n {namespace} {patch}`"
                     ),
                 },
                 affected=[consumer for consumer, _, _ in warnings],

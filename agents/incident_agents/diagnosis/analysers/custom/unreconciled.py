@@ -77,7 +77,9 @@ def _explain_missing_status(
         )
     controller = controllers[0]
     if all(fields.integer(w.object, "spec", "replicas") == 0 for w in controllers):
-        remedy = f"Scale up the controller: kubectl scale {controller.short_ref} -n {controller.namespace} --replicas=1"
+        remedy = (
+            f"Scale up the controller: `kubectl scale {controller.short_ref} -n {controller.namespace} --replicas=1`"
+        )
         return (
             estimate(Basis.OBSERVED, "controller state"),
             f"its controller {controller.ref} is scaled to zero",

@@ -290,8 +290,8 @@ def _check_missing_pods(case: Case) -> Iterator[_Signal]:
         if node is not None and len(nodes_by_component.get(name, ())) >= _MIN_PEER_NODES:
             detail = f"its pod {fields.name(pod)} was evicted and not recreated, so its network rules are stale"
             remedy = (
-                f"Delete the evicted pod so that it is recreated: kubectl delete pod {fields.name(pod)} -n "
-                f"{fields.namespace(pod)}. Set priorityClassName: system-node-critical to prevent eviction."
+                f"Delete the evicted pod so that it is recreated: `kubectl delete pod {fields.name(pod)} -n "
+                f"{fields.namespace(pod)}`. Set priorityClassName: system-node-critical to prevent eviction."
             )
             yield _Signal(
                 node,

@@ -53,7 +53,7 @@ _PROBLEM_CONDITIONS = re.compile(
 https://github.com/kubernetes/node-problem-detector/tree/master/config"""
 
 
-_REBOOT_REMEDY = "Drain the node, then reboot it: kubectl drain {NODE} --ignore-daemonsets"
+_REBOOT_REMEDY = "Drain the node, then reboot it: `kubectl drain {NODE} --ignore-daemonsets`"
 
 
 @dataclass(frozen=True, slots=True)
@@ -222,7 +222,7 @@ def _scan_pod_events(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occur
 _SANDBOX_CHURN = KnownError(
     "SandboxesRemade",
     "Use the systemd cgroup driver on {node}: set SystemdCgroup = true for runc in containerd and cgroupDriver: "
-    "systemd in the kubelet, and restart both. Until then: kubectl cordon {NODE}",
+    "systemd in the kubelet, and restart both. Until then: `kubectl cordon {NODE}`",
     Phrases(()),
     example="",
     unlike="",

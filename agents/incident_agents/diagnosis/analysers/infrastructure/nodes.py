@@ -106,13 +106,13 @@ def _build_finding(case: Case, node: Object, cause: Cause, type_: str, state: st
     elif waiting:
         # https://kubernetes.io/docs/concepts/cluster-administration/node-shutdown/#non-graceful-node-shutdown
         facts["remedy"] = (
-            f"Start the machine. If it stays powered off, release its volumes: kubectl taint nodes {name} "
-            "node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
+            f"Start the machine. If it stays powered off, release its volumes: `kubectl taint nodes {name} "
+            "node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`"
         )
     elif stuck:
         facts["remedy"] = (
-            "Restart the kubelet or start the machine. Only if it is permanently off, release its pods: kubectl "
-            f"taint nodes {name} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
+            "Restart the kubelet or start the machine. Only if it is permanently off, release its pods: `kubectl "
+            f"taint nodes {name} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`"
         )
     return build_object_finding(
         cause,
@@ -232,8 +232,8 @@ def _build_unlimited_container_finding(
         facts={
             "peakMemory": size,
             "remedy": (
-                f"Restart that pod to free the memory: kubectl delete pod {fields.name(pod)} "
-                f"-n {fields.namespace(pod)}. Then give {container.name} a memory limit and investigate its usage."
+                f"Restart that pod to free the memory: `kubectl delete pod {fields.name(pod)} "
+                f"-n {fields.namespace(pod)}`. Then give {container.name} a memory limit and investigate its usage."
             ),
         },
         affected=[*killed, *(w for p in killed if (w := case.workload_of(p)) is not None), node],

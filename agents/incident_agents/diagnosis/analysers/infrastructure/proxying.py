@@ -176,7 +176,7 @@ def _build_finding(case: Case, node: Object, failures: _NodeFailures, confidence
     if failures.split_callers:
         facts["remedy"] = (
             f"Check kube-proxy, the network plugin and the routes on {name}. To restore capacity, run "
-            f"kubectl cordon {name} and delete its failing pods."
+            f"`kubectl cordon {name}` and delete its failing pods."
         )
     return build_object_finding(
         Cause.KUBE_PROXY_DOWN,

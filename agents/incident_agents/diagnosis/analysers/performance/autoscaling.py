@@ -161,7 +161,7 @@ def _owner_advice(hpa: Object, max_replicas: int) -> dict[str, str]:
     return {
         "remedy": Remedy(
             f"Raise {setting} of {owner.kind} {owner.name} from {max_replicas}, or find out why the load increased: "
-            f"{edit}",
+            f"`{edit}`",
             target=f"{owner.kind}/{owner.name}",
         ),
         "avoid": f"editing the HPA: {owner.kind} {owner.name} reverts the change",

@@ -86,7 +86,7 @@ def _attribute_to_certificate(case: Case, finding: Finding, namespace: str, secr
     if certificate is None:
         return finding
     name = fields.name(certificate)
-    remedy = f"Check why Certificate {name} is not issued: kubectl describe certificate {name} -n {namespace}"
+    remedy = f"Check why Certificate {name} is not issued: `kubectl describe certificate {name} -n {namespace}`"
     return replace(finding, suspects=frozenset({reference(certificate)}), facts={**finding.facts, "remedy": remedy})
 
 
@@ -219,7 +219,7 @@ def _explain_stale_certificate(case: Case, workload: Workload, lines: Sequence[s
                 command = f"kubectl rollout restart {workload.kind.lower()}/{workload.name} -n {workload.namespace}"
                 return (
                     f"; Secret {name} has a newer certificate, which {workload.ref} has not loaded",
-                    f"Restart the workload to reload Secret {name}: {command}",
+                    f"Restart the workload to reload Secret {name}: `{command}`",
                 )
     return "", ""
 

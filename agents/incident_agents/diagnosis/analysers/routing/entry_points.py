@@ -263,8 +263,8 @@ def _find_all_nodes_excluded(case: Case, service: Object) -> Finding | None:
     node = fields.name(nodes[0])
     advice = {
         "remedy": (
-            f"Remove the label from the nodes that should announce the address: kubectl label node {node} "
-            f"{_EXCLUDE_LABEL}-, or set speaker.ignoreExcludeLB in MetalLB's chart."
+            f"Remove the label from the nodes that should announce the address: `kubectl label node {node} "
+            f"{_EXCLUDE_LABEL}-`, or set speaker.ignoreExcludeLB in MetalLB's chart."
         ),
         "avoid": "assigning another address: it would not be announced either",
     }
@@ -339,7 +339,7 @@ def _check_ingress(case: Case, ingress: Object) -> Finding | None:
         problem = "it specifies no ingress class that its controller serves"
         remedy = Remedy(
             f"Set spec.ingressClassName of Ingress {fields.name(ingress)} to the class of that "
-            "controller. List the classes: kubectl get ingressclass",
+            "controller. List the classes: `kubectl get ingressclass`",
             target=f"Ingress/{fields.name(ingress)}",
         )
     elif not classes:

@@ -48,7 +48,7 @@ def detect_missing_members(case: Case) -> Iterator[Finding]:
                     facts={
                         "dependency": stateful_set.name,
                         "dependent": caller.short_ref,
-                        "remedy": f"If this was not intended, scale it back up: {scale}",
+                        "remedy": f"If this was not intended, scale it back up: `{scale}`",
                     },
                     affected=[caller, *case.list_unhealthy_pods(caller)],
                 )

@@ -31,8 +31,8 @@ def advise_creating_service(case: Case, workload: Workload, name: str, before: O
         [(port, target)] = ports
         selector_flag = f" --selector={selector}" if selector else ""
         return (
-            f"{'Recreate' if before is not None else 'Create'} the Service: kubectl expose deployment/{workload.name} "
-            f"-n {workload.namespace} --name={name} --port={port} --target-port={target}{selector_flag}"
+            f"{'Recreate' if before is not None else 'Create'} the Service: `kubectl expose deployment/{workload.name} "
+            f"-n {workload.namespace} --name={name} --port={port} --target-port={target}{selector_flag}`"
         )
     port_note = f" (port {', '.join(f'{port} to {target}' for port, target in ports[:4])})" if ports else ""
     return f"Create a Service {name} for {workload.short_ref}{port_note}."

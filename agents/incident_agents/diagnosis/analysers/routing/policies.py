@@ -369,9 +369,8 @@ def _build_finding(
     label = _find_missing_namespace_label(case, policy, caller.active_pods[0]) if direction == "Ingress" else ""
     if label:
         action += f": it allows namespaces with the label {label}, which {caller.namespace} does not have"
-        remedy = (
-            f"If the client should have access, label its namespace: kubectl label namespace {caller.namespace} {label}"
-        )
+        command = f"kubectl label namespace {caller.namespace} {label}"
+        remedy = f"If the client should have access, label its namespace: `{command}`"
     elif direction == "Ingress" and _uses_host_network(caller.active_pods[0]):
         action += f": {caller.name} uses hostNetwork, so no pod or namespace selector matches it"
         remedy = Remedy(

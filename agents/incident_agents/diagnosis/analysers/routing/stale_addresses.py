@@ -101,7 +101,7 @@ def _build_finding(case: Case, workload: Workload, errors: Sequence[LoggedConnec
             "problem": "Host",
             "remedy": (
                 f"Restart the client to refresh DNS{f'.{permanent_fix} Now' if _is_headless(service) else ''}: "
-                f"{command}"
+                f"`{command}`"
             ),
         }
         | ({"changedSinceStart": f"Service/{name}"} if moved and not _is_headless(service) else {}),

@@ -99,7 +99,7 @@ def _suggest_helm_rollback(workload: Workload, edit: ConfigEdit) -> dict[str, st
     if release is None:
         return {}
     command = format_rollback_command(release, workload.namespace)
-    return {"remedy": f"Correct the values of Helm release {release}, or undo the upgrade: {command}"}
+    return {"remedy": f"Correct the values of Helm release {release}, or undo the upgrade: `{command}`"}
 
 
 def _check_ready_pods(case: Case, workload: Workload, edit: ConfigEdit) -> Iterator[Finding]:

@@ -201,7 +201,8 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
     since_rollout = (
         workload.is_rollout_suspect and workload.only_newest(unhealthy) and not was_restarted_for_edit(workload)
     )
-    rollout_note = f"; the newest revision changed {describe_parts(changed)}" if changed and since_rollout else ""
+    change_note = f"the newest revision changed {describe_parts(changed)}" if changed and since_rollout else ""
+    rollout_note = change_note and f"; {change_note}"
 
     reason = exit_reason(case, worst.pod, name, _MAX_QUOTE_LENGTH)
     error = reason.error if reason is not None else None
@@ -283,7 +284,7 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
         )
     if should_roll_back:
         history = "true" if workload.served else workload.previous_healthy
-        return build_workload_finding(
+        finding = build_workload_finding(
             Cause.CRASH_AFTER_ROLLOUT,
             workload,
             unhealthy,
@@ -295,13 +296,11 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
                 alternatives=(not changed or workload.history.is_restored) + 2 * (history == "false"),
                 gaps=2 * (history == "unknown"),
             ),
-            summary=(
-                f"container {name} of the newest revision exits ({exit_status}){detail}{rollout_note}; "
-                f"{_describe_previous_revision(workload)}"
-            ),
+            summary=f"container {name} of the newest revision exits ({exit_status}){detail}",
             evidence=[*evidence[:3], *_cite_rollout(workload, name), *evidence[3:]],
             facts=facts,
         )
+        return finding.add_note(change_note).add_note(_describe_previous_revision(workload))
     if any(case.logs(worst.pod, name)):
         folder = (
             find_resettable_dir(workload, worst.pod, worst.container, reason.citation.value)

@@ -130,7 +130,7 @@ def _build_node_oom_finding(usage: _MemoryUsage) -> Finding:
             "exitCode": str(_SIGKILL_EXIT_CODE),
             "remedy": (
                 f"Set resources.requests.memory of {name} to what it needs, so that it gets a node with enough "
-                "capacity. Find the largest consumers: kubectl top pods -A --sort-by=memory"
+                "capacity. Find the largest consumers: `kubectl top pods -A --sort-by=memory`"
             ),
             "avoid": "a higher limit: the container has no limit",
         },

@@ -205,7 +205,7 @@ def _check_memory_backed_volume(
             "Memory), which "
             "counts against that limit and is not cleared when the container restarts",
             f"Give emptyDir {name} a sizeLimit well below the memory limit, or keep it on disk (without medium: "
-            f"Memory). Only a new pod empties it: kubectl delete pod {fields.name(pod)} -n {workload.namespace}",
+            f"Memory). Only a new pod empties it: `kubectl delete pod {fields.name(pod)} -n {workload.namespace}`",
             (citing.cite_object(pod, f"spec.volumes[{n}].emptyDir"),),
             avoid=(
                 "restarting the container, or a higher limit alone: the volume keeps its contents and continues to grow"

@@ -80,7 +80,7 @@ def _build_deadlock_finding(workload: Workload, pod: Object, replicas: int, log_
             "reason": "WaitsForOthers",
             "remedy": (
                 "Delete only the StatefulSet, keeping its pods, and recreate it with podManagementPolicy: Parallel: "
-                f"kubectl delete statefulset {name} -n {namespace} --cascade=orphan"
+                f"`kubectl delete statefulset {name} -n {namespace} --cascade=orphan`"
             ),
             "avoid": "deleting its claims: they still hold the members' data",
         },
@@ -141,8 +141,8 @@ def _build_outdated_pod_finding(workload: Workload, pod: Object, revision: str, 
         facts={
             "reason": "PodOfOldRevision",
             "remedy": (
-                f"Delete pod {name} so that the controller recreates it with the current revision: kubectl delete "
-                f"pod {name} -n {workload.namespace}"
+                f"Delete pod {name} so that the controller recreates it with the current revision: `kubectl delete "
+                f"pod {name} -n {workload.namespace}`"
             ),
             "avoid": "deleting its claim: the new pod reuses the data",
         },

@@ -84,8 +84,8 @@ def _build_finding(
             "changedConfigMap": name,
             "configReadAtStart": "true",
             "staleConfigError": error[1] if error else "",
-            "remedy": f"Restart the workload to reload ConfigMap {name}: kubectl rollout restart "
-            f"{workload.kind.lower()}/{workload.name} -n {workload.namespace}",
+            "remedy": f"Restart the workload to reload ConfigMap {name}: `kubectl rollout restart "
+            f"{workload.kind.lower()}/{workload.name} -n {workload.namespace}`",
             "avoid": "reverting the change: it has not taken effect yet",
         },
         affected=affected,

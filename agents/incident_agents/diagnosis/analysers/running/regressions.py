@@ -311,5 +311,7 @@ def _build_finding(case: Case, workload: Workload, regression: _Regression, fail
     if "servedRevision" not in facts:  # no container has exited, so there is no previous log
         suspect = f"what its newest revision changed ({changes})" if changes else "its newest revision"
         command = f"kubectl logs -n {workload.namespace} {fields.name(pod)} -c {container}"
-        facts.setdefault("remedy", f"Check the log to see whether {suspect} is the cause: {command}"[:MAX_FACT_LENGTH])
+        facts.setdefault(
+            "remedy", f"Check the log to see whether {suspect} is the cause: `{command}`"[:MAX_FACT_LENGTH]
+        )
     return replace(finding, facts=facts)

@@ -105,11 +105,12 @@ def _check_update_strategy(workload: Workload) -> Iterator[Finding]:
         facts={
             "reason": "ReplacedByHand",
             "remedy": (
-                f"Delete them one at a time, waiting for each replacement to be ready: {command}. Or set RollingUpdate."
+                f"Delete them one at a time, waiting for each replacement to be ready: `{command}`. "
+                "Or set RollingUpdate."
             )
             if on_delete
-            else f"Set partition to 0 once the updated pods are healthy: kubectl edit statefulset {workload.name} -n "
-            f"{workload.namespace}",
+            else f"Set partition to 0 once the updated pods are healthy: `kubectl edit statefulset {workload.name} -n "
+            f"{workload.namespace}`",
             "avoid": "restarting the rollout: it would not replace these pods either",
         },
     )
@@ -129,8 +130,8 @@ def _check_paused(case: Case, workload: Workload) -> Iterator[Finding]:
             evidence=[citing.cite_object(obj, "spec.paused"), citing.cite_object(obj, "status.updatedReplicas")],
             facts={
                 "reason": "Paused",
-                "remedy": f"If the pause is no longer needed: kubectl rollout resume deployment {workload.name} -n "
-                f"{workload.namespace}",
+                "remedy": f"If the pause is no longer needed: `kubectl rollout resume deployment {workload.name} -n "
+                f"{workload.namespace}`",
             },
         )
 

@@ -267,7 +267,7 @@ def _build_finding(
             "protocol": stores.detect_service_datastore(case, collision.service)
             if collision.service is not None
             else stores.get_datastore_for_port(collision.port),
-            "remedy": f"Disable service links, or set the variable{variable_note} in the pod: {command}",
+            "remedy": f"Disable service links, or set the variable{variable_note} in the pod: `{command}`",
             "avoid": "a rollback or a restart: Kubernetes sets that variable in each new container",
         },
     )

@@ -109,7 +109,9 @@ def _describe_throttled_start(failing: FailingProbe, limit_origin: Origin) -> Sl
     limit = fields.quantity(failing.container.spec, "resources", "limits", "cpu")
     current, previous = (format_cpu(amount) for amount in (limit, limit_origin.before) if amount is not None)
     arguments = f"{failing.workload.short_ref} -n {failing.workload.namespace} -c {failing.container.name}"
-    advice = limit_origin.remedy or f"Restore its CPU limit: kubectl set resources {arguments} --limits=cpu={previous}"
+    advice = (
+        limit_origin.remedy or f"Restore its CPU limit: `kubectl set resources {arguments} --limits=cpu={previous}`"
+    )
     return SlowStart(
         estimate(Basis.OBSERVED, "reason for the delay"),
         f"kills the container before it has started: startup is slower with its CPU limit of {current}, "

@@ -60,8 +60,9 @@ def _build_finding(workload: Workload, masters: list[tuple[Object, Citation]]) -
         ),
         evidence=[citation for _, citation in masters],
         facts={
-            "remedy": f"Decide which one has the newest data, and make the other its replica: kubectl exec {names[-1]} "
-            f"-n {workload.namespace} -- redis-cli REPLICAOF HOST 6379; then sentinel reset on each Sentinel.",
+            "remedy": f"Decide which one has the newest data, and make the other its replica: "
+            f"`kubectl exec {names[-1]} "
+            f"-n {workload.namespace} -- redis-cli REPLICAOF <HOST> 6379`; then sentinel reset on each Sentinel.",
             "avoid": "making the pod with the newer data a replica: its unreplicated writes are lost",
         },
     )

@@ -239,8 +239,8 @@ def _explain_static_binding(case: Case, claim: Object) -> _Explanation | None:
 
 _RELEASED_VOLUME_REMEDY = Remedy(
     explanation="The volume still has its data.",
-    action="To bind it to the new claim, remove the old claimRef: kubectl patch pv "
-    '{volume} --type json -p \'[{{"op":"remove","path":"/spec/claimRef"}}]\'',
+    action="To bind it to the new claim, remove the old claimRef: `kubectl patch pv "
+    '{volume} --type json -p \'[{{"op":"remove","path":"/spec/claimRef"}}]\'`',
 )
 
 

@@ -34,7 +34,7 @@ def find_gated_pods(case: Case) -> Iterator[Finding]:
         remedy = (
             Remedy(
                 explanation="The pod is queued by Kueue.",
-                action=f"Its Workload shows why: kubectl describe workloads -n {workload.namespace}",
+                action=f"Its Workload shows why: `kubectl describe workloads -n {workload.namespace}`",
             )
             if queued
             else f"Check that the controller responsible for removing {reason} is running, and what it is waiting for."

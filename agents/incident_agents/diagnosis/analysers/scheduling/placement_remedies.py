@@ -64,8 +64,8 @@ def _advise_on_spread(case: Case, pod: Object, workload: Workload | None, target
         )
     if key:
         return (
-            f"Set {relaxed_setting}, or a topologyKey that the nodes have; or label each node: kubectl label nodes "
-            f"NODE {key}=VALUE"
+            f"Set {relaxed_setting}, or a topologyKey that the nodes have; or label each node: `kubectl label nodes "
+            f"<NODE> {key}=<VALUE>`"
         )
     if workload is not None and workload.kind != "Deployment":
         return f"Add a node where {target} has fewest pods, or set {relaxed_setting}."
@@ -108,7 +108,7 @@ def _advise_on_node_selector(nodes: Sequence[Object], selector: Mapping[str, str
             )
         return Remedy(
             explanation=f"No node has the label {key}={value}.",
-            action=f"Correct the nodeSelector of {target}, or run: kubectl label nodes NODE {key}={value}",
+            action=f"Correct the nodeSelector of {target}, or run: `kubectl label nodes <NODE> {key}={value}`",
             target=target,
         )
     return ""

@@ -181,7 +181,7 @@ def _build_disk_full_finding(workload: Workload, unhealthy: list[Object], image:
             "reason": "NoSpaceLeft",
             "condition": "DiskPressure",
             "remedy": "Free space on its node (crictl rmi --prune removes unused images), or give it a larger disk. "
-            f"To find the node: kubectl get pod {name} -n {workload.namespace} -o wide",
+            f"To find the node: `kubectl get pod {name} -n {workload.namespace} -o wide`",
         },
     )
 

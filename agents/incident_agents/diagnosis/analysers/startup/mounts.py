@@ -105,7 +105,7 @@ def _check_nodes(case: Case) -> Iterator[Finding]:
             facts={
                 "node": name,
                 "reason": failure.reason,
-                "remedy": f"{failure.remedy.replace('{nodes}', name)} Until then: kubectl cordon {name}",
+                "remedy": f"{failure.remedy.replace('{nodes}', name)} Until then: `kubectl cordon {name}`",
             },
             affected=[affected for p, *_ in failures for affected in (p, case.workload_of(p))],
         )
@@ -183,7 +183,7 @@ def _check_pod(case: Case, workload: Workload, pod: Object) -> Finding | None:
         node = fields.text(stale, "spec", "nodeName")
         problem = f"it is still attached to node {node}, though no pod there uses it any more"
         remedy = (
-            f"Release it: kubectl delete volumeattachment {fields.name(stale)}. The driver then detaches it from "
+            f"Release it: `kubectl delete volumeattachment {fields.name(stale)}`. The driver then detaches it from "
             f"{node}; if that node is down, also detach it in the storage backend."
         )
     facts = {"volume": volume, "claim": claim, "reason": reason, "remedy": remedy}
@@ -294,7 +294,7 @@ def _describe_multi_attach(case: Case, workload: Workload, holder: Object) -> tu
     name, node = fields.name(holder), fields.text(holder, "spec", "nodeName")
     problem = f"only one node can attach it, and pod {name} still uses it on node {node}"
     if case.evidence.list_objects(kinds.NODE) and case.find(kinds.NODE, "", node) is None:
-        advice = f"Force-delete the pod: kubectl delete pod {name} -n {workload.namespace} --force"
+        advice = f"Force-delete the pod: `kubectl delete pod {name} -n {workload.namespace} --force`"
         return f"{problem}, which does not exist any more", advice, True
     if case.workload_of(holder) is workload and workload.kind == "Deployment":
         return (
@@ -302,7 +302,7 @@ def _describe_multi_attach(case: Case, workload: Workload, holder: Object) -> tu
             (
                 f"Set strategy Recreate for {workload.short_ref}: its volume is ReadWriteOnce. For now, delete the old "
                 "pod (a short outage): "
-                f"kubectl delete pod {name} -n {workload.namespace}"
+                f"`kubectl delete pod {name} -n {workload.namespace}`"
             ),
             False,
         )

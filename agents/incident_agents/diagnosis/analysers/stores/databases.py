@@ -206,8 +206,8 @@ def _find_disconnected_consumers(case: Case) -> Iterator[Finding]:
                 *(citing.cite_alert(alert) for alert in alerts[:1]),
             ],
             facts={
-                "remedy": f"Restart {workload.name}: kubectl rollout restart {workload.kind}/{workload.name} -n "
-                f"{workload.namespace}; then update its client library, and add a liveness probe for the consumer."
+                "remedy": f"Restart {workload.name}: `kubectl rollout restart {workload.kind}/{workload.name} -n "
+                f"{workload.namespace}`; then update its client library, and add a liveness probe for the consumer."
             },
         )
 

@@ -48,7 +48,7 @@ def attribute_to_job(case: Case, finding: Finding, store: Workload | None) -> Fi
     remedy = f"Run {owner.short_ref} in {owner.namespace} off-peak, in smaller batches, or against a replica."
     if finished_at(job) is None:
         pause = f"kubectl patch job {fields.name(job)} -n {owner.namespace} -p '{_SUSPEND_PATCH}'"
-        remedy = f"Suspend the Job if it can be rerun off-peak or against a replica: {pause}"
+        remedy = f"Suspend the Job if it can be rerun off-peak or against a replica: `{pause}`"
     return replace(
         finding,
         object=owner.target,

@@ -82,7 +82,7 @@ def _list_start_times(workload: Workload) -> list[datetime]:
 def _advise_restart(workload: Workload, source: str) -> str:
     """Return the remedy that restarts the workload to reload the source."""
     restart = f"kubectl rollout restart {workload.short_ref} -n {workload.namespace}"
-    return Remedy(f"Restart {workload.short_ref} to reload {source}: {restart}", target=workload.short_ref)
+    return Remedy(f"Restart {workload.short_ref} to reload {source}: `{restart}`", target=workload.short_ref)
 
 
 @dataclass(frozen=True, slots=True)

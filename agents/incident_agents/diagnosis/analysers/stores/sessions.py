@@ -57,7 +57,7 @@ def _add_holder(finding: Finding, caller: Workload, holder: Holder) -> Finding:
         restart = f"kubectl rollout restart {caller.kind}/{caller.name} -n {caller.namespace}"
         advice = {
             "leaks": "true",
-            "remedy": f"Restart the client: {restart}. Then set idle_in_transaction_session_timeout.",
+            "remedy": f"Restart the client: `{restart}`. Then set idle_in_transaction_session_timeout.",
         }
     else:
         detail, advice = (
