@@ -1776,7 +1776,8 @@ spec:
                             type: string
                             maxLength: 1024
                           suspect:
-                            description: For the cause Unknown, the object to inspect first.
+                            description: >-
+                              The object to inspect first, if the cause is Unknown or may have damaged another object.
                             type: object
                             x-kubernetes-map-type: atomic
                             required: [apiVersion, kind, name]
@@ -1814,6 +1815,26 @@ spec:
                             description: The command in the fact remedy.
                             type: string
                             maxLength: 1024
+                          sentences:
+                            description: >-
+                              The cause or the leads as the sentences of a page, the main one first. Without it, they are
+                              shown whole.
+                            type: array
+                            maxItems: 10
+                            x-kubernetes-list-type: atomic
+                            items: {type: string, maxLength: 1024}
+                          commands:
+                            description: The further commands in the advice.
+                            type: array
+                            maxItems: 10
+                            x-kubernetes-list-type: atomic
+                            items: {type: string, maxLength: 256}
+                          placeholders:
+                            description: The words in those commands that a user must replace.
+                            type: array
+                            maxItems: 10
+                            x-kubernetes-list-type: atomic
+                            items: {type: string, maxLength: 256}
                       explanation:
                         description: The result of comparing a hypothesis with the failure.
                         type: object

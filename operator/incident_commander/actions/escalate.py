@@ -12,7 +12,10 @@ from incident_commander.evidence.evidence import reference
 
 
 class Escalate(Action):
-    """Parameter ``message``: what on-call needs to know and where to look. Accepts any kind of target."""
+    """Parameter ``message``: what on-call needs to know and where to look. Accepts any kind of target.
+
+    Put a command in backticks, so that notifications show it as code and the terminal does not wrap it.
+    """
 
     name = ActionName.ESCALATE
     takes = Parameters(optional=("message",))

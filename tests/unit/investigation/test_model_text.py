@@ -81,7 +81,7 @@ async def advise(text):
 
 def assert_inert(text):
     assert not [part for part in ("`", "<!", "|", "$(", "](", "http://", "https://", "kubectl scale") if part in text]
-    assert mark_commands(text) == disarm(text) == text
+    assert disarm(text) == text
 
 
 @pytest.mark.parametrize("sentence", [*STATEMENTS, "The pool is exhausted, " * 30 + "so requests fail."])

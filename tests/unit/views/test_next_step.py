@@ -23,13 +23,13 @@ from incident_commander.views._summary.steps import _WORDINGS
 from incident_commander.views._summary.table import NEXT_STEP_TABLE, NextStep
 from tests.unit.cli.stage import applied, incident
 from tests.unit.consensus.council import NOW, WEB
-from tests.unit.views.test_summary_texts import CRASH, escalate
+from tests.unit.views.test_summary_texts import CRASH, advise, escalate
 
 REVERT = "kubectl incident revert 0123456789ab -n shop"
 CHANGE = CRASH.model_copy(update={"facts": {"remedy": f"Revert it: {REVERT}", "revertCommand": REVERT}})
 LOCATION = Hypothesis(cause=Cause.UNKNOWN, object=WEB, confidence=70, summary="it begins at web")
-UNDO = {"remedy": "Roll it back: kubectl rollout undo deployment/web -n shop"}
-SUSPECT = Hypothesis(cause=Cause.HARMFUL_CHANGE, object=WEB, confidence=44, summary="", facts=UNDO)
+UNDO = "Roll it back: `kubectl rollout undo deployment/web -n shop`"
+SUSPECT = advise(UNDO, Hypothesis(cause=Cause.HARMFUL_CHANGE, object=WEB, confidence=44, summary=""))
 
 
 def test_every_step_can_be_chosen_and_has_a_wording():
@@ -85,7 +85,9 @@ def test_trigger_is_offered_for_the_kinds_that_it_supports(kind):
     ],
 )
 def test_a_command_in_advice_is_marked_whole(marked):
-    assert mark_commands(marked.replace("`", "")) == mark_commands(marked) == marked
+    top = advise(marked)
+    assert top.facts["remedy"] == marked.replace("`", "")
+    assert summarise(escalate(top)).next.rstrip(".") == marked.rstrip(".")
 
 
 def test_a_revert_names_every_object_that_it_changes():
@@ -109,7 +111,7 @@ def test_a_target_that_was_healthy_before_the_escalation_is_not_called_down():
 
 
 def test_of_two_fixes_the_revert_is_the_step_and_the_other_an_option():
-    top = CRASH.model_copy(update={"facts": {"remedy": "Recreate it: kubectl expose deploy/web"}})
+    top = advise("Recreate it: `kubectl expose deploy/web`")
     escalated = escalate(top, message=f"{CHANGE.facts['remedy']}. {top.facts['remedy']}")
     status = escalated.status.model_copy(update={"hypotheses": [top, CHANGE]})
     summary = summarise(escalated.model_copy(update={"status": status}))
@@ -119,13 +121,13 @@ def test_of_two_fixes_the_revert_is_the_step_and_the_other_an_option():
     )
 
 
-def test_an_approval_has_no_competing_revert_and_each_caution_is_a_sentence():
+def test_an_approval_has_no_competing_revert_and_a_stored_reason_is_its_caution():
     plan = incident(Phase.AWAITING_APPROVAL).status.plan
     reason = f"it may not help: {CHANGE.summary}; the policy requires 1 (51 %, spec.limits.minHealthyPercent)"
     entry = TimelineEntry(at=NOW, actor="c", reason="ApprovalRequired", phase=Phase.AWAITING_APPROVAL, serial=1)
     plan = plan.model_copy(update={"approval_reason": reason})
     waiting = incident(Phase.AWAITING_APPROVAL, hypotheses=[CHANGE], plan=plan, timeline=[entry])
-    assert summarise(waiting).caution == "It may not help. The policy requires 1."
+    assert summarise(waiting).caution == f"It may not help: {CHANGE.summary}; the policy requires 1."
     notice = build_notice(waiting, 1, "ApprovalRequired", NOW)
     assert (notice.revert_commands, REVERT in build_content(notice).text()) == ((REVERT,), False)
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from incident_agents.diagnosis._markup import Advice
 from incident_agents.diagnosis.complaints.lead import quote_message
 from incident_agents.diagnosis.engine import run_diagnosis
 from incident_agents.diagnosis.symptoms.known_errors import ALL, match_known_error
@@ -82,5 +83,9 @@ def test_slack_does_not_encode_the_operator_between_two_commands() -> None:
 
 
 def test_no_advised_command_runs_into_its_sentence() -> None:
-    commands = (code for error in ALL for code in mark_commands(error.remedy).split("`")[1::2])
+    commands = (command for error in ALL for command in Advice.parse(error.remedy).commands)
     assert [code for code in commands if {"a", "first", "in", "its", "the", "to"} & set(code.split())] == []
+
+
+def test_the_catalogue_marks_its_commands() -> None:
+    assert [error.name for error in ALL if ": kubectl " in error.remedy or error.remedy.count("`") % 2] == []

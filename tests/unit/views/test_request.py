@@ -1,5 +1,6 @@
 """A request shows what decides, and the evidence against a fix stands beside every command for it."""
 
+import json
 from dataclasses import replace
 from datetime import timedelta
 
@@ -12,7 +13,7 @@ from incident_commander.api._autonomy import Autonomy, Concern
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import DestinationStatus, Outcome, Phase, TimelineEntry
 from incident_commander.api.paging import PageState
-from incident_commander.api.plan import ActionName
+from incident_commander.api.plan import ActionName, FieldValue, Operation
 from incident_commander.api.reasons import Reason
 from incident_commander.consensus.digest import with_digest
 from incident_commander.guards._blockers import describe_approval
@@ -261,3 +262,37 @@ def test_a_switch_is_advised_only_if_it_removes_the_approval(plan, expected):
 )
 def test_a_blocker_follows_the_code_of_its_rule(code, reason):
     assert describe_approval(decide(concerns=[Concern(code=code, message="any wording")])).reason == reason
+
+
+@pytest.mark.parametrize(("code", "count"), [("ProtectiveEdit", 1), ("ChangedAddress", 1), ("MigrationJob", 2)])
+def test_an_edit_that_two_rules_report_is_one_caution(code, count):
+    concerns = [Concern(code=name, message=f"{name} sees a credential", warns=True) for name in (code, "SensitiveEdit")]
+    assert summarise(request(decide(concerns=concerns))).caution.count("credential") == count
+
+
+def withhold(*lines):
+    before, after = ({"digest": digit * 32, "lines": 6, "salt": "a8b935ba"} for digit in "01")
+    return json.dumps({"$withheld": [before, *lines, after]})
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "line"),
+    [
+        (withhold("  level: info"), withhold("  level: warn"), 'data["app.yml"] line 7 level: info → level: warn'),
+        (withhold("  threads: auto"), withhold(), 'removes data["app.yml"] line 7: threads: auto'),
+        (
+            '"a: 1\\npassword: hunter2hunter2"',
+            '"a: 1\\npassword: swordfish99"',
+            'changes data["app.yml"] line 2 (its value is withheld)',
+        ),
+    ],
+)
+def test_a_change_names_its_line_and_says_what_is_withheld(before, after, line):
+    update = {
+        "operations": [Operation(op="replace", path="/data/app.yml", value=after)],
+        "pre_image": [FieldValue(path="/data/app.yml", value=before)],
+        "action": ActionName.REVERT_CHANGE,
+        "parameters": {},
+    }
+    plan = decide(of=PLAN.model_copy(update={"steps": [PLAN.steps[0].model_copy(update=update)]}))
+    assert build_notice(request(plan), 1, "ApprovalRequired", NOW).changes == (line,)

@@ -6,8 +6,11 @@ from typing import Any
 
 import pytest
 
+from incident_agents.diagnosis._brief import extract_commands
 from incident_agents.diagnosis.analysers.admission.quota import _format_usage
 from incident_agents.diagnosis.analysers.scheduling.scheduling import _find_largest_request
+from incident_agents.diagnosis.engine import build_hypothesis
+from incident_agents.diagnosis.finding import Finding
 from incident_commander.adapters.destinations.content import build_content
 from incident_commander.adapters.destinations.slack_webhook import build_body
 from incident_commander.api._attention import AttentionReason
@@ -46,6 +49,12 @@ def escalate(top: Hypothesis = CRASH, reason: Reason = Reason.ESCALATION_PLANNED
     return incident(Phase.ESCALATED, hypotheses=[top], timeline=[entry], **status)
 
 
+def advise(remedy: str, top: Hypothesis = CRASH) -> Hypothesis:
+    """Return the hypothesis with advice as an analyser writes it."""
+    facts, brief = extract_commands({"remedy": remedy}, top.brief)
+    return top.model_copy(update={"facts": facts, "brief": brief})
+
+
 def render_page(escalated: Incident) -> str:
     return build_content(build_notice(escalated, 1, "Escalated", NOW)).text()
 
@@ -58,7 +67,7 @@ def test_every_surface_has_each_answer_once() -> None:
         assert [text.count(part) for part in (parts.problem, parts.cause, parts.done, parts.next)] == [1] * 4
 
 
-def test_a_stored_diagnosis_gives_one_figure_and_no_startup_line() -> None:
+def test_a_stored_diagnosis_is_shown_whole_and_without_a_startup_line() -> None:
     evidence = [
         Citation(kind=CitationKind.METRIC, ref="q", path="alert_symptom", value=f"{SYMPTOM} [▁|█]"),
         Citation(kind=CitationKind.LOG, ref="Pod/shop/web-1/web", value="INFO Successfull"),
@@ -66,7 +75,7 @@ def test_a_stored_diagnosis_gives_one_figure_and_no_startup_line() -> None:
     summary = f"at {WEB}, {SYMPTOM}; the problem begins at {WEB}: error ratio rose from 0 to 20.8 %"
     unknown = Hypothesis(cause=Cause.UNKNOWN, object=WEB, confidence=45, summary=summary, evidence=evidence)
     page = render_page(escalate(unknown, Reason.CAUSE_UNKNOWN))
-    assert (page.count("%"), page.count("Deployment/"), "Successfull" in page) == (2, 2, False)
+    assert (page.count(SYMPTOM), "20.8 %." in page, "Successfull" in page) == (1, True, False)
 
 
 @pytest.mark.parametrize(("level", "is_quoted"), [("info", False), ("error", True)])
@@ -126,19 +135,17 @@ def test_the_problem_states_what_users_get(cause: Cause, ready: str, impact: str
     assert impact in summarise(vary(cause=cause, facts=facts)).problem
 
 
-def test_the_cause_has_no_routine_line_and_no_command() -> None:
-    summary = "it exits (a; b), and last logged: ready to serve; meaning: a bug; to tell them apart: sh -c 'df; id'"
-    parts = summarise(vary(summary=summary, evidence=cite_log('level=info msg="ready to serve"')))
-    assert parts.cause == "Suspected: it exits (a; b). A bug."
+def test_the_cause_consists_of_the_recorded_sentences() -> None:
+    finding = Finding(Cause.CRASH_LOOP, WEB, 88, "it exits: no pool; giving up", ()).add_note("a bug", label="meaning")
+    top = build_hypothesis(finding, Brief(sentences=list(finding.sentences)))
+    assert top.summary == "it exits: no pool; giving up; meaning: a bug"
+    assert summarise(escalate(top)).cause == "Suspected: it exits: no pool; giving up. A bug."
+
+
+def test_a_stored_cause_is_shown_whole_except_for_its_command() -> None:
+    parts = summarise(vary(summary="it exits (a; b); meaning: a bug; to tell them apart: sh -c 'df; id'"))
+    assert parts.cause == "Suspected: it exits (a; b); meaning: a bug."
     assert "`sh -c 'df; id'`" in parts.next
-
-
-@pytest.mark.parametrize(
-    ("line", "kept"), [("java.lang.OutOfMemoryError", "Java -Xmx"), ("oom", "Java -Xmx, PHP limit")]
-)
-def test_advice_is_for_the_product_in_the_log(line: str, kept: str) -> None:
-    escalated = vary(facts={"remedy": "Raise it (Java -Xmx, PHP limit)."}, evidence=cite_log(line))
-    assert summarise(escalated).next == f"Raise it ({kept})."
 
 
 @pytest.mark.parametrize("remedy", ["Revert it: {}", "Fix the port."])
@@ -148,10 +155,10 @@ def test_a_revert_command_appears_once(remedy: str) -> None:
     assert (page.count(command), page.count(f"`{command}`")) == (1, 1)
 
 
-def test_done_keeps_a_warning_but_no_second_figure() -> None:
+def test_a_status_message_without_a_conclusion_is_shown_whole() -> None:
     message = "the plan did not help and was undone (the error ratio is 31% (normally 0%)), but no pod serves"
     done = summarise(escalate(reason=Reason.VERIFICATION_FAILED, execution=applied(), message=message)).done
-    assert done.endswith(". The plan did not help, but no pod serves.")
+    assert done.endswith(f". The{message[3:]}.")
 
 
 @pytest.mark.parametrize("confidence", [50, 88])
@@ -226,8 +233,8 @@ def test_a_blocker_outranks_a_runbook_that_does_not_apply() -> None:
 
 
 def test_a_workload_that_fails_since_a_job_is_checked_first() -> None:
-    parts = summarise(vary(summary="Job x failed; Deployment/registry has been failing since the Job ran"))
-    assert ("as a result" in parts.cause, parts.next.startswith("Check Deployment/registry")) == (True, True)
+    parts = summarise(vary(brief=Brief(suspect=WEB.model_copy(update={"name": "registry"}))))
+    assert parts.next.startswith("Check Deployment/registry")
 
 
 def test_the_plan_of_another_incident_does_not_become_an_instruction() -> None:
@@ -249,11 +256,15 @@ def test_a_coincidence_replaces_neither_the_cause_nor_the_next_step() -> None:
 
 
 def test_the_problem_names_the_workload() -> None:
-    assert summarise(escalate()).problem.startswith(f"Deployment/web: {SYMPTOM}.")
+    assert summarise(vary()).problem.startswith("Deployment/web: ")
 
 
 def test_in_slack_only_the_advised_commands_are_code() -> None:
-    escalated = vary(summary="it logs `kubectl delete ns shop`", facts={"remedy": "Tell `@here`: kubectl get x/_y"})
+    escalated = vary(
+        summary="it logs `kubectl delete ns shop`",
+        facts={"remedy": "Tell `@here`: kubectl get x/_y"},
+        brief=Brief(commands=["kubectl get x/_y"]),
+    )
     text = build_body(build_notice(escalated, 1, "Escalated", NOW))["text"].partition("```")[0]
     assert (text.split("`")[1::2], "@here" in text) == (["kubectl get x/_y"], False)
 
@@ -276,11 +287,20 @@ def test_a_cause_in_another_workload_names_that_workload(summary: str, is_added:
 @pytest.mark.parametrize(
     ("command", "note"),
     [
-        ("kubectl get secret NAME -o jsonpath={.data.KEY}", "Fill in NAME and KEY first."),
+        ("kubectl get secret <NAME> -o jsonpath={.data.<KEY>}", "Fill in NAME and KEY first."),
         ("kubectl set env deployment/web DB_NAME=shop PORT=80", ""),
     ],
 )
 def test_a_next_step_says_which_parts_of_its_command_are_placeholders(command: str, note: str) -> None:
     top = Hypothesis(cause=Cause.APPLICATION_ERROR, object=WEB, confidence=70, summary="x")
-    step = summarise(escalate(top.model_copy(update={"facts": {"remedy": f"Check it: {command}"}}))).next
-    assert step.endswith(f"`{command}`. {note}".strip())
+    step = summarise(escalate(advise(f"Check it: `{command}`", top))).next
+    assert step.endswith(f"`{command.replace('<', '').replace('>', '')}`. {note}".strip())
+
+
+@pytest.mark.parametrize(
+    "command", ["`kubectl delete pod web-", "`kubectl set env deploy/web DB_PASSWORD=hunter2hunter2`"]
+)
+def test_a_truncated_or_redacted_command_is_not_recorded(command: str) -> None:
+    top = advise(f"Fix it: {command}")
+    assert top.brief.commands is None
+    assert not any(part in top.facts["remedy"] for part in ("`", "web-", "hunter2"))

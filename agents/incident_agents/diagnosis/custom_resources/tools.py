@@ -92,7 +92,8 @@ def _match_known_error(entry: Mapping[str, Any], obj: Object, message: str) -> d
 def _insert_name(advice: str, obj: Object) -> str:
     """Replace the NAME placeholder in a command with the object's name and namespace, if the result fits."""
     kind = fields.text(obj, "kind").lower()
-    filled = advice.replace(f" {kind} NAME", f" {kind} {fields.name(obj)} -n {fields.namespace(obj)}")
+    named = f" {kind} {fields.name(obj)} -n {fields.namespace(obj)}"
+    filled = advice.replace(f" {kind} <NAME>", named).replace(f" {kind} NAME", named)
     return filled if len(filled) <= MAX_FACT_LENGTH else advice
 
 

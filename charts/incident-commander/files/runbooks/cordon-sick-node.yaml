@@ -21,7 +21,7 @@ spec:
       parameters:
         message: >-
           Node ${object.name} is unhealthy (${facts.reason}) and was cordoned. Check its kubelet and host, then
-          uncordon it or remove it: kubectl describe node ${object.name}
+          uncordon it or remove it: `kubectl describe node ${object.name}`
   verification:
     windowSeconds: 60
     settleSeconds: 0

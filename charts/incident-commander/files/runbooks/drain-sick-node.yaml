@@ -22,7 +22,7 @@ spec:
       parameters:
         message: >-
           Node ${object.name} is under pressure (${facts.condition}); it was cordoned and drained. Check
-          the host, then run: kubectl uncordon ${object.name}
+          the host, then run: `kubectl uncordon ${object.name}`
   verification:
     windowSeconds: 120
     settleSeconds: 0

@@ -206,7 +206,7 @@ def describe_changes(field_changes: Sequence[Change]) -> str:
 
 def describe_field(change: Change) -> str:
     """Describe one changed field or line with what it removes, and say in words which values are withheld."""
-    text = describe_changes([change])
+    text = " ".join(describe_changes([change]).split())
     before, after = (redact(_format_value(value)).strip() for value in (change.before, change.after))
     if change.after is None:
         text += f": {shorten(before, _MAX_VALUE_LENGTH)}" if before and "[REDACTED:" not in before else ""

@@ -4,13 +4,16 @@ from dataclasses import replace
 
 import pytest
 
+from incident_agents.diagnosis._causes.quotes import settle_quote
 from incident_agents.diagnosis._causes.unknown import build_unknown
+from incident_agents.diagnosis._failure.fit import predates_failure
 from incident_agents.diagnosis.engine import build_case, diagnose
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
+from incident_commander.evidence import citing
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
 from incident_commander.evidence._workloads.changes import Change
 from incident_commander.evidence.differences import Difference
@@ -90,3 +93,20 @@ def test_a_long_object_loses_whole_fields():
     }
     text = str(Difference("spec.template.spec.initContainers", "initContainers", None, [container]))
     assert text == "initContainers: name: wait, image: busybox:1.36 and 1 more (new)"
+
+
+@pytest.mark.parametrize(("age", "is_quoted"), [(300, False), (-30, True)])
+async def test_a_rare_error_from_before_the_outage_is_not_quoted(age, is_quoted):
+    app = Shop()
+    app.wait(300)
+    began = app.world.clock.now().timestamp()
+    app.degrade("web")
+    evidence = await app.gather()
+    pod = next(pod for pod in evidence.list_objects(kinds.POD) if pod["metadata"]["name"].startswith("web"))
+    line = "ERROR webhook 400 not delivered: x509: certificate has expired or is not yet valid"
+    logs = [replace(log(pod, line, container=pod["spec"]["containers"][0]["name"]), times=(began - age,))]
+    evidence = replace(evidence, logs=logs)
+    case = build_case(evidence, None, evidence.captured_at)
+    change = Finding(Cause.HARMFUL_CHANGE, evidence.target, 70, "web was edited", (citing.cite_log(logs[0], line),))
+    assert predates_failure(case, change.evidence[0]) is not is_quoted
+    assert is_quoted or settle_quote(case, change)[1] is None

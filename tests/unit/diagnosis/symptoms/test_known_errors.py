@@ -110,7 +110,7 @@ def test_what_a_resource_says_in_its_status_leads_to_the_remedy_and_to_another_a
     said = "unable to clone 'ssh://git@git.example/fleet': ssh: handshake failed: knownhosts: key mismatch"
     found = build_remedy_facts(resource("source.toolkit.fluxcd.io/v1", "GitRepository", "fleet"), said, final=False)
     assert "known_hosts" in found["remedy"]
-    assert found["remedy"].endswith("Then: flux reconcile source git fleet -n shop")
+    assert found["remedy"].endswith("Then: `flux reconcile source git fleet -n shop`")
 
 
 def test_what_any_program_may_say_is_no_word_of_a_product() -> None:

@@ -7,7 +7,8 @@ meanings        lexicon entries that match too, instead of that default
 means           a clause shown after the quoted line, if the message is not self-explanatory
 words           for node errors, the clause that follows the node's name
 explanation     what the error means, with closing punctuation; shown before the remedy and in the summary
-remedy          what to do; ``{it}`` is the pattern's group ``it``, or else the value of ``named``
+remedy          what to do; ``{it}`` is the pattern's group ``it``, or else the value of ``named``;
+                a command is in backticks, and a placeholder within it is written as ``<NAME>``
 target          the object to change, as ``Kind/name``; ``Secret`` alone means the one that the workload uses
 creates_target  the target has to be created
 expands_volume  the remedy also applies to a VolumeFull finding about the same workload

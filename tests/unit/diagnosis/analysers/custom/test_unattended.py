@@ -39,7 +39,7 @@ def told(*more: Object, minutes: float = 30, **status: Any) -> list[tuple[int, s
     ("more", "advice"),
     [
         ([], "Install or start the controller for cert-manager.io"),
-        (operator(0), "Scale up the controller: kubectl scale Deployment/cert-manager"),
+        (operator(0), "Scale up the controller: `kubectl scale Deployment/cert-manager"),
         (operator(WATCH_NAMESPACE="payments"), "also watch namespace shop"),
     ],
     ids=["there is none", "it is switched off", "it watches others"],
