@@ -88,7 +88,9 @@ async def test_the_escalation_names_the_steps_that_a_colleague_did_not_overwrite
     shop.world.set_config("shop", "settings", {"COLOUR": "green"})
     await shop.finish()
     assert shop.pager.open
-    assert "run kubectl edit deployment/web -n shop (the undo: env MODE broken → fast)" in shop.incident.status.message
+    assert (
+        "run `kubectl edit deployment/web -n shop` (the undo: env MODE broken → fast)" in shop.incident.status.message
+    )
 
 
 @pytest.mark.parametrize(
