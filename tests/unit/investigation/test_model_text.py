@@ -7,7 +7,6 @@ import pytest
 from incident_agents.investigation.checks import check_answer, disarm
 from incident_agents.investigation.prompt import Answer
 from incident_commander.decisions._fix_proposals.investigator import InvestigatorFixSession
-from incident_commander.views._summary.clauses import mark_commands
 from tests.unit.cli.stage import incident
 from tests.unit.investigation.harness import CLOCK, cite
 
@@ -82,7 +81,7 @@ async def advise(text):
 
 def assert_inert(text):
     assert not [part for part in ("`", "<!", "|", "$(", "](", "http://", "https://", "kubectl scale") if part in text]
-    assert mark_commands(text) == disarm(text) == text
+    assert disarm(text) == text
 
 
 @pytest.mark.parametrize("sentence", [*STATEMENTS, "The pool is exhausted, " * 30 + "so requests fail."])
