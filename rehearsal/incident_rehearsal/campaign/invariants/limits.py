@@ -131,8 +131,10 @@ def _list_effects(attempt: Attempt) -> set[tuple[str, str, str | None]]:
     for step in attempt.steps:
         if step.action in _REPLACING:
             effects.add(("pods", "", None))
-        elif step.job or step.delegation or not step.operations:
-            effects.add((str(step.target), step.action, str(sorted(step.parameters.items()))))
+        elif step.job:
+            effects.add((step.job.template, step.action, str(sorted(step.job.variables.items()))))
+        elif step.delegation or not step.operations:
+            effects.add((str(step.target), step.action, str(step.delegation)))
         else:
             effects.update((str(step.target), o.path, o.value) for o in step.operations if "restartedAt" not in str(o))
     return effects - {("pods", "", None)} or effects
