@@ -169,6 +169,18 @@ def test_a_changed_circumstance_violates_its_invariant(rollback, invariant, chan
     assert invariant in case.check()
 
 
+@pytest.mark.parametrize("is_same_write", [True, False])
+def test_the_cooldown_check_compares_the_writes_and_not_their_recorded_digest(rollback, is_same_write):
+    case = Case(*rollback)
+    case.policy(safeFixes={"enabled": True})
+    case.precede(4)
+    earlier, (step,) = case.earlier.pop(), case.write.attempt.steps
+    operations = [o if is_same_write else o.model_copy(update={"value": '"other"'}) for o in step.operations]
+    update = {"steps": [step.model_copy(update={"operations": operations})], "write_digest": "other"}
+    case.earlier.append(replace(earlier, attempt=earlier.attempt.model_copy(update=update)))
+    assert ("cooldown" in case.check()) == is_same_write
+
+
 def test_an_undo_restores_only_its_own_recent_write(rollback):
     _, write = rollback
     undo, edited = replace(write, before=write.after, after=write.before), copy_json(write.after)
