@@ -86,8 +86,11 @@ def test_a_chronic_error_of_unready_pods_is_not_held_against_their_rollback():
 
 def test_a_chronic_error_of_pods_that_outlived_a_release_is_not_held_against_its_rollback():
     inputs = Inputs(preset=Preset.AUTO, noise=True)
-    trace = "\n".join(run_trial(generate_trial(12100379, inputs), inputs, trace=True).trace)
+    result = run_trial(replace(generate_trial(12100379, inputs), activities=()), inputs, trace=True)
+    trace = "\n".join(result.trace)
     assert re.search(r"shop/shipping-\w+ \(Resolved\): Remediated", trace), trace
+    # The trial's other release has no earlier ReplicaSet, and is restored from the journal.
+    assert ("restore Deployment/billing/reviews" in trace, result.violations) == (True, ()), trace
 
 
 def test_an_outage_stays_one_page_while_a_slower_rule_is_pending():

@@ -168,7 +168,7 @@ async def test_a_chronic_leak_gets_a_restart_with_the_time_that_it_buys() -> Non
     lifetime = (status.forecast.restart_gain_seconds or 0) + (status.forecast.exhaustion_seconds or 0)
     assert lifetime == pytest.approx(1200, abs=60)
     summary = summarise(release.incident)
-    assert "A restart buys about 1" in summary.cause
+    assert "a restart buys about 1" in summary.cause
     assert "pods fail" not in summary.problem
     assert "a restart buys about 1" in status.plan.summary
     assert "the previous revision grew too" in status.forecast.revisions.message

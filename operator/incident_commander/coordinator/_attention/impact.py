@@ -60,7 +60,8 @@ def measure_impact(history: ServiceHistory | None, alerted_at: datetime, *, has_
 def has_service_recovered(history: ServiceHistory, start: datetime) -> bool:
     """Return True if the target's requests were worse at some time after ``start``, and are now as good as before it.
 
-    The measure must have shown the failure, because it says nothing about one that it cannot see.
+    The measure must have shown the failure, because it says nothing about one that it cannot see. The end of
+    chronic errors is no recovery from it.
     """
     pods, latest_at = history.target.pods, history.now - _LATEST_WINDOW
     if pods.failure or pods.serving < pods.desired:
@@ -72,6 +73,7 @@ def has_service_recovered(history: ServiceHistory, start: datetime) -> bool:
     return any(
         (difference.workload, difference.aspect is Aspect.PODS) == (history.target.name, False)
         for period in iter_periods(history, start, latest_at, _OUTAGE_WINDOW)
+        if any(compare_service(before, period).trend is Trend.WORSE for before in usual)
         for difference in compare_service(present, period).select(Trend.WORSE)
     )
 
