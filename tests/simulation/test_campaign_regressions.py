@@ -93,6 +93,14 @@ def test_a_chronic_error_of_pods_that_outlived_a_release_is_not_held_against_its
     assert ("restore Deployment/billing/reviews" in trace, result.violations) == (True, ()), trace
 
 
+def test_a_release_that_is_rolled_back_already_does_not_justify_reverting_a_later_edit():
+    inputs = Inputs(preset=Preset.AUTO, noise=True)
+    result = run_trial(generate_trial(12210251, inputs), inputs, trace=True)
+    trace = "\n".join(result.trace)
+    assert ("second event: harmless-edit" in trace, "ApprovedByPolicy" in trace) == (True, False), trace
+    assert not result.violations
+
+
 def test_an_outage_stays_one_page_while_a_slower_rule_is_pending():
     trace = run_without_violations(generate_trial(950220, Inputs()))
     assert ("SelfHealed" in trace, "CauseFound: CPUThrottled" in trace) == (False, True), trace

@@ -6,6 +6,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
 from incident_agents.diagnosis._attribution.admission import is_refused_by, list_mutated_pods
+from incident_agents.diagnosis._attribution.candidates import list_timeline
+from incident_agents.diagnosis._attribution.effects import list_differences
 from incident_agents.diagnosis._attribution.jobs import is_running
 from incident_agents.diagnosis._attribution.ways_back import WAYS_BACK, Record, Shape, Way, WayFacts, Writer
 from incident_agents.diagnosis.case import Case, cached_per_case, group_by
@@ -25,6 +27,7 @@ from incident_commander.actions._restore.table import Reverter, find_reverter
 from incident_commander.actions.ownership import find_declared_owner
 from incident_commander.api._decision_table import find_row
 from incident_commander.api.plan import ActionName
+from incident_commander.evidence._attribution.reverts import invert, list_field_edits
 from incident_commander.evidence._workloads.changes import UNREVERTED_KINDS, Change, ChangeKind, ObjectEdit
 from incident_commander.evidence._workloads.revisions_order import identify_template
 from incident_commander.evidence.config_state import has_started_since
@@ -109,6 +112,8 @@ def _add_object(case: Case, edits: Sequence[ObjectEdit], revert: Revert) -> None
     except RestoreRefused as refusal:
         record = Record.REVERTED if refusal.obstacle is Obstacle.NOTHING_TO_CHANGE else Record.REFUSED
         obstacle = f"the change to {target.short_ref} cannot be previewed" if edits[0].is_shared else str(refusal)
+    if _is_taken_back(case, edits):
+        preview, record = None, Record.REVERTED
     reverter = preview and find_reverter(target.kind, target.namespace, preview.span.change_type)
     writer = Writer.USER if edits[0].is_shared or reverter is Reverter.USER else Writer.EXECUTOR
     way = find_row(WAYS_BACK, WayFacts(record, _classify(case, edits, preview), writer)).decision
@@ -134,6 +139,20 @@ def _add_object(case: Case, edits: Sequence[ObjectEdit], revert: Revert) -> None
     revert.previews += [preview] if preview else []
     revert.is_recorded &= preview is not None
     revert.deviations += _list_deviations(edits, way, preview)
+
+
+def _is_taken_back(case: Case, edits: Sequence[ObjectEdit]) -> bool:
+    """Return True if later edits have restored every field, so that a restore could only discard other edits."""
+    ref = str(edits[0].object)
+    changed = [list_field_edits(ref, list_differences(edit)) for edit in edits]
+    own = applied = frozenset().union(*changed)
+    if not all(changed) or any(edit.before == edit.after for edit in own):  # Withheld values cannot be compared.
+        return False
+    others = (edit for change in list_timeline(case) for edit in change.edits if str(edit.object) == ref)
+    for other in sorted((edit for edit in others if edit.at > edits[-1].at), key=lambda edit: edit.at):
+        later = list_field_edits(ref, list_differences(other))
+        applied = (applied - invert(later)) | (later & own)
+    return not applied
 
 
 def _list_deviations(edits: Sequence[ObjectEdit], way: Way, preview: Preview | None) -> Iterator[str]:
