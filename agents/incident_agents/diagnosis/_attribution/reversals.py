@@ -142,7 +142,7 @@ def _add_object(case: Case, edits: Sequence[ObjectEdit], revert: Revert) -> None
 
 
 def _is_taken_back(case: Case, edits: Sequence[ObjectEdit]) -> bool:
-    """Return True if later edits have restored every field, so that a restore could only discard other edits."""
+    """Return True if every field has its earlier value again, so that a restore could only discard other edits."""
     ref = str(edits[0].object)
     changed = [list_field_edits(ref, list_differences(edit)) for edit in edits]
     own = applied = frozenset().union(*changed)
@@ -151,7 +151,8 @@ def _is_taken_back(case: Case, edits: Sequence[ObjectEdit]) -> bool:
     others = (edit for change in list_timeline(case) for edit in change.edits if str(edit.object) == ref)
     for other in sorted((edit for edit in others if edit.at > edits[-1].at), key=lambda edit: edit.at):
         later = list_field_edits(ref, list_differences(other))
-        applied = (applied - invert(later)) | (later & own)
+        changed_again = {edit.path for edit in later - invert(own)}
+        applied = (applied - invert(later)) | {edit for edit in own if edit.path in changed_again}
     return not applied
 
 
