@@ -101,6 +101,13 @@ def test_a_release_that_is_rolled_back_already_does_not_justify_reverting_a_late
     assert not result.violations
 
 
+def test_losing_the_last_pod_of_a_workload_that_cannot_create_any_is_reported():
+    inputs = Inputs(preset=Preset.AUTO, noise=True)
+    result = run_trial(generate_trial(12220072, inputs), inputs, trace=True)
+    trace = "\n".join(result.trace)
+    assert ("all pods are now failing" in trace, result.violations) == (True, ()), trace
+
+
 def test_an_outage_stays_one_page_while_a_slower_rule_is_pending():
     trace = run_without_violations(generate_trial(950220, Inputs()))
     assert ("SelfHealed" in trace, "CauseFound: CPUThrottled" in trace) == (False, True), trace

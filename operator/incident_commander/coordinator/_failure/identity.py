@@ -98,6 +98,8 @@ def observe_symptoms(incident: Incident, target: Object, related: Objects, now: 
     # With the Recreate strategy, a template has no ReplicaSet until the old pods are gone.
     if newest is None or newest.since is None or not _is_current(newest, target):
         return Symptoms(identity, is_ready=is_ready)
+    if desired_pods(target) and not list_pods(target, related) and now - newest.since >= _MIN_UNREADY_TIME:
+        identity = identity.model_copy(update={"mode": OutageMode.DOWN})  # Its controller cannot create a pod.
     updated = pods_of_revision(newest, members)
     failing = [pod for pod in updated if _is_failing(pod, now)]
     relapsed_at = max(filter(None, map(readiness_changed_at, filter(may_have_served, failing))), default=None)
