@@ -23,8 +23,18 @@ async def test_metadata_is_that_of_the_object(client, fresh_namespace):
         await client.get_metadata(kinds.CONFIG_MAP, fresh_namespace, "b")
 
 
+async def count_and_list(client):
+    """Return both numbers from a moment at which no other test created or deleted a pod."""
+    for _ in range(50):
+        before, count, after = await client.list(kinds.POD), await client.count(kinds.POD), await client.list(kinds.POD)
+        if [pod["metadata"]["uid"] for pod in before] == [pod["metadata"]["uid"] for pod in after]:
+            return count, len(after)
+    pytest.fail("the cluster's pods kept changing")
+
+
 async def test_a_count_equals_the_length_of_the_list(client, fresh_namespace):
     for index in range(4):
-        assert await client.count(kinds.POD) == len(await client.list(kinds.POD))
+        count, length = await count_and_list(client)
+        assert count == length
         pod = {"metadata": {"name": f"app-{index}"}, "spec": {"containers": [{"name": "app", "image": "app:1"}]}}
         await client.create(kinds.POD, fresh_namespace, pod)
