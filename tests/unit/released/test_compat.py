@@ -118,3 +118,14 @@ def test_a_deprecated_detector_reports_only_its_own_fault() -> None:
 
 def test_no_old_name_resolves_to_a_whole_analyser() -> None:
     assert [old for old, new in MOVED_NAMES.items() if new.endswith(":analyse") and not old.endswith(":analyse")] == []
+
+
+def test_the_parsers_of_stored_sentences_keep_their_results() -> None:
+    message = "waiting: the plan did not help and was undone (no pod is ready); to revert it, run undo"
+    assert released("parse_conclusion")(message, ["no pod is ready"], "undo") == "the plan did not help"
+    summary = "Job/a ran; Deployment/web has been failing since the Job ran"
+    assert released("parse_workload_failing_after_job")(summary) == "Deployment/web"
+    cited = {"kind": "Metric", "ref": "up", "path": "alert_symptom", "value": "errors rose [x]"}
+    stored = {"cause": "HarmfulChange", "confidence": 60, "summary": "errors rose, after an edit", "evidence": [cited]}
+    brief = released("read_brief")(resolve("incident_commander.api.statement:Hypothesis").model_validate(stored))
+    assert (brief.symptom, brief.cause) == ("errors rose", "it began after an edit")
