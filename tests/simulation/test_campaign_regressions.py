@@ -108,6 +108,14 @@ def test_losing_the_last_pod_of_a_workload_that_cannot_create_any_is_reported():
     assert ("all pods are now failing" in trace, result.violations) == (True, ()), trace
 
 
+@pytest.mark.parametrize("seed", [12100232, 12220705])
+def test_an_earlier_page_does_not_cover_a_release_that_fails_minutes_later(seed):
+    inputs = Inputs(preset=Preset.AUTO, noise=True)
+    result = run_trial(generate_trial(seed, inputs), inputs, trace=True)
+    trace = "\n".join(result.trace)
+    assert ("new symptoms follow a release" in trace, result.violations) == (True, ()), trace
+
+
 def test_an_outage_stays_one_page_while_a_slower_rule_is_pending():
     trace = run_without_violations(generate_trial(950220, Inputs()))
     assert ("SelfHealed" in trace, "CauseFound: CPUThrottled" in trace) == (False, True), trace

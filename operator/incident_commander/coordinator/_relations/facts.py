@@ -42,7 +42,7 @@ class Peer(Flag):
     COVERING = auto()
     """Its page reaches the same NotificationPolicies at the same severity or higher, and conveys this failure.
     A page does not cover an Incident that begins over 20 minutes later, or a
-    [new failure](lifecycle.md#new-failures) over five minutes later."""
+    [new failure](lifecycle.md#new-failures) over five minutes later, or 90 seconds if it follows a release."""
     ASKING = auto()
     """It awaits approval of the same write."""
     STARTING = auto()

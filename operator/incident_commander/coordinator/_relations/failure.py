@@ -51,6 +51,8 @@ _DIGIT, _TERM = re.compile(r"\d"), re.compile(r"[a-z]{4,}")
 _ACCESS_LOG = re.compile(r"\b(?:GET|POST|PUT|PATCH|DELETE) /(?!.*: \S)")
 """A request line that no explanation follows shows that the request failed, and not why."""
 
+_MAX_DETECTION_GAP = timedelta(seconds=90)
+"""How much later than the Incident that paged another one may notice the same release."""
 _UNPAGED_REQUESTS = (AttentionReason.MILD_HARM, AttentionReason.FORECAST_ONLY)
 
 Audience = Callable[[Incident], frozenset[str]]
@@ -102,6 +104,8 @@ class Failure:
     """When its first alert started."""
     changed_at: datetime | None = None
     """When this failure replaced the one that the Incident began with."""
+    is_new_outage: bool = False
+    """Whether that failure has an origin of its own, such as a release, and is no later stage of the first."""
     has_own_cause: bool = False
     """Whether its cause is confirmed, and cannot affect another namespace."""
     phrases: frozenset[tuple[str, str]] = frozenset()
@@ -198,6 +202,7 @@ def summarise_failure(incident: Incident, audience: Audience) -> Failure:
     escalated = paged or grouped or incident.spec.claim is not None
     is_fixed = status.phase is Phase.VERIFYING and not is_overtaken(incident)
     page = find_page_entry(incident) if escalated else find_waiting_page(incident)
+    changed_at = status.failure.changed_at if status.failure else None
     return Failure(
         incident=incident.key,
         workload=str(incident.spec.target_ref),
@@ -217,7 +222,8 @@ def summarise_failure(incident: Incident, audience: Audience) -> Failure:
         is_offering=status.phase is Phase.VOTING and not is_automatic(status.mode, status.plan),
         paged_at=page.at if page else None,
         alerted_at=began_at(incident),
-        changed_at=status.failure.changed_at if status.failure else None,
+        changed_at=changed_at,
+        is_new_outage=bool(changed_at and status.failure and status.failure.outage_changed_at == changed_at),
     )
 
 
@@ -290,7 +296,7 @@ def _began_after_page(failure: Failure, peer: Failure) -> bool:
     if peer.paged_at is None or failure.alerted_at is None:
         return False
     if failure.changed_at is not None:
-        return failure.changed_at - peer.paged_at > AFTERMATH
+        return failure.changed_at - peer.paged_at > (_MAX_DETECTION_GAP if failure.is_new_outage else AFTERMATH)
     return failure.alerted_at - peer.paged_at > MAX_ALERT_SPREAD
 
 
