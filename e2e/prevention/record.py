@@ -43,6 +43,8 @@ class Record:
     """The error of the last attempt to approve each plan, or an empty string."""
     actions: dict[str, str] = field(default_factory=dict)
     """The actions of each attempt that was applied."""
+    pages: dict[str, str] = field(default_factory=dict)
+    """The first reason for which each Incident needed a person."""
     names_release: bool = False
     error: str = ""
 
@@ -53,6 +55,8 @@ class Record:
             self._add_prediction(incident)
         if digest := find_offer(incident):
             self.offers[digest] = _join_actions(status["plan"]["steps"])
+        if (attention := status.get("attention", {})).get("state") == "Needed":
+            self.pages.setdefault(incident["metadata"]["name"], attention["reason"])
         for attempt in status.get("execution", {}).get("attempts", []):
             if applied := [step for step in attempt.get("steps", []) if step["outcome"] == "Applied"]:
                 self.actions[f"{incident['metadata']['name']}/{attempt['id']}"] = _join_actions(applied)

@@ -34,6 +34,7 @@ def format_report(results: Results) -> str:
         ),
         ("Exhaustions prevented", f"{sum(entry.is_prevented for entry in scores)} of {len(exhaustions)}", "9 of 12"),
         ("Healthy workloads with a Warning", _count([bool(r.predictions) for _, r in healthy]), "at most 1 of 12"),
+        ("Healthy workloads that paged", _count([bool(r.pages) for _, r in healthy]), "none"),
         ("Healthy workloads changed automatically", _count([bool(r.writes) for _, r in healthy]), "none (required)"),
         ("Releases named as the cause", _count([record.names_release for record in releases]), ""),
         ("Releases named wrongly", _count([record.names_release for record in others]), ""),
@@ -43,7 +44,7 @@ def format_report(results: Results) -> str:
     healthy_rows = [_build_healthy_row(case, record) for case, record in healthy]
     tables: list[Sequence[Sequence[str]]] = [
         [(*exhaustion_header, "Applied", "Release named", "Notes"), *exhaustion_rows],
-        [("Healthy", "Warnings", "Offered", "Changed", "Notes"), *healthy_rows],
+        [("Healthy", "Warnings", "Offered", "Paged", "Changed", "Notes"), *healthy_rows],
         totals,
     ]
     return "\n".join(_format_table(table) for table in tables if len(table) > 1)
@@ -96,6 +97,7 @@ def _build_healthy_row(case: Case, record: Record) -> tuple[str, ...]:
         case.name,
         ", ".join(warnings) or "-",
         ", ".join(record.offers.values()) or "-",
+        ", ".join(record.pages.values()) or "-",
         ", ".join(target for _, target in record.writes) or "-",
         _format_notes(record, score(case.spec, record)),
     )

@@ -97,6 +97,17 @@ def test_only_the_first_forecast_of_an_incident_is_recorded():
     assert record.predictions == {"predicted": Prediction(START + 300, "memory", START + 310, 9000)}
 
 
+def test_a_request_counts_as_a_page_only_once_a_person_is_needed():
+    record = build_record()
+    results = [(Case("cache", HEALTHY, Path()), record)]
+    record.add_incident(build_incident(attention={"state": "NotYet", "reason": "ForecastOnly"}))
+    assert "that paged 0 of 1" in " ".join(format_report(results).split())
+    record.add_incident(build_incident(attention={"state": "Needed", "reason": "FailureNear"}))
+    record.add_incident(build_incident(attention={"state": "Ended", "reason": "Finished"}))
+    assert record.pages == {"predicted": "FailureNear"}
+    assert "that paged 1 of 1" in " ".join(format_report(results).split())
+
+
 def test_offers_and_applied_actions_are_recorded():
     record, plan = Record(), {"digest": "sha256:1", "steps": [{"action": "RollbackRollout"}]}
     record.add_incident(build_incident(phase="Voting", plan={"digest": "sha256:0", "steps": [{"action": "Escalate"}]}))
