@@ -25,6 +25,7 @@ from incident_commander.history.changes._queries.client import UserHistory
 from incident_commander.history.changes.store import get_key
 from incident_commander.history.words.story import began_at
 from incident_commander.ports import Clock, Cluster, LogRef, Metrics, Object, Traces, Version
+from incident_commander.ports.change_history import ObjectNames
 from incident_commander.ports.log_store import LogStore
 
 UNIT_SECONDS = {"s": 1, "m": 60, "h": 3600, "d": 86400}
@@ -148,7 +149,7 @@ async def open_live_scope(
     dns = {(v.kind.resource, v.namespace, v.name) for v in evidence.versions if get_key(v) in CLUSTER_DNS}
     if dns and (sources.has_asker or sources.reads_shared):
         with suppress(ClusterError):
-            return replace(scope, dns_versions=await history.read_matching(scope.start, dns.__contains__))
+            return replace(scope, dns_versions=await history.read_matching(scope.start, ObjectNames(dns)))
     return scope
 
 

@@ -19,6 +19,14 @@ ObjectName = tuple[str, str | None, str]
 """An object's ``Kind.resource``, namespace and name."""
 
 
+class ObjectNames(frozenset[ObjectName]):
+    """A ``wanted`` predicate that lists its objects, so that a history need not search other namespaces for them."""
+
+    def __call__(self, name: ObjectName) -> bool:
+        """Return True for one of the objects."""
+        return name in self
+
+
 class Unavailable(enum.StrEnum):
     """The reason that a version cannot be restored."""
 

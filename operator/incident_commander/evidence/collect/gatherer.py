@@ -52,7 +52,7 @@ from incident_commander.ports import (
     Version,
 )
 from incident_commander.ports._revision_records import RevisionRecords, read_revision_records
-from incident_commander.ports.change_history import read_matching_versions, read_versions_except
+from incident_commander.ports.change_history import ObjectNames, read_matching_versions, read_versions_except
 from incident_commander.ports.log_store import LogStore
 
 _MEASURED_LEAD = timedelta(minutes=5)
@@ -260,7 +260,7 @@ class _Gathering:
         if self._namespace is None:
             return versions
         names = list_foreign_dependencies(Topology(self.reader.objects), self._namespace)
-        foreign = map(withhold_content, await read_matching_versions(history, since, names.__contains__))
+        foreign = map(withhold_content, await read_matching_versions(history, since, ObjectNames(names)))
         return sorted((*versions, *foreign), key=lambda version: version.at, reverse=True)
 
     async def read_first_logs(self) -> None:

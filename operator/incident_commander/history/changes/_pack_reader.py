@@ -2,115 +2,141 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
-from contextlib import suppress
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
+from typing import NamedTuple
 
-from incident_commander.history.changes.packing import Entry, Named, iter_entries, match_all
+from incident_commander.history.changes._pack_index import JournalIndex, PackSummary, Scope, compute_hashes
+from incident_commander.history.changes.packing import Entry, Named
 from incident_commander.ports import Version
 
 _RETENTION = timedelta(seconds=10)
 _MAX_BYTES = 8 * 1024 * 1024
-_MAX_INDEXED_NAMES = 200_000
-_MAX_UNIQUE_NAMES = 30_000
 _ENTRY_OVERHEAD_BYTES, _REFERENCE_BYTES = 384, 8
 _PARSED_SIZE_RATIO = 6
 """The approximate memory of parsed JSON, relative to its text."""
 
 
+class Selection(NamedTuple):
+    """The objects to read."""
+
+    scopes: frozenset[Scope] | None
+    """Includes the scope of every wanted object. None searches all scopes."""
+    wanted: Callable[[Named], bool]
+
+
 @dataclass(slots=True)
-class _Retained:
-    since: datetime
-    packs: dict[bytes, list[Entry]] = field(default_factory=dict)
+class _Extract:
+    """The entries of some scopes, from the packs that have been read for them."""
+
+    used_at: datetime
+    parsed_since: datetime
+    packs: dict[PackSummary, list[Entry]] = field(default_factory=dict)
     entries: dict[Entry, Entry] = field(default_factory=dict)
     """The packs' distinct entries. A version is stored again with the next change, and in both journals."""
     versions: dict[Entry, Version] = field(default_factory=dict)
     size: int = 0
     is_full: bool = False
 
-    def reserve(self, size: int) -> bool:
-        fits = self.size + size <= _MAX_BYTES
-        self.size += size if fits else 0
-        self.is_full |= not fits
-        return fits
-
-    def renew(self, now: datetime) -> _Retained:
+    def renew(self, now: datetime) -> _Extract:
         """Drop the parsed versions. Packs are retained until they no longer fit, so that only new ones are unpacked."""
         if self.is_full:
-            return _Retained(now)
-        return _Retained(
-            now, self.packs, self.entries, size=self.size - sum(map(_estimate_parsed_bytes, self.versions))
-        )
+            return _Extract(now, now)
+        size = self.size - sum(map(_estimate_parsed_bytes, self.versions))
+        return _Extract(now, now, self.packs, self.entries, size=size)
 
 
 class PackReader:
-    """One journal reader's results, bounded in size. Callers must not modify them."""
+    """One journal reader's index and recent results, bounded in size. Callers must not modify them."""
 
     def __init__(self, now: Callable[[], datetime]) -> None:
         self._now = now
-        self._retained: _Retained | None = None
-        self._names: dict[int, tuple[Named, ...]] = {}
-        """The objects in each pack, by its hash. It outlives the entries, so that other namespaces' packs stay shut."""
-        self._unique_names: dict[Named, Named] = {}
-        self._indexed = 0
+        self._journals: list[JournalIndex] = []
+        self._extracts: dict[frozenset[Scope] | None, _Extract] = {}
+        """By their scopes, the least recently used first."""
 
-    def iter_entries(self, packs: Iterable[bytes], wanted: Callable[[Named], bool] = match_all) -> Iterator[Entry]:
-        """Yield the entries of each pack that may have a ``wanted`` object, up to any corruption in it."""
-        retained = self._get_retained()
-        for packed in packs:
-            if (indexed := self._names.get(hash(packed))) is not None and not any(map(wanted, indexed)):
-                continue
-            if (entries := retained.packs.get(packed)) is not None:
-                yield from entries
-                continue
-            entries, size = [], len(packed)
-            names = set()
-            added: dict[Entry, Entry] = {}
-            with suppress(ValueError):
-                for entry in iter_entries(packed):
-                    known = retained.entries.get(entry) or added.get(entry)
-                    yield known or entry
-                    names.add(entry.name)
-                    size += _REFERENCE_BYTES if known else len(entry.payload) + _ENTRY_OVERHEAD_BYTES
-                    if size <= _MAX_BYTES:
-                        entries.append(known or added.setdefault(entry, entry))
-            if retained.reserve(size):
-                retained.packs[packed] = entries
-                retained.entries.update(added)
-            if indexed is None:
-                self._index(packed, names)
+    def update(self, journals: Sequence[list[bytes]]) -> None:
+        """Set each journal's packs, in storage order. Only packs that were not seen before are unpacked."""
+        self._journals += [JournalIndex() for _ in journals[len(self._journals) :]]
+        for index, packs in zip(self._journals, journals, strict=True):
+            known: dict[bytes, PackSummary] = {}
+            for other in self._journals if packs != index.packs else ():
+                known.update(zip(other.packs, other.summaries, strict=True))
+            if index.update(packs, known):
+                self._extracts.clear()
 
-    def _index(self, packed: bytes, names: set[Named]) -> None:
-        self._names[hash(packed)] = tuple(self._unique_names.setdefault(name, name) for name in names)
-        self._indexed += len(names) + 16  # A pack's own entry takes as much memory as 16 references.
-        if self._indexed > _MAX_INDEXED_NAMES or len(self._unique_names) > _MAX_UNIQUE_NAMES:
-            self._names, self._unique_names, self._indexed = {}, {}, 0
+    def read_recent(self, selection: Selection, start: str) -> list[list[Entry]]:
+        """Return each journal's selected entries from the packs that have an ``Entry.time`` from ``start`` on."""
+        return self._read_entries(selection, lambda summary: summary.has_since(start))
 
-    def parse(self, journals: Iterable[Iterable[Entry]]) -> Iterator[list[Version]]:
-        """Yield the valid versions of each journal."""
-        retained = self._get_retained()
-        parsed = dict(retained.versions)
-        for entries in journals:
-            versions = []
-            for entry in entries:
-                if entry not in parsed:
-                    try:
-                        parsed[entry] = entry.load()
-                    except ValueError:
-                        continue
-                    if retained.reserve(_estimate_parsed_bytes(entry)):
-                        retained.versions[entry] = parsed[entry]
-                versions.append(parsed[entry])
-            yield versions
+    def read_versions(self, scopes: frozenset[Scope] | None, names: Collection[Named]) -> list[list[Version]]:
+        """Return each journal's valid versions of these objects, which are in ``scopes``, in storage order."""
+        hashes = compute_hashes(names)
+        journals = self._read_entries(Selection(scopes, names.__contains__), lambda summary: summary.has_any(hashes))
+        extract = self._get_extract(scopes)
+        parsed = dict(extract.versions)
+        return [list(self._parse(entries, parsed, extract)) for entries in journals]
 
-    def _get_retained(self) -> _Retained:
+    def _read_entries(self, selection: Selection, is_needed: Callable[[PackSummary], bool]) -> list[list[Entry]]:
+        extract = self._get_extract(selection.scopes)
+        scopes = None if selection.scopes is None else compute_hashes(selection.scopes)
+        unique: dict[Entry, Entry] = {}  # Also for the packs that do not fit into the extract.
+        return [
+            [
+                unique.setdefault(entry, entry)
+                for packed, summary in index.find(scopes)
+                if is_needed(summary)
+                for entry in self._unpack(packed, summary, scopes, extract)
+                if selection.wanted(entry.name)
+            ]
+            for index in self._journals
+        ]
+
+    def _unpack(self, packed: bytes, summary: PackSummary, scopes: set[int] | None, extract: _Extract) -> list[Entry]:
+        """Return a pack's entries in these scopes, and add them to the extract if they fit."""
+        if summary in extract.packs:
+            return extract.packs[summary]
+        unpacked = summary.extract(packed, scopes)
+        added: dict[Entry, Entry] = {}
+        entries = [extract.entries.get(entry) or added.setdefault(entry, entry) for entry in unpacked]
+        size = _REFERENCE_BYTES * len(entries) + sum(len(entry.payload) + _ENTRY_OVERHEAD_BYTES for entry in added)
+        if self._reserve(extract, size):
+            extract.packs[summary] = entries
+            extract.entries.update(added)
+        return entries
+
+    def _parse(self, entries: Iterable[Entry], parsed: dict[Entry, Version], extract: _Extract) -> Iterator[Version]:
+        for entry in entries:
+            if entry not in parsed:
+                try:
+                    parsed[entry] = entry.load()
+                except ValueError:
+                    continue
+                if self._reserve(extract, _estimate_parsed_bytes(entry)):
+                    extract.versions[entry] = parsed[entry]
+            yield parsed[entry]
+
+    def _reserve(self, extract: _Extract, size: int) -> bool:
+        """Make space in the most recently used extract, at the cost of the others. Return False if there is none."""
+        if extract.size + size > _MAX_BYTES:
+            extract.is_full = True
+            return False
+        extract.size += size
+        while sum(other.size for other in self._extracts.values()) > _MAX_BYTES:
+            del self._extracts[next(iter(self._extracts))]
+        return True
+
+    def _get_extract(self, scopes: frozenset[Scope] | None) -> _Extract:
+        """Return the extract for these scopes, and evict the idle ones. Parsed versions expire even while in use."""
         now = self._now()
-        if self._retained is None:
-            self._retained = _Retained(now)
-        elif now - self._retained.since > _RETENTION:
-            self._retained = self._retained.renew(now)
-        return self._retained
+        extract = self._extracts.pop(scopes, None) or _Extract(now, now)
+        if now - extract.parsed_since > _RETENTION:
+            extract = extract.renew(now)
+        extract.used_at = now
+        self._extracts = {key: other for key, other in self._extracts.items() if now - other.used_at <= _RETENTION}
+        self._extracts[scopes] = extract
+        return extract
 
 
 def _estimate_parsed_bytes(entry: Entry) -> int:

@@ -7,8 +7,9 @@ from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
 from difflib import SequenceMatcher
+from itertools import chain
 
-from incident_commander.api.kinds import CONFIG_MAP, NAMESPACE, Kind
+from incident_commander.api.kinds import CONFIG_MAP, Kind
 from incident_commander.api.meta import format_time
 from incident_commander.api.role import Role
 from incident_commander.errors import NotFound
@@ -22,7 +23,8 @@ from incident_commander.history.changes._agreement import (
     iter_common_versions,
 )
 from incident_commander.history.changes._job_log import merge_jobs, parse_jobs
-from incident_commander.history.changes._pack_reader import PackReader
+from incident_commander.history.changes._pack_index import Scope, get_scope
+from incident_commander.history.changes._pack_reader import PackReader, Selection
 from incident_commander.history.changes._revision_log import find_common_records
 from incident_commander.history.changes.journal import Key, Known
 from incident_commander.history.changes.packing import Entry, Named
@@ -31,7 +33,7 @@ from incident_commander.history.changes.watched import WRITERS, store_names
 from incident_commander.ports import Cluster, Version
 from incident_commander.ports._job_runs import WorkloadRecords
 from incident_commander.ports._revision_records import RevisionRecords
-from incident_commander.ports.change_history import Unavailable
+from incident_commander.ports.change_history import ObjectNames, Unavailable
 from incident_commander.ports.freshness import may_reuse, stamp_new_reads
 
 STALE_AFTER = timedelta(minutes=12)
@@ -59,8 +61,8 @@ class Memory:
     async def versions(self, kind: Kind, namespace: str | None, name: str) -> Sequence[Version]:
         """Return the versions of one object on which both change journals agree, newest first."""
         identity = (kind.resource, namespace, name)
-        journals = await self._read_entries(lambda named: named == identity)
-        first, second = map(_group_by_object, self._packs.parse(journals))
+        await self._update_packs()
+        first, second = map(_group_by_object, self._packs.read_versions(_list_scopes(get_scope(identity)), {identity}))
         return [version for key in first for version in iter_common_versions(first[key], second.get(key, []))]
 
     async def since(self, namespace: str | None, moment: datetime) -> Sequence[Version]:
@@ -71,13 +73,26 @@ class Memory:
         self, namespace: str | None, moment: datetime, skipped: Collection[Named]
     ) -> Sequence[Version]:
         """Return the result of ``since`` without the ``skipped`` objects."""
-        return await self.read_matching(moment, lambda named: _is_in_scope(named, namespace) and named not in skipped)
+        scopes = None if namespace is None else _list_scopes(namespace)
+        return await self._read_changes(
+            moment, Selection(scopes, lambda named: named not in skipped and (not scopes or get_scope(named) in scopes))
+        )
 
     async def read_matching(self, moment: datetime, wanted: Callable[[Named], bool]) -> Sequence[Version]:
-        """Return the result of ``since`` for the ``wanted`` objects of any namespace."""
-        journals = await self._read_entries(wanted)
-        changed = {name for entries in journals for name in _select_changed(entries, moment, self._limit)}
-        versions = merge_journals(*self._packs.parse([e for e in entries if e.name in changed] for entries in journals))
+        """Return the result of ``since`` for the ``wanted`` objects of any namespace.
+
+        Only ``ObjectNames`` limits the search to its namespaces.
+        """
+        scopes = frozenset(map(get_scope, wanted)) if isinstance(wanted, ObjectNames) else None
+        return await self._read_changes(moment, Selection(scopes, wanted))
+
+    async def _read_changes(self, moment: datetime, selection: Selection) -> Sequence[Version]:
+        """Find the objects that changed in the recent packs, and then read only those objects' histories."""
+        await self._update_packs()
+        start = format_time(moment)
+        recent = self._packs.read_recent(selection, start)
+        changed = {name for entries in recent for name in _select_changed(entries, start, self._limit)}
+        versions = merge_journals(*self._packs.read_versions(selection.scopes, changed))
         selected: list[Version] = []
         needs_baseline: set[Key] = set()
         """Objects whose last version before ``moment`` has not been reached yet."""
@@ -144,15 +159,12 @@ class Memory:
                 cached = self._parts[writer] = (now, stamp, parts)
         return cached[2]
 
-    async def _read_entries(self, wanted: Callable[[Named], bool]) -> list[list[Entry]]:
-        """Return the matching entries of each journal in storage order, skipping corrupt packs."""
-        journals = []
-        unique: dict[Entry, Entry] = {}  # A version is stored again with the next change, and in both journals.
-        for parts in [await self._read(writer) for writer in WRITERS]:
-            ordered = sorted(parts, key=lambda part: max(part.packs, default=""))
-            entries = self._packs.iter_entries((packed for part in ordered for packed in part.packs.values()), wanted)
-            journals.append([unique.setdefault(entry, entry) for entry in entries if wanted(entry.name)])
-        return journals
+    async def _update_packs(self) -> None:
+        """Give the reader the current packs of each journal, in storage order."""
+        journals = [
+            sorted(await self._read(writer), key=lambda part: max(part.packs, default="")) for writer in WRITERS
+        ]
+        self._packs.update([list(chain.from_iterable(part.packs.values() for part in parts)) for parts in journals])
 
 
 def _describe_unwatched(unwatched: Mapping[str, datetime]) -> str:
@@ -161,14 +173,13 @@ def _describe_unwatched(unwatched: Mapping[str, datetime]) -> str:
     return f"changes to {subject} have not been recorded since {since}; check the agent's log and RBAC permissions"
 
 
-def _is_in_scope(named: Named, namespace: str | None) -> bool:
-    """Return True for the namespace, its objects and other cluster-scoped objects."""
-    return namespace is None or (named[2] if named[0] == NAMESPACE.resource else named[1]) in (None, namespace)
+def _list_scopes(scope: Scope) -> frozenset[Scope]:
+    """Add the cluster scope, so that all reads for one namespace share their unpacked entries."""
+    return frozenset({scope, None})
 
 
-def _select_changed(entries: Sequence[Entry], moment: datetime, limit: int | None) -> set[Named]:
-    """Return the objects that have one of the newest ``limit`` versions since ``moment``, including ties."""
-    start = format_time(moment)
+def _select_changed(entries: Sequence[Entry], start: str, limit: int | None) -> set[Named]:
+    """Return the objects that have one of the newest ``limit`` versions from ``start`` on, including ties."""
     dated = {(entry.time, entry.name) for entry in set(entries) if not _is_operator_state(entry.name)}
     changes = sorted(((time, name[0]) for time, name in dated if time >= start), reverse=True)
     newest = {changes[i] for i in select_round_robin((resource for _, resource in changes), limit or len(changes))}

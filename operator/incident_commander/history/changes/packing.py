@@ -103,20 +103,31 @@ def unpack(
 
 def iter_entries(packed: bytes) -> Iterator[Entry]:
     """Yield a pack's unparsed versions. Raises ``ValueError`` for an invalid or oversized pack."""
+    yield from map(parse_entry, decompress(packed).splitlines())
+
+
+def decompress(packed: bytes, length: int | None = None) -> bytes:
+    """Return a pack's text. Raises ``ValueError`` for an invalid or oversized pack.
+
+    With ``length``, return only that many bytes and skip the checksum. Use it for a pack that was read whole before.
+    """
     try:
         reader = lzma.LZMADecompressor(lzma.FORMAT_XZ, memlimit=2 * _MAX_UNPACKED_BYTES)
-        lines = reader.decompress(packed, max_length=_MAX_UNPACKED_BYTES)
+        text = reader.decompress(packed, max_length=_MAX_UNPACKED_BYTES if length is None else length)
     except lzma.LZMAError as error:
         raise ValueError(f"invalid journal pack: {error}") from error
-    if not reader.eof:
+    if length is None and not reader.eof:
         raise ValueError(f"the journal pack is truncated or larger than {_MAX_UNPACKED_BYTES} bytes")
-    for line in lines.splitlines():
-        header, _, payload = line.partition(b"\t")
-        match pydantic_core.from_json(header):
-            case [str(resource), str() | None as namespace, str(name)]:
-                yield Entry((resource, namespace, name), payload)
-            case _:
-                raise ValueError("invalid version: it has no object name")
+    return text
+
+
+def parse_entry(line: bytes) -> Entry:
+    """Split a line of a pack. Raises ``ValueError`` if it does not begin with an object's name."""
+    header, _, payload = line.rstrip(b"\r\n").partition(b"\t")
+    match pydantic_core.from_json(header):
+        case [str(resource), str() | None as namespace, str(name)]:
+            return Entry((resource, namespace, name), payload)
+    raise ValueError("invalid version: it has no object name")
 
 
 def iter_packed_batches(versions: Sequence[Version]) -> Iterable[tuple[Sequence[Version], bytes]]:

@@ -13,6 +13,7 @@ from incident_commander.evidence.kube.topology import Topology
 from incident_commander.evidence.trim import trim
 from incident_commander.history.changes.memory import Memory
 from incident_commander.ports import Cluster, Object
+from incident_commander.ports.change_history import ObjectNames
 from incident_commander.ports.cluster import iter_pages
 
 _LINKING_KINDS = (*WORKLOAD_KINDS, kinds.SERVICE, kinds.CONFIG_MAP, kinds.ROLE_BINDING)
@@ -28,6 +29,6 @@ async def read_namespace(journal: Memory, cluster: Cluster, namespace: str, sinc
             objects[kind.resource] = [trim(kind, obj, ()) async for page in pages for obj in page]
     with suppress(Forbidden, NotFound):
         objects[kinds.NAMESPACE.resource] = [await cluster.get(kinds.NAMESPACE, None, namespace)]
-    foreign = await journal.read_matching(since, list_foreign_dependencies(Topology(objects), namespace).__contains__)
+    foreign = await journal.read_matching(since, ObjectNames(list_foreign_dependencies(Topology(objects), namespace)))
     versions = sorted((*own, *foreign), key=lambda version: version.at, reverse=True)
     return Evidence(None, now, objects, namespace=namespace, versions=tuple(versions))

@@ -84,7 +84,9 @@ class Responder:
     async def _respond(self, namespace: str, name: str) -> None:
         query = await self._cluster.get(CHANGE_QUERY, namespace, name)
         spec = ChangeQuerySpec.model_validate(query.get("spec"))
-        parts = self._journal.parts = await read_parts(self._cluster, self._namespace, self._writer)
+        parts = self._journal.parts = await read_parts(
+            self._cluster, self._namespace, self._writer, self._journal.parts
+        )
         evidence = await read_namespace(self._journal, self._cluster, namespace, spec.since, self._now())
         scopes = {(version.kind, version.namespace) for version in evidence.versions}
         readable = {scope for scope in scopes if await self._may_list(spec.requester, *scope)}
