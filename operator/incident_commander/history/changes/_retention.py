@@ -9,7 +9,7 @@ from __future__ import annotations
 import zlib
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from datetime import datetime
 from itertools import pairwise
 from typing import NamedTuple
@@ -36,14 +36,26 @@ class CarryOver(NamedTuple):
 
 
 class _Candidate(NamedTuple):
-    """A version without its content, and its compressed line. Parsed manifests would take twenty times the memory."""
+    """A version's compressed line, and what ranks it. Parsed manifests would take twenty times the memory."""
 
     position: int
     key: Key
-    header: Version
+    at: datetime
     line: bytes
     settings: str
     """The digest of the content without its replica count, or empty if it has none."""
+    is_deletion: bool
+    has_changed_redactions: bool
+
+
+@dataclass(slots=True)
+class _History:
+    """The candidates of one object, oldest first."""
+
+    key: Key
+    candidates: list[_Candidate]
+    header: Version
+    """The last candidate's version without its content."""
 
 
 def select_carry_over(
@@ -51,57 +63,58 @@ def select_carry_over(
 ) -> CarryOver:
     """Pack the versions around the changes after ``since``. An object that does not fit is marked as evicted."""
     histories = _group_candidates(versions)
-    last = [history[-1] for key, history in histories.items() if known.get(key) == Known.of(history[-1].header)]
+    last = [(h.candidates[-1], h.header) for key, h in histories.items() if known.get(key) == Known.of(h.header)]
     ranked = sorted(
         item for key in histories.keys() & known.keys() for item in _rank(histories[key], known[key], since)
     )
     retained, packs = _fit([candidate for *_, candidate in ranked], max_bytes * 7 // 8)
-    evicted = sorted(
-        (c for c in last if c.position not in retained and c.header.at > since), key=lambda c: c.header.at, reverse=True
-    )
-    marks = [c._replace(line=_compress(replace(c.header, gap=Unavailable.EVICTED, email_fields={}))) for c in evicted]
-    marked, mark_packs = _fit(marks, max_bytes // 8)
-    lost = (c.header.at for history in histories.values() for c in history if c.position not in retained)
-    forgotten = {c.key for c in last if c.position not in retained and c.position not in marked}
+    marks = [
+        candidate._replace(line=_compress(replace(header, gap=Unavailable.EVICTED, email_fields={})))
+        for candidate, header in last
+        if candidate.position not in retained and candidate.at > since
+    ]
+    marked, mark_packs = _fit(sorted(marks, key=lambda mark: mark.at, reverse=True), max_bytes // 8)
+    lost = (c.at for history in histories.values() for c in history.candidates if c.position not in retained)
+    forgotten = {c.key for c, _ in last if c.position not in retained and c.position not in marked}
     return CarryOver([*packs, *mark_packs], max(lost, default=None), forgotten)
 
 
-def _group_candidates(versions: Iterable[Version]) -> dict[Key, list[_Candidate]]:
+def _group_candidates(versions: Iterable[Version]) -> dict[Key, _History]:
     """Group versions by object, without the copy that is stored with the next change."""
-    histories: dict[Key, list[_Candidate]] = {}
+    histories: dict[Key, _History] = {}
     for position, version in enumerate(versions):
-        key = Key(version.kind, version.namespace, version.name)
-        history = histories.setdefault(key, [])
-        if history and Known.of(history[-1].header) == Known.of(version):
-            first = history.pop()
-            if first.header.gap is not Unavailable.EVICTED:
+        key, header = Key(version.kind, version.namespace, version.name), replace(version, content=None)
+        history = histories.setdefault(key, _History(key, [], header))
+        candidates, first = history.candidates, history.header
+        if candidates and Known.of(first) == Known.of(version):
+            if first.gap is not Unavailable.EVICTED:
                 # As for a reader, the later copy supplies what the digest does not cover.
-                header = replace(first.header, pinned=version.pinned, email_fields=version.email_fields)
-                if (header.pinned, header.email_fields) != (first.header.pinned, first.header.email_fields):
-                    first = first._replace(header=header, line=_compress(replace(header, content=version.content)))
-                history.append(first)
+                if (version.pinned, version.email_fields) != (first.pinned, first.email_fields):
+                    history.header = replace(first, pinned=version.pinned, email_fields=version.email_fields)
+                    line = _compress(replace(history.header, content=version.content))
+                    candidates[-1] = candidates[-1]._replace(line=line)
                 continue
-        settings = _digest_settings(version)
-        history.append(_Candidate(position, key, replace(version, content=None), _compress(version), settings))
+            candidates.pop()
+        history.header, line, settings = header, _compress(version), _digest_settings(version)
+        flags = header.is_deletion, bool(header.changed_redactions)
+        candidates.append(_Candidate(position, history.key, version.at, line, settings, *flags))
     return histories
 
 
-def _rank(
-    history: Sequence[_Candidate], newest: Known, since: datetime
-) -> Iterator[tuple[int, float, int, _Candidate]]:
+def _rank(history: _History, newest: Known, since: datetime) -> Iterator[tuple[int, float, int, _Candidate]]:
     """Yield the versions of one object that are worth retaining, each after its sort key."""
-    depth = edits = 0 if newest == Known.of(history[-1].header) else 2
+    depth = edits = 0 if newest == Known.of(history.header) else 2
     replaced_at = newest.at
-    is_scaled = [False, *(_is_scaled(before, after) for before, after in pairwise(history)), False]
-    for index, candidate in reversed(list(enumerate(history))):
+    is_scaled = [False, *(_is_scaled(before, after) for before, after in pairwise(history.candidates)), False]
+    for index, candidate in reversed(list(enumerate(history.candidates))):
         if replaced_at <= since:
             return
         # A revert needs the versions on both sides of an edit, but none between two scalings.
         rank = depth if is_scaled[index] and is_scaled[index + 1] else edits
         if rank <= MAX_CHANGES_PER_HOUR:
             yield max(rank, 1), -newest.at.timestamp(), -candidate.position, candidate
-        is_change = not candidate.header.is_deletion
-        depth, edits, replaced_at = depth + is_change, edits + (is_change and not is_scaled[index]), candidate.header.at
+        is_change = not candidate.is_deletion
+        depth, edits, replaced_at = depth + is_change, edits + (is_change and not is_scaled[index]), candidate.at
 
 
 def _digest_settings(version: Version) -> str:
@@ -112,7 +125,7 @@ def _digest_settings(version: Version) -> str:
 
 
 def _is_scaled(before: _Candidate, after: _Candidate) -> bool:
-    return bool(after.settings) and before.settings == after.settings and not after.header.changed_redactions
+    return bool(after.settings) and before.settings == after.settings and not after.has_changed_redactions
 
 
 def _fit(ranked: Sequence[_Candidate], max_bytes: int) -> tuple[set[int], list[bytes]]:
