@@ -26,6 +26,7 @@ from incident_commander.api.kinds import INCIDENT, JOB, SECRET, Kind
 from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.api.role import Role
 from incident_commander.errors import ClusterError, Forbidden, NotFound, Throttled, Unavailable
+from incident_commander.evidence.kube import fields
 from incident_commander.history.changes._queries.responder import Responder
 from incident_commander.history.changes._revision_recorder import SYNC_INTERVAL, RevisionRecorder
 from incident_commander.history.changes.journal import Journal, Key, key_of_object
@@ -281,7 +282,7 @@ class Journaling:
                 self._responder.enqueue(query)
 
     async def _watch_kind(self, kind: Kind, resource: Kind | str) -> None:
-        listed: set[Key] = set()
+        listed: dict[Key, str] = {}
         set_watched = partial(self._set_watched, _get_resource(resource))
         events = self._cluster.follow(kind, labels=f"!{LABEL}", metadata_only=kind == SECRET, on_connection=set_watched)
         async for event_type, objects in events:
@@ -293,15 +294,16 @@ class Journaling:
                     self._revisions.record_object(kind, obj, now)
             match event_type:
                 case WatchEventType.LISTED:
-                    listed.update(key_of_object(kind, obj) for obj in objects)
+                    listed.update((key_of_object(kind, obj), fields.text(obj, "metadata", "uid")) for obj in objects)
                     for obj in objects:
                         self._journal.record_object(kind, obj, now, listed=True)
                 case WatchEventType.ALL_LISTED:
                     self._journal.record_missing(kind, listed, now)
+                    self._revisions.record_listing(kind, listed.values())
                     self._unlisted.discard(resource)
                     self._readable.add(_get_resource(resource))
                     set_watched(True)
-                    listed = set()
+                    listed = {}
                 case WatchEventType.CHANGED:
                     for obj in objects:
                         self._journal.record_object(kind, obj, now)

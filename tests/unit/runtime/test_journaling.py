@@ -12,10 +12,11 @@ from prometheus_client import CollectorRegistry
 
 from incident_commander.adapters.kubernetes.following import WatchEvent, WatchEventType
 from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
-from incident_commander.api.kinds import CONFIG_MAP, HTTP_ROUTE, JOB
+from incident_commander.api.kinds import CONFIG_MAP, DAEMON_SET, DEPLOYMENT, HTTP_ROUTE, JOB
 from incident_commander.api.role import Role
 from incident_commander.errors import Forbidden, Throttled, Unavailable
 from incident_commander.history.changes.memory import Memory
+from incident_commander.history.changes.watched import store_names
 from incident_commander.runtime.journaling import Journaling, _run_in_packing_thread
 from incident_rehearsal.journals import ConfigMaps
 from incident_rehearsal.store import Store as Etcd
@@ -41,11 +42,12 @@ async def _without_threads(test, arguments):
 
 
 class Server(ConfigMaps):
-    """The cluster and clock of one agent. Of the watched kinds, only ConfigMaps exist."""
+    """The cluster and clock of one agent. Of the watched kinds, only ConfigMaps and Deployments exist."""
 
     def __init__(self):
         super().__init__(Etcd())
         self.objects = {"settings": obj(at=NOON - timedelta(days=1), data={"size": "1"})}
+        self.deployments = []
         self.lists, self.events = Counter(), defaultdict(asyncio.Queue)
         self.refused, self.on_connection, self.write_error, self.writes = {}, {}, None, 0
 
@@ -66,7 +68,8 @@ class Server(ConfigMaps):
         if kind in self.refused:
             raise self.refused[kind]
         events = self.events[kind] = asyncio.Queue()
-        yield WatchEvent(WatchEventType.LISTED, list(self.objects.values()) if kind == CONFIG_MAP else [])
+        listed = {CONFIG_MAP: list(self.objects.values()), DEPLOYMENT: self.deployments}
+        yield WatchEvent(WatchEventType.LISTED, listed.get(kind, []))
         yield WatchEvent(WatchEventType.ALL_LISTED)
         while changed := await events.get():
             yield WatchEvent(WatchEventType.CHANGED, [changed])
@@ -207,3 +210,21 @@ async def test_jobs_count_as_watched_only_since_their_last_list():
         assert jobs.complete_since > NOON + timedelta(seconds=1200)
         assert [run.name for run in jobs.runs] == ["hook"]
     assert (await read_jobs()).complete_since is None
+
+
+@pytest.mark.parametrize(("refused", "expected"), [((), {"live"}), ((DAEMON_SET,), {"live", "deleted"})])
+@in_virtual_time
+async def test_a_workload_that_was_deleted_while_unwatched_loses_its_record_once_all_are_listed(refused, expected):
+    server, status = Server(), {"observedGeneration": 1, "replicas": 1, "updatedReplicas": 1, "readyReplicas": 1}
+    server.deployments = [
+        {"metadata": {"namespace": "shop", "name": uid, "uid": uid}, "spec": {"replicas": 1}, "status": status}
+        for uid in ("live", "deleted")
+    ]
+    async with server.run_agent():
+        await asyncio.sleep(130)
+    del server.deployments[1]
+    server.refused = dict.fromkeys(refused, Forbidden("refused"))
+    async with server.run_agent():
+        await asyncio.sleep(10)
+    stored = await server.get(CONFIG_MAP, HERE, store_names(Role.DETECTION)[0])
+    assert stored["data"].keys() - {"jobs"} == expected

@@ -7,7 +7,7 @@ ready pod, and requests are counted only for a revision that is replaced before 
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime, timedelta
@@ -96,6 +96,8 @@ class RevisionRecorder:
         self._logs = {uid: log for uid, text in store.revisions.items() if (log := parse_log(text))}
         self._pending: dict[str, _PendingCheck] = {}
         self._changed: set[str] = set()
+        self._existing: dict[kinds.Kind, set[str]] = {}
+        """The UIDs of the workloads of each kind that has been listed."""
         self.jobs = JobLog(store.revisions)
 
     @property
@@ -112,7 +114,19 @@ class RevisionRecorder:
 
     def record_deletion(self, obj: Object) -> None:
         """Discard the records of a deleted workload."""
-        uid = fields.text(obj, "metadata", "uid")
+        self._discard(fields.text(obj, "metadata", "uid"))
+
+    def record_listing(self, kind: kinds.Kind, uids: Collection[str]) -> None:
+        """Discard the workloads that were deleted while unwatched. A record has no kind, so all must be listed."""
+        if kind in REVISION_KINDS:
+            self._existing[kind] = set(uids)
+            if self._existing.keys() == REVISION_KINDS.keys():
+                for uid in set(self._logs).difference(*self._existing.values()):
+                    self._discard(uid)
+
+    def _discard(self, uid: str) -> None:
+        for uids in self._existing.values():
+            uids.discard(uid)
         self._pending.pop(uid, None)
         self._sole_since.pop(uid, None)
         if self._logs.pop(uid, None):
@@ -149,6 +163,8 @@ class RevisionRecorder:
         uid = fields.text(workload, "metadata", "uid")
         if uid not in self._logs and len(self._logs) >= MAX_OBJECTS:
             return
+        if kind in self._existing:
+            self._existing[kind].add(uid)
         template = identify_template(fields.mapping(workload, "spec", "template"))
         if (log := self._logs.get(uid)) is None:
             log = self._logs[uid] = RevisionLog(template, edit.at if (edit := last_edit(workload)) else now)
