@@ -39,7 +39,7 @@ from incident_commander.history.scorecard.follow_up import get_recommendation
 from incident_commander.history.service_signals import service_signals
 from incident_commander.history.words.story import began_at
 from incident_commander.intake.predictions import classify_prediction
-from incident_commander.ports import Clock, Cluster, Metrics, NullTelemetry, Telemetry
+from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics, NullTelemetry, Telemetry
 from incident_commander.ports._status import write_incident_status
 
 MAX_RECOVERY_WAIT = timedelta(hours=1)
@@ -91,13 +91,14 @@ class ImpactRecorder:
         clock: Clock,
         operator_namespace: str,
         telemetry: Telemetry | None = None,
+        history: ChangeHistory | None = None,
     ) -> None:
         self._telemetry: Telemetry = telemetry or NullTelemetry()
         self._cluster = cluster
         self._metrics = metrics
         self._clock = clock
         self._records = Records(cluster, operator_namespace)
-        self._history = Memory(cluster, clock.now, operator_namespace)
+        self._history = history or Memory(cluster, clock.now, operator_namespace)
         self._recent: deque[Record] = deque(maxlen=_MAX_RECENT_RECORDS)
         self._lock = asyncio.Lock()
 

@@ -46,9 +46,10 @@ from incident_commander.history.events import build_event
 from incident_commander.history.reports.verdicts import get_applied_attempt
 from incident_commander.history.timeline import last_serial
 from incident_commander.intake._restored import has_lost_status, is_restored_record
-from incident_commander.ports import Clock, Cluster, Metrics, NullTelemetry, Object, Telemetry
+from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics, NullTelemetry, Object, Telemetry
 from incident_commander.ports._status import write_incident_status, write_status
 from incident_commander.ports.cache import TTLCache
+from incident_commander.ports.freshness import require_fresh_reads
 
 _log = structlog.get_logger(__name__)
 
@@ -89,6 +90,7 @@ class Coordinator:
         audience: Audience = lambda incident: frozenset(),
         heartbeats: Heartbeats | None = None,
         detectable_release: Callable[[Object, Objects, datetime], datetime | None] = lambda *_: None,
+        history: ChangeHistory | None = None,
     ) -> None:
         self._detectable_release = detectable_release
         """Returns the time of a workload's release if the detector's rules report it as failed."""
@@ -98,9 +100,9 @@ class Coordinator:
         self._settled = settled
         """Returns the last timeline serial for each destination that has no pending notification."""
         settings = settings or CoordinatorSettings()
-        history = Memory(cluster, clock.now, settings.operator_namespace)
+        self._history = history or Memory(cluster, clock.now, settings.operator_namespace)
         self._context = CoordinatorContext(
-            cluster, metrics, clock, Topologies(cluster, clock), settings, audience, history
+            cluster, metrics, clock, Topologies(cluster, clock), settings, audience, self._history
         )
         self._recently_measured: TTLCache[str, None] = TTLCache(clock.now, _MAX_MEASURED_INCIDENTS)
         self._series: SeriesStore = TTLCache(clock.now, MAX_STORED_QUERIES)
@@ -185,18 +187,19 @@ class Coordinator:
         """Return the view with the data that a provisional transition lacks. ``locks`` last until it is stored."""
         context, incident = self._context, view.incident
         decided = incident.model_copy(update={"status": provisional.status})
-        history = Memory(context.cluster, context.clock.now, context.settings.operator_namespace)
         match provisional.lacks:
             case Read.FRESH_SERIES:
                 return await self._read_snapshot(incident, may_reuse=False)
             case Read.PARTIAL_REVERTS:
                 attempt = get_applied_attempt(incident)
-                reverts = await describe_partial_reverts(context.cluster, history, attempt) if attempt else ""
+                with require_fresh_reads():
+                    reverts = await describe_partial_reverts(context.cluster, self._history, attempt) if attempt else ""
                 return replace(view, partial_reverts=reverts, has_read_reverts=True)
             case Read.PREDECESSORS:
                 return replace(view, predecessors=tuple(await read_predecessors(context.cluster, incident)))
             case Read.REVERTED_EDITS:
-                return replace(view, reverted_edits=tuple(await read_reverted_edits(history, incident)))
+                with require_fresh_reads():
+                    return replace(view, reverted_edits=tuple(await read_reverted_edits(self._history, incident)))
             case Read.FINAL_CHECK:
                 return await recheck_health(context, view)
             case Read.FAILURE_END:
@@ -244,6 +247,8 @@ class Coordinator:
         incident, transition, view = written.incident, written.transition, written.view
         self._unreported.pop(incident.key, None)
         after = transition.status
+        if after.phase.terminal:
+            self._evict_votes(incident.metadata.uid)
         for entry in feed.list_new_entries(incident.status, after):
             _log.info(entry.message, incident=incident.key, step=after.phase.value, reason=entry.reason)
         count(self._telemetry, incident, transition, view)
@@ -305,6 +310,11 @@ class Coordinator:
             self._vote_cache.setdefault((uid, consensus.round), {}).setdefault(agent, envelope)
         while sum(map(len, self._vote_cache.values())) > MAX_CACHED_VOTES:
             self._vote_cache.popitem(last=False)
+
+    def _evict_votes(self, uid: str) -> None:
+        """Drop a finished Incident's votes. If it is reopened, the agents vote in a new round."""
+        for key in [key for key in self._vote_cache if key[0] == uid]:
+            del self._vote_cache[key]
 
     async def _quarantine(self, view: View, transition: Transition) -> None:
         """Record quarantines on the Agents before the round is decided. An existing proof is never replaced."""

@@ -63,6 +63,7 @@ def add_coordinator(process: Process) -> None:
     cluster = process.cluster("coordinator").with_list_cache(LIST_CACHE_SECONDS, COORDINATOR_CACHED_KINDS)
     notifying = Notifying(process, cluster)
     experience = Experience(cluster, process.clock, process.settings.namespace)
+    history = Memory(cluster, process.clock.now, process.settings.namespace)
     detector = {
         DetectorValue.ENABLED: process.settings.detector_enabled,
         DetectorValue.RELEASE_ANALYSIS: process.settings.detector_release_analysis,
@@ -86,6 +87,7 @@ def add_coordinator(process: Process) -> None:
         failed_runbooks=experience.list_failed_runbooks,
         detectable_release=find_detectable_release,
         heartbeats=partial(list_running_components, cluster, process.clock, process.settings.namespace),
+        history=history,
     )
     process.telemetry.coordinates()
     process.count_open_incidents()
@@ -102,7 +104,9 @@ def add_coordinator(process: Process) -> None:
         from incident_commander.runtime._fix_proposals import add_fix_proposals
 
         add_fix_proposals(process, cluster, coordinator, lease)
-    accounts = ImpactRecorder(cluster, process.metrics, process.clock, process.settings.namespace, process.telemetry)
+    accounts = ImpactRecorder(
+        cluster, process.metrics, process.clock, process.settings.namespace, process.telemetry, history
+    )
     process.add("accounts", accounts.reconcile, accounts.interest, lease)
     if process.settings.language_models_file is not None:
         from incident_commander.runtime.explaining import add_explanations
