@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping, Sequence
 
 import structlog
 
 from incident_commander.errors import Forbidden
-from incident_commander.history.records import format_month, months_until, read_records
-from incident_commander.history.statistics import find_unreliable_runbooks
+from incident_commander.history.records import format_month, iter_records, months_until
+from incident_commander.history.statistics import iter_trials, select_unreliable_runbooks
 from incident_commander.ports import Clock, Cluster
 
 _MAX_ENTRIES = 32
@@ -32,16 +33,16 @@ class Experience:
 
         Raises ``ClusterError``.
         """
+        months, trials = months_until(format_month(self._clock.now())), Counter[tuple[str, str, bool]]()
         try:
-            records, _ = await read_records(
-                self._cluster, self._namespace, months_until(format_month(self._clock.now()))
-            )
+            async for record in iter_records(self._cluster, self._namespace, months, incomplete=set()):
+                trials.update(iter_trials(record))
         except Forbidden as error:
             _log.warning(
                 "No permission to read the history; past failures will not affect plan ranking", error=str(error)
             )
         else:
-            self._failed_runbooks = find_unreliable_runbooks(records)
+            self._failed_runbooks = select_unreliable_runbooks(trials)
         return _REFRESH_SECONDS
 
     def list_failed_runbooks(self) -> Sequence[str]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import AsyncIterator, Iterable
 from datetime import datetime
 
 from pydantic import ValidationError
@@ -106,8 +106,15 @@ class Records:
 
 async def read_records(cluster: Cluster, namespace: str, months: Iterable[str]) -> tuple[list[Record], list[str]]:
     """Return the months' records, oldest first, and the months that are incomplete. Raises ``ClusterError``."""
-    records: list[Record] = []
-    incomplete = []
+    incomplete: set[str] = set()
+    records = [record async for record in iter_records(cluster, namespace, months, incomplete)]
+    return sorted(records, key=lambda record: record.ended), sorted(incomplete)
+
+
+async def iter_records(
+    cluster: Cluster, namespace: str, months: Iterable[str], incomplete: set[str]
+) -> AsyncIterator[Record]:
+    """Parse the months' records one at a time, and add to ``incomplete``. Raises ``ClusterError``."""
     for month in months:
         try:
             stored = await cluster.get(CONFIG_MAP, namespace, _get_config_map_name(month))
@@ -116,13 +123,12 @@ async def read_records(cluster: Cluster, namespace: str, months: Iterable[str]) 
         if _get_stored_month(stored) != month:
             continue
         if INCOMPLETE in fields.strings(stored, "metadata", "annotations"):
-            incomplete.append(month)
+            incomplete.add(month)
         for line in fields.strings(stored, "data").values():
             try:
-                records.append(Record.model_validate_json(line))
+                yield Record.model_validate_json(line)
             except ValidationError:
-                incomplete.append(month)
-    return sorted(records, key=lambda record: record.ended), sorted(set(incomplete))
+                incomplete.add(month)
 
 
 def _get_config_map_name(month: str) -> str:

@@ -87,14 +87,22 @@ def score_agents(records: Iterable[Record]) -> list[Standing]:
 
 def find_unreliable_runbooks(past: Iterable[Pattern]) -> dict[str, frozenset[str]]:
     """Return, by cause, the Runbooks whose success rate is below 50% with 95% confidence."""
-    results: defaultdict[tuple[str, str], Counter[bool]] = defaultdict(Counter)
-    for pattern in past:
-        for runbook, helped in {trial.runbook: trial.helped for trial in pattern.tried}.items():
-            if runbook and helped is not None:
-                results[pattern.cause, runbook][helped] += 1
+    return select_unreliable_runbooks(Counter(trial for pattern in past for trial in iter_trials(pattern)))
+
+
+def iter_trials(pattern: Pattern) -> Iterator[tuple[str, str, bool]]:
+    """Yield the cause, the Runbook and whether it helped, for each Runbook with a known result."""
+    for runbook, helped in {trial.runbook: trial.helped for trial in pattern.tried}.items():
+        if runbook and helped is not None:
+            yield pattern.cause, runbook, helped
+
+
+def select_unreliable_runbooks(trials: Counter[tuple[str, str, bool]]) -> dict[str, frozenset[str]]:
+    """Return the result of ``find_unreliable_runbooks`` from the counts of ``iter_trials``."""
     unreliable: defaultdict[str, set[str]] = defaultdict(set)
-    for (cause, runbook), count in results.items():
-        if compute_wilson_interval(count[True], count.total())[1] < _MIN_SUCCESS_RATE:
+    for cause, runbook, _ in trials:
+        helped, failed = trials[cause, runbook, True], trials[cause, runbook, False]
+        if compute_wilson_interval(helped, helped + failed)[1] < _MIN_SUCCESS_RATE:
             unreliable[cause].add(runbook)
     return {cause: frozenset(runbooks) for cause, runbooks in unreliable.items()}
 

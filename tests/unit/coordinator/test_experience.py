@@ -1,5 +1,6 @@
 """What failed before is known from the records, and changes the order of plans alone."""
 
+import weakref
 from datetime import timedelta
 
 from incident_commander import errors
@@ -52,3 +53,16 @@ async def test_records_that_may_not_be_read_leave_the_order_as_it_is() -> None:
     found = Experience(cluster, Clock(), OPS)
     assert await found.count() > 0
     assert found.list_failed_runbooks() == []
+
+
+async def test_the_records_are_not_in_memory_together(monkeypatch) -> None:
+    parsed, alive, parse = [], [], Record.model_validate_json
+
+    def count_and_parse(line: str) -> Record:
+        alive.append(sum(reference() is not None for reference in parsed))
+        parsed.append(weakref.ref(record := parse(line)))
+        return record
+
+    monkeypatch.setattr(Record, "model_validate_json", count_and_parse)
+    await experience(*(failed(n, helped=False) for n in range(100)))
+    assert (len(alive), max(alive)) == (100, 1)
