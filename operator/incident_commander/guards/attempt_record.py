@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta
-from functools import lru_cache
 from typing import Any
 
 from incident_commander.api._custom_fields import PATCH_RESULT_UNKNOWN
@@ -35,6 +34,8 @@ MAX_HISTORY_BYTES = 900_000
 _CLUSTER_WIDE_WINDOW = timedelta(days=1)
 """Longer than the windows of the hourly budget and the circuit breaker, which count attempts across all targets."""
 _SEPARATOR = ",\n"
+_last_parsed: dict[str, PastAttempt | None] = {}
+"""The lines of the last text that was read, because voters read all entries for every vote."""
 _ATTEMPT_KEYS = (
     "id",
     "round",
@@ -200,15 +201,22 @@ def from_text(text: str) -> list[PastAttempt]:
     if not text.lstrip().startswith("["):
         raise ValueError("expected a JSON list of attempts")
     try:
-        attempts = [_parse_line(line) for line in text[1:-1].split(_SEPARATOR)]
+        attempts = _parse_lines(text[1:-1].split(_SEPARATOR))
     except json.JSONDecodeError:  # The list is empty or was reformatted.
-        attempts = [_parse_line(json.dumps(record)) for record in json.loads(text)]
+        attempts = _parse_lines([json.dumps(record) for record in json.loads(text)])
     return [past for past in attempts if past is not None]
 
 
-@lru_cache(2048)
+def _parse_lines(lines: Sequence[str]) -> list[PastAttempt | None]:
+    """Parse only the lines that the previous text lacked, and release the entries that this one lacks."""
+    parsed = {line: _last_parsed.get(line) or _parse_line(line) for line in lines}
+    _last_parsed.clear()
+    _last_parsed.update(parsed)
+    return [parsed[line] for line in lines]
+
+
 def _parse_line(line: str) -> PastAttempt | None:
-    """Parse one entry, or return None if it is invalid. Cached, because voters read all entries for every vote."""
+    """Parse one entry, or return None if it is invalid."""
     record = json.loads(line)
     try:
         by = str(record.get("undoneBy") or "")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import weakref
 from dataclasses import replace
 from datetime import timedelta
 
@@ -102,3 +103,12 @@ def test_one_record_that_is_broken_costs_no_other() -> None:
     assert [entry.incident_uid for entry in from_text(broken)] == ["b"]
     with pytest.raises(ValueError, match="expected a JSON list"):
         from_text("{}")
+
+
+def test_entries_are_parsed_once_and_released_when_they_leave_the_history() -> None:
+    first = from_text(to_text([past(uid="a"), past(uid="b")], NOW))
+    removed = weakref.ref(first[0].attempt)
+    (second,) = from_text(to_text([past(uid="b")], NOW))
+    assert second is first[1]
+    del first
+    assert removed() is None
