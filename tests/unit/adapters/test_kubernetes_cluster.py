@@ -503,3 +503,12 @@ async def test_a_trial_run_changes_nothing_that_was_listed(
     await cluster.patch(POD, "shop", "a", {}, patch_type=PatchType.MERGE, dry_run=True)
     await cluster.list(POD, "shop")
     assert [method for method, *_ in server.asked] == ["GET", "PATCH"]
+
+
+@pytest.mark.parametrize(("kind", "is_compressed"), [(CONFIG_MAP, False), (DEPLOYMENT, True)])
+async def test_only_single_config_maps_are_requested_uncompressed(server, connect, kind, is_compressed):
+    cluster = connect()
+    await cluster.get(kind, "shop", "a")
+    await cluster.patch(kind, "shop", "a", {}, patch_type=PatchType.MERGE)
+    await cluster.list(kind, "shop")
+    assert ["gzip" in headers["Accept-Encoding"] for *_, headers, _ in server.asked] == [*[is_compressed] * 2, True]

@@ -17,7 +17,7 @@ from incident_commander.adapters.kubernetes._list_decoder import ListDecoder
 from incident_commander.adapters.kubernetes.following import METADATA_ONLY, WatchEvent, follow
 from incident_commander.adapters.kubernetes.recent import RecentLists
 from incident_commander.adapters.kubernetes.transport import Identity, RequestObserver, Transport, decode
-from incident_commander.api.kinds import EVENT, LEASE, POD, Kind, custom_kind
+from incident_commander.api.kinds import CONFIG_MAP, EVENT, LEASE, POD, Kind, custom_kind
 from incident_commander.api.meta import format_time
 from incident_commander.evidence.kube import fields as read
 from incident_commander.evidence.kube.owners import find_controller
@@ -119,7 +119,14 @@ class KubernetesCluster:
 
     async def _get(self, kind: Kind, namespace: str | None, name: str) -> Object:
         path = kind.path(namespace, name)
-        return decode(f"GET {path}", await self._transport.read(self._identity, path))
+        return decode(f"GET {path}", await self._transport.read(self._select_identity(kind), path))
+
+    def _select_identity(self, kind: Kind) -> Identity:
+        """Return the identity for a request about one object.
+
+        The server would gzip each large ConfigMap, such as a change journal, whose content is already compressed.
+        """
+        return replace(self._identity, allows_compression=False) if kind == CONFIG_MAP else self._identity
 
     async def get_metadata(self, kind: Kind, namespace: str | None, name: str) -> Object:
         """Get an object's current metadata, without the rest. The result is never cached."""
@@ -319,7 +326,7 @@ class KubernetesCluster:
     async def _write(self, kind: Kind, method: str, path: str, query: Mapping[str, str | int], *body: Any) -> bytes:
         """Send a write request. Unless it is a dry run, invalidate the kind's cached lists even on failure."""
         try:
-            return await self._transport.send(self._identity, method, path, query, *body)
+            return await self._transport.send(self._select_identity(kind), method, path, query, *body)
         finally:
             if self._recent is not None and "dryRun" not in query:
                 self._recent.changed(kind)

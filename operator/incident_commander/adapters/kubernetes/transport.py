@@ -101,6 +101,7 @@ class Identity:
     groups: tuple[str, ...] = ()
     token: str | None = field(default=None, repr=False)
     compact_lists: bool = False
+    allows_compression: bool = True
     is_leader_election: bool = False
     """Whether requests get a short timeout, and connections for which other requests cannot make them wait."""
     lease_seconds_left: Callable[[], float] | None = None
@@ -306,6 +307,8 @@ class Transport:
 
     async def _headers(self, identity: Identity) -> list[tuple[str, str]]:
         headers = {"Accept": identity.accept, "User-Agent": identity.user_agent}
+        if not identity.allows_compression:
+            headers["Accept-Encoding"] = "identity"
         if identity.impersonate is not None:
             headers["Impersonate-User"] = identity.impersonate
         authorization = await self._authorization()
