@@ -39,6 +39,7 @@ from incident_commander.adapters.traces import build_traces
 from incident_commander.api.kinds import POD, REPLICA_SET
 from incident_commander.errors import BackgroundTaskExited
 from incident_commander.gateway.health import HealthServer
+from incident_commander.runtime._heap import trim_heap_periodically
 from incident_commander.runtime.lease import LeaseHold
 from incident_commander.runtime.open_incidents import OpenIncidents
 from incident_commander.runtime.predicates import Interest
@@ -244,6 +245,7 @@ class Process:
         leases = [asyncio.create_task(lease.run(), name="lease") for lease in self._leases.values()]
         work += [asyncio.create_task(service(), name="server") for service in self._services]
         others = [asyncio.create_task(self._wait_for_stop(), name="signals")]
+        trimming = asyncio.create_task(trim_heap_periodically(), name="heap")
         if self._subscribers:
             others.append(asyncio.create_task(self._watch(), name="watch"))
         _log.info("Started", components=[s.queue.component for s in self._subscribers])
@@ -256,6 +258,7 @@ class Process:
                 parts = ", ".join(sorted(part.get_name() for part in done))
                 raise BackgroundTaskExited(f"{parts} exited unexpectedly; the process cannot work without it")
         finally:
+            trimming.cancel()
             await self._shut_down(work, leases, others)
             await health.stop()
             _log.info("Stopped")
