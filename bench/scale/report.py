@@ -14,7 +14,7 @@ import yaml
 from incident_commander.api.quantity import parse_quantity
 from tests.functional.house import ROOT
 
-MAX_WAVE_RATIO, MAX_GROWTH_RATIO, MAX_RELATED_RATIO, MAX_STARTUP_RATIO, MAX_MEMORY_RATIO = 0.25, 1.5, 1.5, 0.5, 1.0
+MAX_WAVE_RATIO, MAX_GROWTH_RATIO, MAX_RELATED_RATIO, MAX_STARTUP_RATIO, MAX_MEMORY_RATIO = 0.25, 1.5, 1.3, 0.5, 1.0
 
 Row = dict[str, Any]
 Series = Mapping[str, list[dict[str, Any]]]

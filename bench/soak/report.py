@@ -10,7 +10,7 @@ from rich.table import Table
 
 from bench.scale.report import Row, build_row, compare_with_limits
 
-MAX_MEMORY_RATIO, MAX_FIX_RATIO = 1.1, 1.2
+MAX_MEMORY_RATIO, MAX_FIX_RATIO = 1.05, 1.2
 _QUARTERS = 4
 _GAUGES = {"anonymous_mib": "anonymous MiB", "tasks": "tasks", "sockets": "sockets", "series": "metric series"}
 _COUNTERS = {"requests": "requests per Incident", "cpu_seconds": "CPU s per Incident"}
