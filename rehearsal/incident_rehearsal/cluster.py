@@ -11,6 +11,7 @@ from typing import Any, Protocol, TypeVar
 from incident_commander import errors
 from incident_commander.api.kinds import Kind
 from incident_commander.ports import Object, PatchType, Propagation
+from incident_commander.ports._log_tail import read_tail
 from incident_commander.ports.cluster import LOG_START
 from incident_rehearsal.apiserver import ApiServer
 from incident_rehearsal.eviction import evict
@@ -205,19 +206,27 @@ class RehearsedCluster:
         The exception is ``LOG_START``, which selects the first lines.
         """
         call, source = Call(self.user, "logs", "pods", namespace, pod, "log"), self._logs
-        if isinstance(source, Kubelet) and source.noise_seed is not None:
-            query = LogQuery(tail_lines, limit_bytes, timestamps, since)
-            return self._send_request(
-                call, lambda: source.read_timed(namespace, pod, container, query, previous=previous)
-            )
-        if since == LOG_START and isinstance(source, Kubelet):
-            head = self._send_request(call, lambda: source.read_head(namespace, pod, container, previous=previous))
-            return "".join(f"{line}\n" for line in head).encode()[:limit_bytes].decode("utf-8", "replace")
-        if since is not None:
-            return ""
-        lines = self._send_request(call, lambda: source.read(namespace, pod, container, previous=previous))
-        text = "".join(f"{line}\n" for line in lines[-tail_lines:])
-        return text.encode()[-limit_bytes:].decode("utf-8", "replace")
+
+        def read(lines: int, size: int) -> str:
+            if isinstance(source, Kubelet) and source.noise_seed is not None:
+                query = LogQuery(lines, size, timestamps, since)
+                return source.read_timed(namespace, pod, container, query, previous=previous)
+            if since is not None and isinstance(source, Kubelet):
+                selected = source.read_head(namespace, pod, container, previous=previous)
+            else:
+                selected = source.read(namespace, pod, container, previous=previous)[-lines:]
+            return "".join(f"{line}\n" for line in selected)
+
+        async def request(lines: int, size: int) -> bytes:
+            return self._send_request(call, lambda: read(lines, size)).encode()[:size]
+
+        if since is None:
+            content = await read_tail(request, tail_lines, limit_bytes)
+        elif isinstance(source, Kubelet) and (source.noise_seed is not None or since == LOG_START):
+            content = await request(tail_lines, limit_bytes)
+        else:
+            content = b""
+        return content.decode("utf-8", "replace")
 
     async def offers(self, kind: Kind, subresource: str | None = None, *, fresh: bool = False) -> bool:
         """See ``ports.Cluster``."""

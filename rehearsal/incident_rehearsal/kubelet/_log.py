@@ -24,7 +24,7 @@ _MAX_BUSY_SECONDS = 600.0
 
 @dataclass(frozen=True, slots=True)
 class LogQuery:
-    """The options of ``ports.TimedLogs``. As in the real adapter, ``since`` replaces ``tail_lines``."""
+    """The options of a request to the kubelet. ``since`` replaces ``tail_lines``."""
 
     tail_lines: int
     limit_bytes: int
@@ -86,16 +86,14 @@ class RunLog:
         self._end = now.timestamp()
 
     def read(self, now: datetime, query: LogQuery) -> str:
-        """Return the tail, or the start from ``query.since`` on. The byte limit may cut a line."""
+        """Return the lines from the tail's start or from ``query.since`` on. The byte limit drops the newest ones."""
         until = min(now.timestamp(), self._end)
         oldest = self._find_oldest_time(until)
         if query.since is None:
-            newest_first = islice(self._iter_lines(oldest, until, -1), query.tail_lines)
-            content = b"".join(reversed(_encode_lines(newest_first, query)))[-query.limit_bytes :]
+            lines: Iterable[_Line] = reversed(list(islice(self._iter_lines(oldest, until, -1), query.tail_lines)))
         else:
-            since = max(oldest, math.floor(query.since.timestamp()))
-            content = b"".join(_encode_lines(self._iter_lines(since, until, 1), query))[: query.limit_bytes]
-        return content.decode("utf-8", "replace")
+            lines = self._iter_lines(max(oldest, math.floor(query.since.timestamp())), until, 1)
+        return b"".join(_encode_lines(lines, query))[: query.limit_bytes].decode("utf-8", "replace")
 
     def _find_oldest_time(self, until: float) -> float:
         """Return the time before which a busy log has been rotated away."""

@@ -311,12 +311,17 @@ class TestLogs:
     async def test_the_end_is_kept_when_there_is_too_much(
         self, server: ScriptedServer, connect: Callable[..., KubernetesCluster]
     ) -> None:
-        server.answers = [(200, b"begin " + b"x" * 50 + b" the end")]
+        server.answers = [(200, b"begin " + b"x" * 40 + b" the end")]
         text = await connect().logs("shop", "p", "c", previous=True, tail_lines=9, limit_bytes=8)
         assert text == " the end"
-        query = server.asked[0][2]
+        ((_, _, query, _, _),) = server.asked
         assert query["previous"] == "true"
         assert query["tailLines"] == "9"
+
+    async def test_fewer_lines_are_requested_if_the_kubelet_dropped_the_newest(self, server, connect) -> None:
+        server.answers = [(200, b"too old\n" * 8), (200, b"earlier\n newest\n")]
+        assert await connect().logs("shop", "p", "c", previous=True, tail_lines=99, limit_bytes=8) == " newest\n"
+        assert server.asked[1][2] == {"container": "c", "previous": "true", "tailLines": "3", "limitBytes": "64"}
 
     async def test_a_window_is_read_from_its_start(self, server, connect) -> None:
         server.answers = [(200, b"")]

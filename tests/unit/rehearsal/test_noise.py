@@ -46,7 +46,7 @@ def test_every_query_returns_a_part_of_the_same_log(log):
     assert [whole.count(word) for word in ("work", "chronic", "failed")] == [1200, 3, 4]
     assert times == sorted(times)
     assert log.read(at(6), LogQuery(5, UNLIMITED, timestamps=True)) == "".join(lines[-5:])
-    assert log.read(at(6), LogQuery(5, 70, timestamps=True)) == whole[-70:]
+    assert log.read(at(6), LogQuery(5, 70, timestamps=True)) == "".join(lines[-5:])[:70]
     later = "".join(line for line, time in zip(lines, times, strict=True) if time >= at(2).timestamp())
     assert log.read(at(60), LogQuery(5, 20_000, timestamps=True, since=at(2.5))) == later[:20_000]
 

@@ -22,6 +22,7 @@ from incident_commander.api.meta import format_time
 from incident_commander.evidence.kube import fields as read
 from incident_commander.evidence.kube.owners import find_controller
 from incident_commander.ports import Object, PatchType, Propagation
+from incident_commander.ports._log_tail import read_tail
 from incident_commander.ports.cluster import StrictPatch
 
 _PAGE_SIZE = 500
@@ -29,7 +30,6 @@ _MAX_LIST_ATTEMPTS = 3
 _DISCOVERY_TTL_SECONDS = 600.0
 _MISSING_TTL_SECONDS = 30.0
 """Missing resources are cached briefly, because their CRD may be installed after the operator starts."""
-_LOG_HEADROOM = 8
 _DISCOVERY = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
 """Aggregated discovery, available since Kubernetes 1.30 (KEP-3352)."""
 
@@ -338,32 +338,36 @@ class KubernetesCluster:
     ) -> str:
         """Return the tail of a container's log or, given ``since``, the first ``limit_bytes`` from that time on.
 
-        ``limitBytes`` drops the newest lines, so more is requested and truncated here. A timeout is retried once; other
-        errors would recur.
+        A timeout is retried once; other errors would recur.
         """
-        query: dict[str, str | int] = {
-            "container": container,
-            "tailLines": tail_lines,
-            "limitBytes": limit_bytes * _LOG_HEADROOM,
-        }
-        if since is not None:
-            query = {"container": container, "sinceTime": format_time(since), "limitBytes": limit_bytes}
+        query: dict[str, str | int] = {"container": container}
         if timestamps:
             query["timestamps"] = "true"
         if previous:
             query["previous"] = "true"
-        path = POD.path(namespace, pod, "log")
-        try:
+
+        async def request(options: Mapping[str, str | int]) -> bytes:
+            send = partial(
+                self._transport.send, self._identity, "GET", POD.path(namespace, pod, "log"), {**query, **options}
+            )
             try:
-                content = await self._transport.send(self._identity, "GET", path, query)
+                return await send()
             except errors.Unavailable as error:
                 if error.reason != "Timeout":
                     raise
-                content = await self._transport.send(self._identity, "GET", path, query)
+                return await send()
+
+        try:
+            if since is None:
+                content = await read_tail(
+                    lambda lines, size: request({"tailLines": lines, "limitBytes": size}), tail_lines, limit_bytes
+                )
+            else:
+                content = (await request({"sinceTime": format_time(since), "limitBytes": limit_bytes}))[:limit_bytes]
         except (errors.Invalid, errors.NotFound, errors.Unavailable) as error:
             which = "previous log" if previous else "log"
             raise errors.LogsUnavailable(f"no {which} of {namespace}/{pod}/{container}: {error}") from error
-        return content[-limit_bytes:].decode("utf-8", "replace")
+        return content.decode("utf-8", "replace")
 
     async def offers(self, kind: Kind, subresource: str | None = None, *, fresh: bool = False) -> bool:
         """Return True if discovery lists the resource. ``fresh`` bypasses the cache."""
