@@ -2,6 +2,7 @@
 
 import json
 from datetime import UTC, datetime
+from functools import partial
 from unittest.mock import AsyncMock, Mock
 
 import pytest
@@ -140,3 +141,71 @@ def test_every_resource_is_forecast(prometheus_url):
     assert run("-n pki").exit_code == 3
     assert run("--query hikaricp_connections_active --limit hikaricp_connections_max").exit_code == 0
     assert run("--query sum( --limit 1").exit_code == 2
+
+
+@pytest.fixture
+def backfill(tmp_path):
+    return partial(promtool.run_prometheus, tmp_path)
+
+
+def forecast_levels(backfill, series):
+    """Return the current usage and limit by namespace, resource and series. Each series has its delay in seconds."""
+    lines = [
+        f"{name}{{{labels}}} {value(offset / 60) if callable(value) else value} {NOW + offset - delay}\n"
+        for name, labels, value, delay in series
+        for offset in range(-1800, 1, 30)
+    ]
+    connect = AsyncMock(return_value=Connection(Mock(list=AsyncMock(return_value=[])), "shop", AsyncMock()))
+    session, levels = Session(connect, now=lambda: datetime.fromtimestamp(NOW, UTC)), {}
+    with backfill(lines) as url:
+        for namespace in ("shop", "monitoring"):
+            result = CliRunner().invoke(app, ["-n", namespace, "-o", "json", "--prometheus-url", url], obj=session)
+            for row in json.loads(result.stdout)["forecasts"] if result.stdout else ():
+                levels[namespace, row["resource"], row["series"]] = row["current"], row["limit"]
+    return levels
+
+
+def test_a_second_scrape_without_the_page_cache_is_ignored(backfill):
+    def get_working_set(minutes):
+        return GI * (0.9 + minutes / 100)
+
+    cadvisor, resource = (f'{READER},metrics_path="/metrics/{path}"' for path in ("cadvisor", "resource"))
+    series = [
+        ("container_memory_working_set_bytes", cadvisor, get_working_set, 9),
+        ("container_memory_working_set_bytes", resource, get_working_set, 7),
+        ("container_memory_working_set_bytes", LEAK + ',metrics_path="/metrics/resource"', GI / 2, 7),
+        ("container_memory_total_active_file_bytes", cadvisor, lambda m: get_working_set(m) - GI / 4, 9),
+        *(("container_spec_memory_limit_bytes", container, GI, 9) for container in (READER, LEAK)),
+    ]
+    assert forecast_levels(backfill, series) == {
+        ("shop", "memory", "reader-0/app"): (pytest.approx(GI / 4), GI),
+        ("shop", "memory", "cart-6d5f7c9b8-x2k4q/app"): (GI / 2, GI),
+    }
+
+
+def test_forwarded_series_belong_to_the_application_and_not_to_the_collector(backfill):
+    collector, old = 'namespace="monitoring",pod="otel-0",container="otc"', ',jvm_memory_pool_name="G1 Old Gen"'
+    api, web, jobs = (f'k8s_namespace_name="shop",k8s_pod_name="{name}-0"' for name in ("api", "web", "jobs"))
+    scraped, unnamed = f'{collector},exported_job="api",{api}', f'{collector},exported_job="billing"'
+    series = [
+        ("jvm_memory_used_after_last_gc_bytes", scraped + old, 100),
+        ("jvm_memory_used_after_last_gc_bytes", unnamed + old, 300),
+        *(("jvm_memory_limit_bytes", labels + old, 400) for labels in (scraped, unnamed)),
+        ("jvm_memory_used_after_last_gc", f'{jobs},k8s_container_name="app"{old}', 200),
+        ("jvm_memory_limit", f'{jobs},k8s_container_name="app"{old}', 800),
+        ("v8js_memory_heap_used", f'{collector},{web},v8js_heap_space_name="old_space"', 50),
+        *(("process_files_open_files", labels, 10) for labels in (scraped, unnamed)),
+        *(("process_files_max_files", labels, 1024) for labels in (scraped, unnamed)),
+        ("hikaricp_connections_active", api + ',pool="main"', 2),
+        ("hikaricp_connections_max", api + ',pool="main"', 10),
+        ("process_open_fds", collector, 20),
+        ("process_max_fds", collector, 4096),
+    ]
+    assert forecast_levels(backfill, [(*row, 0) for row in series]) == {
+        ("shop", "jvm-heap", "api-0"): (100, 400),
+        ("shop", "jvm-heap", "jobs-0/app"): (200, 800),
+        ("shop", "node-heap", "web-0"): (50, None),
+        ("shop", "file-descriptors", "api-0"): (10, 1024),
+        ("shop", "hikari-pool", "api-0/main"): (2, 10),
+        ("monitoring", "file-descriptors", "otel-0/otc"): (20, 4096),
+    }

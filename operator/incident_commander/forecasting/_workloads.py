@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
+from os.path import commonprefix
 
 from incident_commander.forecasting.catalogue import Resource
 
@@ -65,4 +66,7 @@ def _strip_suffix(pod: str) -> str:
 
 def build_pattern(values: Iterable[str]) -> str:
     """Build a regex for any of the values. Punctuation becomes a wildcard, so filter the results exactly afterwards."""
-    return "|".join(re.sub(r"[^A-Za-z0-9_-]", ".", value) for value in sorted(set(values)))
+    names = [re.sub(r"[^A-Za-z0-9_-]", ".", value) for value in sorted(set(values))]
+    # A query repeats the pattern in every selector, so it names a shared prefix once.
+    prefix = commonprefix(names)  # noqa: RUF071
+    return min("|".join(names), f"{prefix}({'|'.join(name.removeprefix(prefix) for name in names)})", key=len)

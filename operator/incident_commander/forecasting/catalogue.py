@@ -9,6 +9,7 @@ from functools import cache
 from importlib.resources import files
 from typing import Any
 
+from incident_commander.forecasting._pushed import fill_scope, include_pushed_series
 from incident_commander.ports import Query
 
 
@@ -47,8 +48,8 @@ class Resource:
 
     def narrow(self, scope: str) -> Resource:
         """Return the resource with these label matchers in place of ``$scope``. The namespace's must come first."""
-        limit = self.limit.replace("$scope", scope) if isinstance(self.limit, str) else self.limit
-        return replace(self, usage=self.usage.replace("$scope", scope), limit=limit)
+        limit = fill_scope(self.limit, scope) if isinstance(self.limit, str) else self.limit
+        return replace(self, usage=fill_scope(self.usage, scope), limit=limit)
 
     def build_usage_query(self, namespace: str | None) -> Query:
         """Build the usage query for a namespace, or for all namespaces if it is None."""
@@ -61,7 +62,7 @@ class Resource:
     def _build_query(self, part: str, template: str, namespace: str | None) -> Query:
         """Fill in the namespace matcher, and aggregate with ``max by`` to merge duplicate scrapes and restarts."""
         scope = f"namespace={json.dumps(namespace)}" if namespace else 'namespace=~".*"'
-        promql = template.strip().replace("$scope", scope)
+        promql = fill_scope(template.strip(), scope)
         if self.labels:
             promql = f"max by ({', '.join(self.labels)}) ({promql})"
         return Query(f"forecast_{part}", promql, {"resource": self.name, "namespace": namespace or ""}, self.unit)
@@ -81,4 +82,6 @@ def find_resource(name: str) -> Resource | None:
 
 def _parse_resource(name: str, entry: dict[str, Any]) -> Resource:
     restart = _RestartRule(**entry["restart"]) if "restart" in entry else None
+    if entry.pop("pushable", False):
+        entry |= {key: include_pushed_series(entry[key], entry["labels"]) for key in ("usage", "limit") if key in entry}
     return Resource(name, **entry | {"labels": tuple(entry["labels"]), "restart": restart})

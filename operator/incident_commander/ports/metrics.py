@@ -7,6 +7,9 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Protocol, runtime_checkable
 
+MAX_QUERY_LENGTH = 14500
+"""VictoriaMetrics accepts 16 KiB by default, including the cluster labels that are added to every selector."""
+
 
 @dataclass(frozen=True, slots=True)
 class Query:

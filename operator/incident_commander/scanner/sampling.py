@@ -11,6 +11,7 @@ from incident_commander.forecasting._workloads import build_pattern
 from incident_commander.forecasting.catalogue import Resource
 from incident_commander.forecasting.result import Exhaustion, Status
 from incident_commander.ports import Query
+from incident_commander.ports.metrics import MAX_QUERY_LENGTH
 
 SCAN_SECONDS = 60
 _MAX_INTERVAL_SECONDS = 3600
@@ -59,12 +60,16 @@ def select_batches(tracked: Iterable[TrackedSeries], now: float, max_batches: in
     due = (series for series in tracked if series.compute_urgency(now) >= 1)
     for series in sorted(due, key=lambda series: -series.compute_urgency(now)):
         batch = filling.get(series.resource.name)
-        if batch is not None and len(batch) < _BATCH_SIZE:
+        if batch is not None and len(batch) < _BATCH_SIZE and _fits_one_query([*batch, series]):
             batch.append(series)
         elif len(batches) < max_batches:
             batches.append([series])
             filling[series.resource.name] = batches[-1]
     return batches
+
+
+def _fits_one_query(batch: Sequence[TrackedSeries]) -> bool:
+    return len(build_batch_query(batch).promql) <= MAX_QUERY_LENGTH
 
 
 def build_batch_query(batch: Sequence[TrackedSeries]) -> Query:

@@ -22,6 +22,7 @@ from incident_commander.intake.target import find_alert_targets
 from incident_commander.ports import Query
 from tests.controlplane import debian
 from tests.ports import free_port
+from tests.rules import test_forecast_queries as forecasts
 from tests.unit.evidence.test_alert_links import check_links
 
 NOW = datetime.now(UTC).replace(microsecond=0)
@@ -122,3 +123,27 @@ async def test_a_failed_evaluation_is_not_an_invalid_query(metrics):
     with pytest.raises(MetricsUnavailable, match="422") as raised:
         await metrics.query(Query("duplicates", "up + on (job) up"), NOW)
     assert not isinstance(raised.value, QueryRefused)
+
+
+@pytest.fixture
+def backfill(tmp_path):
+    @contextmanager
+    def serve_samples(lines):
+        flags = [f"-storageDataPath={tmp_path}", "-retentionPeriod=100y"]
+        with serve("victoria-metrics", f"127.0.0.1:{free_port()}", *flags) as base:
+            samples = "".join(f"{line.rstrip()}000\n" for line in lines)  # The timestamps become milliseconds.
+            httpx.post(f"{base}/api/v1/import/prometheus", content=samples).raise_for_status()
+            while not httpx.get(f"{base}/api/v1/export", params={"match[]": lines[-1].rsplit(" ", 2)[0]}).text:
+                httpx.get(f"{base}/internal/force_flush").raise_for_status()
+                time.sleep(0.2)
+            yield base
+
+    return serve_samples
+
+
+def test_memory_is_forecast_without_the_page_cache(backfill):
+    forecasts.test_a_second_scrape_without_the_page_cache_is_ignored(backfill)
+
+
+def test_forwarded_heaps_are_forecast_for_their_own_pods(backfill):
+    forecasts.test_forwarded_series_belong_to_the_application_and_not_to_the_collector(backfill)

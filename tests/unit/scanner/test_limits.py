@@ -1,5 +1,6 @@
 """Limits from pod specs, the choice between a container's limits, and small query budgets."""
 
+import re
 from typing import Any
 from unittest.mock import AsyncMock
 
@@ -7,13 +8,14 @@ import pytest
 
 from bench.scanner import SyntheticMemory
 from incident_commander.evidence._pod_limits import find_pod_limit
+from incident_commander.forecasting._workloads import build_pattern
 from incident_commander.forecasting.catalogue import find_resource, load_catalogue
 from incident_commander.forecasting.result import Exhaustion, Status
 from incident_commander.gateway.settings import GatewaySettings
 from incident_commander.scanner._first_limit import select_first_limits
 from incident_commander.scanner._pod_limits import PodLimits
 from incident_commander.scanner.config import ScannerConfig
-from incident_commander.scanner.sampling import TrackedSeries
+from incident_commander.scanner.sampling import TrackedSeries, build_batch_query, select_batches
 from incident_commander.scanner.scan import Scanner
 from incident_rehearsal.clock import VirtualClock
 from tests.unit.gateway.harness import Bench, Reviews, client
@@ -111,3 +113,19 @@ async def test_the_smallest_budget_forecasts_and_gives_optional_resources_a_turn
 def test_a_users_series_replaces_an_optional_resource_of_the_same_name() -> None:
     config = ScannerConfig.model_validate({"series": [{"name": "jvm-heap", "usage": "a", "limit": 1, "labels": ["a"]}]})
     assert [each.usage for each in config.list_resources() if each.name == "jvm-heap"] == ["a"]
+
+
+@pytest.mark.parametrize("resource", ["memory", "node-heap", "file-descriptors"])
+def test_a_batch_of_long_names_fits_the_query_limit_of_victoriametrics(resource):
+    names = [f"{number}{'x' * 60}" for number in range(20)]
+    tracked = [TrackedSeries(find_resource(resource), {"namespace": n, "pod": n}, 1, 100, 1, 0) for n in names]
+    batches = select_batches(tracked, 0, 20)
+    assert sum(map(len, batches)) == 20
+    assert max(len(build_batch_query(batch).promql) for batch in batches) < 16_384
+
+
+def test_the_pods_of_a_large_workload_fit_the_query_limit_of_victoriametrics():
+    pods = [f"checkout-service-6d5f7c9b8-{number:02}k4q" for number in range(100)]
+    pattern = build_pattern(pods)
+    assert all(re.fullmatch(pattern, pod) for pod in pods)
+    assert len(NODE_HEAP.narrow(f'namespace="shop",pod=~"{pattern}"').build_usage_query(None).promql) < 16_384
