@@ -1,5 +1,6 @@
 """`make test-kubelet`: a real kubelet cuts a log like the simulated one, and the adapter still reads its end."""
 
+import subprocess
 import sys
 from urllib.parse import urlencode
 
@@ -50,4 +51,4 @@ async def test_the_end_of_a_log_is_read(plane, name):
 
 if __name__ == "__main__":
     apart()
-    sys.exit(pytest.main([__file__, *sys.argv[1:]]))
+    sys.exit(subprocess.call([sys.executable, "-m", "pytest", __file__, *sys.argv[1:]]))
