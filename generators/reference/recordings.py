@@ -70,10 +70,14 @@ workload, one of its pods or its Service.
 |---|---|
 """
 _HISTOGRAMS = tuple(
-    dict.fromkeys((f.title, (f.latency,)) for f in FAMILIES if f.shape is Shape.COUNTERS and "." not in f.latency)
+    dict.fromkeys((f.title, (f.latency,)) for f in FAMILIES if f.shape is Shape.COUNTERS and not f.spelling)
 )
 _COUNTERS: tuple[tuple[str, tuple[str, ...]], ...] = (
-    *((f.title, (f.requests,)) for f in FAMILIES if f.statuses and f.requests != f"{f.latency}_count"),
+    *(
+        (f.title, (f.requests,))
+        for f in FAMILIES
+        if f.statuses and not f.spelling and f.requests != f"{f.latency}_count"
+    ),
     ("cAdvisor", ("container_cpu_usage_seconds_total", "container_cpu_cfs_throttled_periods_total")),
     (
         "node_exporter",

@@ -19,12 +19,22 @@ metrics, or what is missing, run `incident-commander doctor -n NAMESPACE`. A sou
 ## Families
 
 Families are in order of preference. Latency is the mean, from `_sum` and `_count`, so bucket boundaries do not matter.
-A native histogram is read if it has no classic series, and the source's name then ends in `/native`. The `utf8-` and
-`untranslated-` families are for Prometheus 3's OTLP strategies `NoUTF8EscapingWithSuffixes` and `NoTranslation`.
+A native histogram is read if it has no classic series, and the source's name then ends in `/native`.
 
 | Family | Exporter | Requests | Failures | Latency | Health checks identified by |
 |---|---|---|---|---|---|
 {families}
+
+## Spellings
+
+A receiver may rename what it gets over OTLP. The source's name then has a prefix, as in `unsuffixed-opentelemetry/job`.
+
+| Prefix | Written by | Example | Families |
+|---|---|---|---|
+{spellings}
+
+The `utf8-` and `untranslated-` spellings keep the dots in label names too. A name without a unit is read in its
+family's unit, which is milliseconds for Micrometer.
 
 ## Identities
 
@@ -34,6 +44,31 @@ must match exactly. Only a source that names pods can compare new pods with old 
 | Families | Identity | Namespace label | Name label | Name | Names pods |
 |---|---|---|---|---|---|
 {identities}
+
+## OpenTelemetry pipelines
+
+Give each pod the resource attributes `k8s.namespace.name` and `k8s.pod.name`, for example with the Collector's
+`k8sattributes` processor, and promote both to labels. New pods can then be compared with old ones.
+
+| Metrics arrive through | Setting |
+|---|---|
+| Prometheus' OTLP receiver | `otlp.promote_resource_attributes` |
+| Mimir's OTLP endpoint | `-distributor.otel-promote-resource-attributes` |
+| A Collector's `prometheus` or `prometheusremotewrite` exporter | `resource_to_telemetry_conversion.enabled` |
+
+Without promotion, the attributes stay in `target_info`, and the `target-info` identities look up the workload's jobs
+there. This takes two more queries. A job may have any name, but it is read only under these conditions:
+
+- Its series have an `instance`, which comes from `service.instance.id`.
+- All its instances of the last two hours were pods of this workload. Staging and production therefore cannot share a
+  `job`. This also overrules the `job` identity, because `service.namespace` need not be the Kubernetes namespace.
+- A Collector that Prometheus scrapes runs in another namespace. A sidecar is read by the `pod` identity instead.
+
+`doctor -n` names the settings above if it finds series that it cannot assign. Diagnosis and the search for failing
+siblings assume that `service.name` is the workload's name.
+
+A scraped pod that exports another `k8s_pod_name`, or several values of `exported_job`, is a shared Collector. Release
+analysis and verification do not count these requests as its own.
 
 ## Custom metrics
 
@@ -89,20 +124,38 @@ For scraped pods, it applies only the pattern above, to the first label in the t
 - If only some pods have a histogram's classic series, the pods with only the native form are not measured. Diagnosis
   makes this choice for the whole namespace.
 
-`make test-request-metrics` tests a real HAProxy and a real Traefik with file configuration, and quoted names and native
-histograms that are pushed to a real Prometheus 3. The other families, and the
-names that ingress controllers generate, are tested on a real Prometheus with model-written series.
+`make test-request-metrics` tests a real HAProxy and a real Traefik with file configuration. It also pushes to a real
+Prometheus 3 under each translation strategy, with and without promotion, and from OpenTelemetry's Python SDK. The other
+families, a Collector's labels, and the names that ingress controllers generate are tested on a real Prometheus with
+model-written series.
 """
+_RECEIVERS = {
+    "unsuffixed": "Mimir by default, and Prometheus' `UnderscoreEscapingWithoutSuffixes`",
+    "utf8": "Prometheus' `NoUTF8EscapingWithSuffixes`",
+    "untranslated": "Prometheus' `NoTranslation`",
+    "otlp": "A receiver that adds `_total` to a proxy's counter",
+}
 
 
 def page() -> str:
     """Render the page."""
-    users = defaultdict(list)
-    for family in FAMILIES:
+    users, families = defaultdict(list), [family for family in FAMILIES if not family.spelling]
+    for family in families:
         for identity in family.identities:
             users[replace(identity, is_common=False)].append(family.name)
     identities = "\n".join(_format_identity(identity, names) for identity, names in users.items())
-    return _PAGE.format(families="\n".join(map(_format_family, FAMILIES)), identities=identities, health=HEALTH_PATHS)
+    return _PAGE.format(
+        families="\n".join(map(_format_family, families)),
+        spellings="\n".join(map(_format_spelling, dict.fromkeys(f.spelling for f in FAMILIES if f.spelling))),
+        identities=identities,
+        health=HEALTH_PATHS,
+    )
+
+
+def _format_spelling(spelling: str) -> str:
+    families = [family for family in FAMILIES if family.spelling == spelling]
+    names = _quote(*(family.name.removeprefix(f"{spelling}-") for family in families))
+    return f"| `{spelling}-` | {_RECEIVERS[spelling]} | `{families[0].requests}` | {names} |"
 
 
 def _format_family(family: Family) -> str:
@@ -116,6 +169,8 @@ def _format_family(family: Family) -> str:
 
 def _format_identity(identity: Identity, families: list[str]) -> str:
     cells = [_quote(*families), *map(_quote, (identity.name, identity.namespace_label, identity.label))]
+    if identity.owner_labels:
+        cells[2] = f"`{identity.owner_labels[0]}` of `target_info`"
     cells += [_quote(*identity.naming.value.split(", ")), "yes" if identity.pod_label else "no"]
     return f"| {' | '.join(cells)} |"
 

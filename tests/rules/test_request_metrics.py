@@ -14,7 +14,7 @@ from incident_commander.doctor._prometheus import PrometheusReader
 from incident_commander.evidence import namespace_queries
 from incident_commander.evidence._requests.catalogue import FAMILIES
 from incident_commander.evidence._requests.counts import read_counts
-from incident_commander.evidence._requests.discovery import discover_sources, survey_sources
+from incident_commander.evidence._requests.discovery import discover_sources, restore_source, survey_sources
 from incident_commander.evidence._requests.expressions import format_signal
 from incident_commander.evidence._requests.namespace import read_other_sources
 from incident_commander.evidence._requests.sources import RequestSignal
@@ -37,8 +37,14 @@ OTEL = {
     "service": "k8s_namespace_name=NS service_name=web",
     "job": "job=NS/web",
     "exported-job": "exported_job=NS/web pod=collector",
+    "target-info": "job=team/NSsvc instance=a",
+    "exported-target-info": "exported_job=NSsvc exported_instance=a namespace=monitoring pod=collector",
 }
-ENVOY = {"gateway": "envoy_cluster_name=NS_web_80", "local": "namespace=NS envoy_cluster_name=web"}
+ENVOY = {
+    "gateway": "envoy_cluster_name=NS_web_80",
+    "cilium": "envoy_cluster_name=edge/cilium-gateway-public/NS_web_80",
+    "local": "namespace=NS envoy_cluster_name=web",
+}
 IDENTITIES = {
     **dict.fromkeys(("opentelemetry", "opentelemetry-old", "opentelemetry-rpc"), OTEL),
     **dict.fromkeys(("opentelemetry-grpc", "micrometer", "micrometer-otlp"), OTEL),
@@ -89,6 +95,14 @@ blackbox probe_duration_seconds .25 probe_success -=- -
 profile order_duration_seconds .25 orders_total result=ok error
 """
 ROWS = {line.split()[0]: line.split()[1:] for line in EXPORTS.strip().splitlines()}
+# Mimir drops the unit of a pushed histogram, and a counter that passes through OTLP gains a suffix.
+for base, (timer, duration, counter, *outcomes) in list(ROWS.items()):
+    if base.startswith("opentelemetry") or base == "micrometer-otlp":
+        ROWS[f"unsuffixed-{base}"] = [timer.rpartition("_")[0], duration, counter, *outcomes]
+        IDENTITIES[f"unsuffixed-{base}"] = OTEL
+    elif base in ("envoy", "envoy-sidecar", "ingress-nginx"):
+        ROWS[f"otlp-{base}"] = [timer, duration, f"{counter}_total", *outcomes]
+        IDENTITIES[f"otlp-{base}"] = IDENTITIES.get(base, {"pod": POD})
 CASES = {f"{f}/{name}": labels for f in ROWS for name, labels in IDENTITIES.get(f, {"pod": POD}).items()}
 
 
@@ -132,7 +146,41 @@ SURVEYS = {
 
 
 def get_namespace(case):
-    return re.sub("[-/]", "", case)
+    return re.sub("[-/]", "", case).replace("opentelemetry", "otel")
+
+
+def describe_target(labels, namespace, pod=OLD):
+    return "target_info", f"{labels} k8s_namespace_name={namespace} k8s_pod_name={pod}", count(0, initial=1)
+
+
+def iter_pipelines():
+    """Yield series whose owner is in doubt. Each namespace is a case."""
+    for labels in (
+        *(f"job=api instance={n}" for n in "ab"),
+        "job=jobs instance=a",
+        *(f"job=logical/web instance={n}" for n in "ab"),
+        "job=noinstance",
+        "job=agreed/web instance=a",
+        "job=nameless instance=a",
+        "job=honored instance=a namespace=monitoring pod=collector",
+        f"job=direct instance=a namespace=direct pod={OLD}",
+        f"namespace=gateway pod={OLD} k8s_namespace_name=bank k8s_pod_name=api-0",
+        *(f"namespace=forwarder pod={OLD} exported_job={job}" for job in ("cart", "search")),
+        f"namespace=sidecar pod={OLD} exported_job=sidecar",
+    ):
+        yield from iter_family("opentelemetry", labels)
+    yield describe_target("job=api instance=a", "production")
+    yield describe_target("job=api instance=b", "staging")
+    yield describe_target("job=logical/web instance=a", "logical")
+    yield describe_target("job=logical/web instance=b", "logical-staging")
+    yield describe_target("job=jobs instance=a", "siblings")
+    yield describe_target("job=jobs instance=b", "siblings", "web-api-5d8f7c9b6-ccccc")
+    yield describe_target("job=noinstance", "noinstance")
+    yield describe_target("job=agreed/web instance=a", "agreed")
+    yield describe_target("job=honored instance=a namespace=monitoring pod=collector", "honored")
+    yield describe_target(f"job=direct instance=a namespace=direct pod={OLD}", "direct")
+    # Envoy has a counter of this name without a status. It is not envoy_cluster_upstream_rq with a suffix.
+    yield "envoy_cluster_upstream_rq_total", "envoy_cluster_name=envoygateway_web_80", count(75)
 
 
 def iter_family(family, labels):
@@ -158,7 +206,11 @@ def list_series():
     ]
     for case, labels in CASES.items():
         for tenant in ("", "-eu"):
-            rows += iter_family(case.split("/")[0], labels.replace("NS", get_namespace(case) + tenant))
+            namespace = get_namespace(case) + tenant
+            rows += iter_family(case.split("/")[0], labels.replace("NS", namespace))
+            if "target-info" in case:
+                rows.append(describe_target(labels.replace("NS", namespace), namespace))
+    rows += iter_pipelines()
     for name, (series, _) in HISTORIES.items():
         rows += [("http_requests_total", f"namespace={name} {labels}", values) for labels, values in series.items()]
     for name, (metric, series, _, _) in SURVEYS.items():
@@ -223,7 +275,17 @@ async def test_a_source_is_discovered_counted_and_measured(metrics, case):
         assert series.points[0][1] == pytest.approx(0.25)
 
 
-@pytest.mark.parametrize("case", ["istio/source", "http/pod", "haproxy/local", "traefik/honored", "profile/pod"])
+@pytest.mark.parametrize(
+    "case",
+    [
+        "istio/source",
+        "http/pod",
+        "haproxy/local",
+        "traefik/honored",
+        "profile/pod",
+        "unsuffixed-opentelemetry/target-info",
+    ],
+)
 @pytest.mark.parametrize("signal", RequestSignal)
 async def test_a_signal_is_a_symptom(metrics, case, signal):
     (source,) = await discover(metrics, get_namespace(case))
@@ -241,7 +303,9 @@ async def test_diagnosis_reads_each_source_once(metrics, case):
     latency, rate, ratio = values
     assert latency == pytest.approx(250)
     assert round(rate, 6) in (4, 5, 6)
-    assert rate * ratio == pytest.approx(2 if case == "opentelemetry-old/pod" else 1)
+    assert rate * ratio == pytest.approx(
+        2 if case.endswith("opentelemetry-old/pod") and "unsuffixed" not in case else 1
+    )
 
 
 @pytest.mark.parametrize("name", HISTORIES)
@@ -265,6 +329,9 @@ async def test_discovery_reads_the_past(metrics):
         ("gauge", [], "latency is not measured"),
         ("plain", [], "add the label code"),
         ("none", [], "no Service selects"),
+        ("production", [], 'job="api".* other pods too.*otlp.promote_resource_attributes'),
+        ("noinstance", [], 'job="noinstance".*otlp.promote_resource_attributes.*otel-promote-resource-attributes'),
+        ("nameless", [], 'job="nameless".*k8sattributes.*resource_to_telemetry_conversion'),
         ("none", [service("none")], "scrape the pods or"),
         ("httppod", [profile("httppod")], "requests matches no series"),
         ("httppod", [profile("httppod", failures="a{} or b{}")], "failures must be a metric name"),
@@ -278,9 +345,9 @@ async def test_doctor_names_what_is_missing(url, namespace, objects, problem):
     async def get(address, _):
         return fetch(address)
 
-    (result,) = await read_request_coverage(
-        PrometheusReader(SimpleNamespace(get=get), url), [deployment(namespace)], objects
-    )
+    workload = deployment(namespace)
+    workload["metadata"]["name"] = "nameless" if namespace == "nameless" else "web"
+    (result,) = await read_request_coverage(PrometheusReader(SimpleNamespace(get=get), url), [workload], objects)
     assert re.search(problem, result.problem)
 
 
@@ -298,3 +365,21 @@ async def test_client_errors_are_counted_apart(metrics, namespace, expected):
     (source,) = await discover(metrics, namespace)
     (interval,) = await read_counts(metrics, source, at(20), at(21))
     assert (interval.requests, interval.failures, interval.client_errors) == expected
+
+
+@pytest.mark.parametrize(
+    ("namespace", "expected"),
+    [
+        *((name, []) for name in ("production", "staging", "siblings", "logical", "gateway", "forwarder")),
+        *((name, ["opentelemetry/target-info"]) for name in ("agreed", "honored")),
+        *((name, ["opentelemetry/pod"]) for name in ("direct", "sidecar")),
+    ],
+)
+async def test_a_workload_is_measured_only_by_its_own_requests(metrics, namespace, expected):
+    assert [source.name for source in await discover(metrics, namespace)] == expected
+
+
+@pytest.mark.parametrize(("namespace", "expected"), [("honored", 240), ("production", None), ("none", None)])
+async def test_a_name_restores_only_a_job_that_belongs_to_the_workload(metrics, namespace, expected):
+    source = await restore_source(metrics, "opentelemetry/target-info", deployment(namespace), [], at(STEPS))
+    assert (source and sum(i.requests for i in await read_counts(metrics, source, at(20), at(24)))) == expected

@@ -3,21 +3,25 @@
 import json
 import subprocess
 import time
-from contextlib import suppress
+from contextlib import ExitStack, contextmanager, suppress
 from datetime import UTC, datetime
 from types import SimpleNamespace
 from urllib.request import Request, urlopen
 
 import pytest
+from opentelemetry.exporter.otlp.proto.http.metric_exporter import OTLPMetricExporter
+from opentelemetry.sdk.metrics import MeterProvider
+from opentelemetry.sdk.metrics.export import PeriodicExportingMetricReader
+from opentelemetry.sdk.resources import Resource
 
 from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
 from incident_commander.api.service_profile import ServiceProfile
 from incident_commander.doctor._preview.request_metrics import read_request_coverage
 from incident_commander.doctor._prometheus import PrometheusReader
 from incident_commander.evidence._requests.counts import read_counts
-from incident_commander.evidence._requests.discovery import survey_sources
+from incident_commander.evidence._requests.discovery import restore_source, survey_sources
 from incident_commander.evidence._requests.namespace import ERRORS, LATENCY, read_other_sources
-from incident_commander.evidence._requests.sources import RequestSignal, find_source
+from incident_commander.evidence._requests.sources import RequestSignal
 from incident_commander.evidence._symptoms.reader import SymptomReader
 from incident_commander.evidence._symptoms.regressions import build_condition
 from incident_commander.evidence.namespace_queries import build_namespace_queries
@@ -27,8 +31,10 @@ from tests.unit.evidence.test_request_sources import deployment, profile
 
 STEPS, POD = 40, "web-5d8f7c9b6-aaaaa"
 START = int(time.time()) // 15 * 15 - 15 * STEPS
+OTLP_PATH = "/api/v1/otlp/v1/metrics"
 PREFIXES = {
     "UnderscoreEscapingWithSuffixes": "",
+    "UnderscoreEscapingWithoutSuffixes": "unsuffixed-",
     "NoUTF8EscapingWithSuffixes": "utf8-",
     "NoTranslation": "untranslated-",
 }
@@ -53,6 +59,7 @@ IDENTITIES = {
     "pushed": ("k8s.namespace.name", {"k8s.pod.name": POD}),
     "service": ("k8s.namespace.name", {"service.name": "web"}),
     "job": ("service.namespace", {"service.name": "web"}),
+    "target-info": ("k8s.namespace.name", {"k8s.pod.name": POD, "service.instance.id": "a"}),
 }
 CASES = [
     f"{f}/{i}{form}" for f in METRICS for i in IDENTITIES for form in ("", "/native") if f != "profile" or i == "pod"
@@ -77,16 +84,17 @@ def build_resource(case, step):
         point = {"attributes": encode(attributes), "timeUnixNano": str((START + 15 * step - 3) * 10**9)}
         points.append(point | buckets | {"count": count, "sum": count / 4})
     data = {"exponentialHistogram" if native else "histogram": {"aggregationTemporality": 2, "dataPoints": points}}
+    if identity == "target-info":
+        resource = resource | {"service.name": case.replace("/", ".")}
     return {
         "resource": {"attributes": encode(resource | {namespace_label: case.replace("/", "-"), "cluster": "a"})},
         "scopeMetrics": [{"metrics": [{"name": name, "unit": "s", **data}]}],
     }
 
 
-@pytest.fixture(scope="module", params=PREFIXES)
-def server(request, tmp_path_factory):
-    folder, address = tmp_path_factory.mktemp("prometheus"), f"127.0.0.1:{free_port()}"
-    otlp = {"translation_strategy": request.param, "promote_all_resource_attributes": True}
+@contextmanager
+def run_receiver(folder, otlp):
+    address = f"127.0.0.1:{free_port()}"
     (folder / "prometheus.yml").write_text(json.dumps({"otlp": otlp}))
     command = ["prometheus", "--web.enable-otlp-receiver", f"--web.listen-address={address}"]
     with subprocess.Popen(command, cwd=folder) as process:
@@ -95,14 +103,32 @@ def server(request, tmp_path_factory):
                 with suppress(OSError), urlopen(f"http://{address}/-/ready"):
                     break
                 time.sleep(0.2)
-            for step in range(STEPS + 1):
-                body = json.dumps({"resourceMetrics": [build_resource(case, step) for case in CASES]}).encode()
-                urlopen(
-                    Request(f"http://{address}/api/v1/otlp/v1/metrics", body, {"Content-Type": "application/json"})
-                ).close()
-            yield f"http://{address}", PREFIXES[request.param]
+            yield f"http://{address}"
         finally:
             process.kill()
+
+
+@pytest.fixture(scope="module", params=PREFIXES)
+def servers(request, tmp_path_factory):
+    """Yield a server's URL for each case, and the prefix. One server promotes all attributes, and one the cluster's."""
+    unpromoted, urls = [case for case in CASES if "target-info" in case], {}
+    with ExitStack() as stack:
+        for cases, promotion in (
+            ([case for case in CASES if case not in unpromoted], {"promote_all_resource_attributes": True}),
+            (unpromoted, {"promote_resource_attributes": ["cluster"]}),
+        ):
+            otlp = {"translation_strategy": request.param, **promotion}
+            url = stack.enter_context(run_receiver(tmp_path_factory.mktemp("prometheus"), otlp))
+            for step in range(STEPS + 1):
+                body = json.dumps({"resourceMetrics": [build_resource(case, step) for case in cases]}).encode()
+                urlopen(Request(url + OTLP_PATH, body, {"Content-Type": "application/json"})).close()
+            urls |= dict.fromkeys(cases, url)
+        yield urls, PREFIXES[request.param]
+
+
+@pytest.fixture
+def server(servers, case):
+    return servers[0][case], servers[1]
 
 
 @pytest.fixture
@@ -113,8 +139,8 @@ async def metrics(server):
 
 
 def declare_metrics(namespace, prefix):
-    dot, declared = "." if prefix else "_", profile(namespace)
-    name = f"order{dot}duration{'' if prefix == 'untranslated-' else '_seconds'}"
+    dot, declared = "." if prefix in ("utf8-", "untranslated-") else "_", profile(namespace)
+    name = f"order{dot}duration{'' if prefix.startswith('un') else '_seconds'}"
     declared["spec"]["requestMetrics"] = {
         "requests": f'{{"{name}_count",route=""}}',
         "failures": f'{{"{name}_count","order{dot}status"=~"5.."}}',
@@ -130,7 +156,7 @@ async def test_a_source_is_discovered_counted_and_measured(server, metrics, case
     workload, objects = deployment(namespace), [declare_metrics(namespace, prefix)] if "profile" in case else []
     survey = await survey_sources(metrics, workload, objects, at(STEPS))
     assert ([source.name for source in survey.sources], survey.flaw) == ([case if objects else prefix + case], "")
-    source = find_source(survey.sources[0].name, workload, objects)
+    source = await restore_source(metrics, survey.sources[0].name, workload, objects, at(STEPS))
     intervals = await read_counts(metrics, source, at(20), at(24))
     parts = ("requests", "failures", "client_errors", "timed", "latency_seconds")
     assert [sum(getattr(interval, part) for interval in intervals) for part in parts] == [240, 60, 60, 240, 60]
@@ -157,3 +183,24 @@ async def test_diagnosis_reads_each_source_once(metrics, case):
     for name, value in expected.items():
         (series,) = (*await metrics.query(queries[name], at(STEPS)), *others.get(name, ()))
         assert series.points[0][1] == pytest.approx(value)
+
+
+async def test_the_sdk_is_measured_on_a_default_receiver_until_another_namespace_shares_its_job(tmp_path):
+    def serve_requests(url, namespace):
+        names = {"service.name": "storefront", "service.instance.id": namespace}
+        resource = Resource.create(names | {"k8s.namespace.name": namespace, "k8s.pod.name": POD})
+        provider = MeterProvider([PeriodicExportingMetricReader(OTLPMetricExporter(url + OTLP_PATH))], resource)
+        histogram = provider.get_meter("test").create_histogram("http.server.duration", "ms")
+        histogram.record(250, {"http.status_code": 503})
+        provider.shutdown()
+
+    with run_receiver(tmp_path, {}) as url:
+        client, surveys = PrometheusMetrics(url), []
+        for namespace in ("shop", "staging"):
+            serve_requests(url, namespace)
+            surveys.append(await survey_sources(client, deployment("shop"), [], datetime.now(UTC)))
+        await client.close()
+    alone, shared = surveys
+    assert [(s.name, s.signals) for s in alone.sources] == [("opentelemetry-old/target-info", set(RequestSignal))]
+    assert not shared.sources
+    assert "otlp.promote_resource_attributes" in shared.flaw

@@ -96,6 +96,8 @@ def test_only_a_share_of_failures_or_a_duration_describes_the_service(expression
         ("a.example", "host", "a.example", {"namespace": "edge", "exported_namespace": "shop"}, True),
         ("a.example", "instance", "https://a.example/", {"namespace": "monitoring"}, True),
         ("vault", "proxy", "shop_vault_80", {"namespace": "edge"}, True),
+        ("vault", "envoy_cluster_name", "edge/cilium-gateway-public/shop_vault_80", {"namespace": "edge"}, True),
+        ("vault", "envoy_cluster_name", "shop/vault/bank_vault_80", {"namespace": "edge"}, False),
         ("vault", "job", "shop/vault", {}, True),
         ("vault", "job", "other", {"k8s_namespace_name": "shop"}, True),
     ],

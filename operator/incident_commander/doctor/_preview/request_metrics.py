@@ -6,18 +6,26 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from incident_commander.doctor._prometheus import PrometheusReader
+from incident_commander.evidence._promql_syntax import Matcher, Selector
 from incident_commander.evidence._requests.catalogue import FAMILIES
 from incident_commander.evidence._requests.discovery import build_survey, run_discovery
-from incident_commander.evidence._requests.names import Server
+from incident_commander.evidence._requests.names import Server, match_any
+from incident_commander.evidence._requests.ownership import PROMOTION_ADVICE, format_jobs, quote_job
 from incident_commander.evidence._requests.sources import (
     PROFILE,
+    Owner,
     RequestSignal,
     Source,
     list_candidates,
 )
+from incident_commander.evidence._symptoms import tree
 from incident_commander.evidence.promql import METRIC_NAME
 from incident_commander.evidence.queries import matches
 from incident_commander.ports import Object
+
+_ATTRIBUTE_ADVICE = (
+    "if it is this workload's, add the pod's resource attributes with the Collector's k8sattributes processor"
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,8 +61,36 @@ async def read_request_coverage(
         sources = candidates and await run_discovery(prometheus.list_series, candidates)
         survey = build_survey(workload, objects, sources)
         summaries = [SourceSummary(s.name, s.metric, sorted(s.signals), bool(s.pod_label)) for s in survey.sources]
-        coverage.append(RequestCoverage(summaries, survey.flaw or _describe_problem(workload, objects, survey.sources)))
+        problem = survey.flaw
+        if not (problem or survey.sources):
+            problem = await _describe_unowned_series(prometheus, Server.of(workload, objects), candidates)
+        coverage.append(RequestCoverage(summaries, problem or _describe_problem(workload, objects, survey.sources)))
     return coverage
+
+
+async def _describe_unowned_series(prometheus: PrometheusReader, server: Server, candidates: Sequence[Source]) -> str:
+    """Name the settings that pushed series need, if their job's name or ``target_info`` suggests this workload."""
+    metrics: dict[Owner, set[str]] = {}
+    for source in candidates:
+        if source.owner:
+            metrics.setdefault(source.owner, set()).update((source.metric, source.histogram))
+    for owner, names in metrics.items():
+        label = owner.job_label
+        unlabelled = (Matcher(METRIC_NAME, "=~", match_any(names)), owner.namespace._replace(value=""))
+        # Only a Collector's scrape gives a pushed series a pod.
+        unscraped = [Matcher("pod", "=", "")] if label == "job" else []
+        named = (*unlabelled, *unscraped, Matcher(label, "=", server.name))
+        placed = format_jobs(label, owner.namespace._replace(operator="!=", value=""))
+        claimed = format_jobs(label, owner.namespace, owner.pods)
+        for matchers, condition, advice in (
+            (unlabelled, f"and on ({label}) {claimed}", PROMOTION_ADVICE),
+            (named, f"unless on ({label}) {placed}", f"{_ATTRIBUTE_ADVICE}, and {PROMOTION_ADVICE}"),
+        ):
+            selector = tree.format_node(Selector(matchers))
+            for series in await prometheus.list_series(f"count by ({METRIC_NAME}, {label}) ({selector}) {condition}"):
+                job = quote_job(label, series[label])
+                return f"{series[METRIC_NAME]} has {job}, but no label that names its pod; {advice}"
+    return ""
 
 
 def _describe_problem(workload: Object, objects: Sequence[Object], sources: Sequence[Source]) -> str:

@@ -14,6 +14,8 @@ HEALTH_PATHS = (
     "/(health(z|y|-?check|/live|/ready)?|livez|readyz?|(live|readi)ness|ping|metrics|actuator.*)/?"
 )
 """Conventional routes of health checks and scrapes. The slash is required: a scrape adds ``endpoint="metrics"``."""
+CILIUM_PREFIX = "[a-z0-9-]+/[a-z0-9.-]+/"
+"""The namespace and name of a CiliumEnvoyConfig, which begin the names of its Envoy clusters."""
 PROBE_SUCCESS, PROBE_STATUS = "probe_success", "probe_http_status_code"
 
 
@@ -23,6 +25,7 @@ class Naming(enum.Enum):
     POD = "POD"
     WORKLOAD = "WORKLOAD"
     JOB = "NAMESPACE/WORKLOAD"
+    RESOLVED_JOB = "[SERVICE_NAMESPACE/]SERVICE_NAME"
     SERVICE = "SERVICE"
     TRAEFIK = (
         "NAMESPACE-SERVICE-PORT@PROVIDER, NAMESPACE-INGRESSROUTE-HASH@kubernetescrd, "
@@ -33,6 +36,7 @@ class Naming(enum.Enum):
     TRAEFIK_FILE = "SERVICE@file"
     HAPROXY = "NAMESPACE_SERVICE_PORT, NAMESPACE_svc_SERVICE_PORT"
     ENVOY = "NAMESPACE_SERVICE_PORT, httproute/NAMESPACE/ROUTE/rule/N"
+    CILIUM = "CONFIG_NAMESPACE/CONFIG/NAMESPACE_SERVICE_PORT"
     URL = "SERVICE.NAMESPACE[.svc][:PORT][/PATH], INGRESS_HOST/INGRESS_PATH"
     LOCAL_URL = "SERVICE[:PORT][/PATH]"
 
@@ -49,6 +53,8 @@ class Identity:
     matchers: tuple[Matcher, ...] = ()
     is_common: bool = False
     """Whether diagnosis and reports query it without first checking that it exists."""
+    owner_labels: tuple[str, str] | None = None
+    """The labels of ``target_info`` for the namespace and the pod, if only that metric shows whose job ``label`` is."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,6 +94,8 @@ class Family:
     exclusions: tuple[Matcher, ...] = ()
     """Matchers that leave out the health checks that no path identifies."""
     shape: Shape = Shape.COUNTERS
+    spelling: str = ""
+    """The prefix of ``name``, if the family is another one as an OTLP receiver spells it."""
 
 
 SCRAPED = Identity("pod", "namespace", "pod", Naming.POD, "pod", is_common=True)
@@ -97,6 +105,18 @@ _OPENTELEMETRY = (
     Identity("service", "k8s_namespace_name", "service_name", Naming.WORKLOAD, "", (Matcher("k8s_pod_name", "=", ""),)),
     Identity("job", "", "job", Naming.JOB, "", (Matcher("k8s_namespace_name", "=", ""), Matcher("pod", "=", ""))),
     Identity("exported-job", "", "exported_job", Naming.JOB, "", (Matcher("k8s_namespace_name", "=", ""),)),
+    *(
+        # Without an instance, the pods of a job overwrite each other's samples.
+        Identity(
+            name,
+            "",
+            f"{prefix}job",
+            Naming.RESOLVED_JOB,
+            matchers=(Matcher("k8s_namespace_name", "=", ""), Matcher(f"{prefix}instance", "!=", "")),
+            owner_labels=("k8s_namespace_name", "k8s_pod_name"),
+        )
+        for name, prefix in (("target-info", ""), ("exported-target-info", "exported_"))
+    ),
 )
 _OPENTELEMETRY_ON_DEMAND = tuple(replace(identity, is_common=False) for identity in _OPENTELEMETRY)
 _ISTIO = tuple(
@@ -113,6 +133,7 @@ _ISTIO = tuple(
 )
 _ENVOY = (
     Identity("gateway", "", "envoy_cluster_name", Naming.ENVOY),
+    Identity("cilium", "", "envoy_cluster_name", Naming.CILIUM),
     Identity("local", "namespace", "envoy_cluster_name", Naming.SERVICE),
 )
 _ENVOY_CLASS = Status("envoy_response_code_class", "5", "4", "[1-4]")
@@ -132,43 +153,64 @@ _DOTTED_LABELS = {
     for label in (
         *("k8s.namespace.name", "k8s.pod.name", "service.name"),
         *("http.response.status_code", "http.route", "rpc.response.status_code", "rpc.method"),
+        *("http.status_code", "http.target", "rpc.grpc.status_code", "rpc.service"),
     )
 }
+_PUSHED_HISTOGRAMS = (
+    "opentelemetry",
+    "opentelemetry-old",
+    "opentelemetry-rpc",
+    "opentelemetry-grpc",
+    "micrometer-otlp",
+)
+_UNSUFFIXED_COUNTERS = ("envoy-sidecar", "ingress-nginx", "envoy")
+"""``envoy-codes`` is left out: Envoy has its own ``envoy_cluster_upstream_rq_total``, which has no status."""
 
 
-def _iter_spellings(family: Family) -> Iterator[Family]:
-    """Yield an OpenTelemetry family, and its names under the translation strategies that keep the dots."""
+def _respell(family: Family, spelling: str, requests: str, latency: str) -> Family:
+    identities = tuple(replace(identity, is_common=False) for identity in family.identities)
+    name = f"{spelling}-{family.name}"
+    return replace(family, name=name, spelling=spelling, requests=requests, latency=latency, identities=identities)
 
+
+def _restore_dots(family: Family) -> Family:
     def restore(label: str) -> str:
         return _DOTTED_LABELS.get(label, label)
 
     def restore_matchers(matchers: tuple[Matcher, ...]) -> tuple[Matcher, ...]:
         return tuple(matcher._replace(label=restore(matcher.label)) for matcher in matchers)
 
-    yield family
-    metric = family.latency.removesuffix("_seconds").replace("_", ".")
     identities = tuple(
-        Identity(
-            i.name,
-            restore(i.namespace_label),
-            restore(i.label),
-            i.naming,
-            restore(i.pod_label),
-            restore_matchers(i.matchers),
+        replace(
+            i,
+            namespace_label=restore(i.namespace_label),
+            label=restore(i.label),
+            pod_label=restore(i.pod_label),
+            matchers=restore_matchers(i.matchers),
+            owner_labels=i.owner_labels and (restore(i.owner_labels[0]), restore(i.owner_labels[1])),
         )
         for i in family.identities
     )
-    for prefix, unit in (("utf8", "_seconds"), ("untranslated", "")):
-        yield replace(
-            family,
-            name=f"{prefix}-{family.name}",
-            requests=f"{metric}{unit}_count",
-            latency=metric + unit,
-            statuses=tuple(replace(status, label=restore(status.label)) for status in family.statuses),
-            identities=identities,
-            path_labels=tuple(map(restore, family.path_labels)),
-            exclusions=restore_matchers(family.exclusions),
-        )
+    return replace(
+        family,
+        statuses=tuple(replace(status, label=restore(status.label)) for status in family.statuses),
+        identities=identities,
+        path_labels=tuple(map(restore, family.path_labels)),
+        exclusions=restore_matchers(family.exclusions),
+    )
+
+
+def _iter_spellings(family: Family) -> Iterator[Family]:
+    """Yield a family, and its other names after a receiver has translated it from OTLP."""
+    yield family
+    if family.name in _PUSHED_HISTOGRAMS:
+        bare, _, unit = family.latency.rpartition("_")
+        dotted = bare.replace("_", ".")
+        yield _respell(family, "unsuffixed", f"{bare}_count", bare)
+        yield _restore_dots(_respell(family, "utf8", f"{dotted}_{unit}_count", f"{dotted}_{unit}"))
+        yield _restore_dots(_respell(family, "untranslated", f"{dotted}_count", dotted))
+    if family.name in _UNSUFFIXED_COUNTERS:
+        yield _respell(family, "otlp", f"{family.requests}_total", family.latency)
 
 
 # The conventions spell codes as DEADLINE_EXCEEDED, and otelgrpc 0.65 as DeadlineExceeded.
@@ -180,17 +222,15 @@ _RPC_STATUS = Status(
     "(?i:ok|resource_?exhausted|aborted|unimplemented)",
 )
 
-FAMILIES = (
-    *_iter_spellings(
-        Family(
-            "opentelemetry",
-            "OpenTelemetry, ASP.NET Core",
-            "http_server_request_duration_seconds_count",
-            "http_server_request_duration_seconds",
-            (Status("http_response_status_code"),),
-            _OPENTELEMETRY,
-            path_labels=("http_route",),
-        )
+_EXPORTED_FAMILIES = (
+    Family(
+        "opentelemetry",
+        "OpenTelemetry, ASP.NET Core",
+        "http_server_request_duration_seconds_count",
+        "http_server_request_duration_seconds",
+        (Status("http_response_status_code"),),
+        _OPENTELEMETRY,
+        path_labels=("http_route",),
     ),
     Family(
         "opentelemetry-old",
@@ -212,16 +252,14 @@ FAMILIES = (
         seconds_per_unit=0.001,
         exclusions=(Matcher("rpc_service", "!=", _GRPC_HEALTH),),
     ),
-    *_iter_spellings(
-        Family(
-            "opentelemetry-grpc",
-            "OpenTelemetry gRPC",
-            "rpc_server_call_duration_seconds_count",
-            "rpc_server_call_duration_seconds",
-            (_RPC_STATUS,),
-            _OPENTELEMETRY_ON_DEMAND,
-            exclusions=(Matcher("rpc_method", "!~", f"{_GRPC_HEALTH}/.*"),),
-        )
+    Family(
+        "opentelemetry-grpc",
+        "OpenTelemetry gRPC",
+        "rpc_server_call_duration_seconds_count",
+        "rpc_server_call_duration_seconds",
+        (_RPC_STATUS,),
+        _OPENTELEMETRY_ON_DEMAND,
+        exclusions=(Matcher("rpc_method", "!~", f"{_GRPC_HEALTH}/.*"),),
     ),
     Family(
         "micrometer",
@@ -382,3 +420,4 @@ FAMILIES = (
         shape=Shape.PROBE,
     ),
 )
+FAMILIES = tuple(spelled for family in _EXPORTED_FAMILIES for spelled in _iter_spellings(family))

@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
+from functools import partial
 
 from incident_commander.api import kinds
 from incident_commander.errors import Forbidden, NotFound, NotRecorded
@@ -21,11 +22,19 @@ from incident_commander.evidence._requests.flaws import (
     has_known_status,
 )
 from incident_commander.evidence._requests.names import match_any
+from incident_commander.evidence._requests.ownership import (
+    FORWARDING_LABELS,
+    format_claims,
+    is_forwarded,
+    is_scraped_pod,
+    resolve_jobs,
+)
 from incident_commander.evidence._requests.sources import (
     PROFILE,
     Matchers,
     RequestSignal,
     Source,
+    find_source,
     get_metric,
     list_candidates,
     list_profile_sources,
@@ -37,14 +46,15 @@ from incident_commander.evidence.kube import fields
 from incident_commander.evidence.promql import METRIC_NAME
 from incident_commander.evidence.queries import matches
 from incident_commander.ports import Cluster, Metrics, Object, Query
+from incident_commander.ports.metrics import MAX_QUERY_LENGTH
 
 _INGRESS_ROUTE = kinds.Kind("traefik.io", "v1alpha1", "ingressroutes", "IngressRoute")
-_MAX_QUERY_LENGTH = 14500
-"""VictoriaMetrics accepts 16 KiB by default, including the cluster labels that are added to every selector."""
 _LOOKBACK_SECONDS = 600
 _FAILURE_LOOKBACK_SECONDS = 86400
 """A profile's failure selector is known to be right if it matched a series this recently."""
 _SCOPE, _PAST, _NATIVE = "request_scope", "request_past", "request_native"
+
+_ListSeries = Callable[[str], Awaitable[Sequence[Labels]]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -113,16 +123,33 @@ async def confirm_sources(metrics: Metrics, candidates: Sequence[Source], at: da
     return [source for source in await _query_sources(metrics, candidates, at) if source.signals]
 
 
+async def restore_source(
+    metrics: Metrics, name: str, workload: Object, objects: Sequence[Object], at: datetime
+) -> Source | None:
+    """Rebuild a source from its name, if it still belongs to the workload. Raises ``MetricsUnavailable``.
+
+    Only a source that needs ``target_info`` costs queries.
+    """
+    source = find_source(name, workload, objects)
+    if source is None or source.owner is None:
+        return source
+    run = partial(_run_parts, partial(_list_series, metrics, at))
+    return next((s for s in await resolve_jobs(run, [source], await run(format_claims([source]))) if not s.flaw), None)
+
+
 async def _query_sources(metrics: Metrics, candidates: Sequence[Source], at: datetime) -> list[Source]:
-    async def list_series(promql: str) -> list[Labels]:
-        return [series.labels for series in await metrics.query(Query("request_sources", promql), at)]
-
-    return await run_discovery(list_series, candidates)
+    return await run_discovery(partial(_list_series, metrics, at), candidates)
 
 
-async def run_discovery(
-    list_series: Callable[[str], Awaitable[Sequence[Labels]]], candidates: Sequence[Source]
-) -> list[Source]:
+async def _list_series(metrics: Metrics, at: datetime, promql: str) -> list[Labels]:
+    return [series.labels for series in await metrics.query(Query("request_sources", promql), at)]
+
+
+async def _run_parts(list_series: _ListSeries, parts: Sequence[str]) -> list[Labels]:
+    return [series for promql in _join_queries(parts) for series in await list_series(promql)]
+
+
+async def run_discovery(list_series: _ListSeries, candidates: Sequence[Source]) -> list[Source]:
     """Return the candidates that have series, the sound ones first. A flawed one may have no signal.
 
     Older stores reject quoted names and the functions for native histograms, so these wait until such series exist.
@@ -130,11 +157,16 @@ async def run_discovery(
     dotted = {s.name: {s.metric, s.histogram} for s in candidates if "." in s.metric and s.family != PROFILE}
     names = match_any(name for pair in dotted.values() for name in pair)
     census = names and f"count by ({METRIC_NAME}) ({{{matches(METRIC_NAME, names)}}})"
-    plain = _format_scopes([source for source in candidates if source.name not in dotted])
-    results = [series for promql in _join_queries([*plain, census]) for series in await list_series(promql)]
+    run = partial(_run_parts, list_series)
+    plain = [source for source in candidates if source.name not in dotted]
+    results = await run([*_format_scopes(plain), *format_claims(plain), census])
     present = {series.get(METRIC_NAME) for series in results}
-    quoted = [source for source in candidates if present.intersection(dotted.get(source.name, ()))]
-    results += [series for promql in _join_queries(_format_scopes(quoted)) for series in await list_series(promql)]
+    candidates = [s for s in candidates if s.name not in dotted or present.intersection(dotted[s.name])]
+    quoted = [source for source in candidates if source.name in dotted]
+    results += await run([*_format_scopes(quoted), *format_claims(quoted)])
+    queried, candidates = {source.scope for source in candidates}, await resolve_jobs(run, candidates, results)
+    results += await run(_format_scopes([source for source in candidates if source.scope not in queried]))
+    present = {series.get(METRIC_NAME) for series in results}
     confirmed = []
     is_native: dict[tuple[str, str], bool] = {}
     for source in (source for source in candidates if present & {source.metric, source.histogram}):
@@ -154,7 +186,7 @@ async def run_discovery(
 def _join_queries(parts: Sequence[str]) -> list[str]:
     queries: list[str] = []
     for part in filter(None, parts):
-        if queries and len(queries[-1]) + len(part) < _MAX_QUERY_LENGTH:
+        if queries and len(queries[-1]) + len(part) < MAX_QUERY_LENGTH:
             queries[-1] += f" or {part}"
         else:
             queries.append(part)
@@ -164,7 +196,7 @@ def _join_queries(parts: Sequence[str]) -> list[str]:
 def _format_scopes(candidates: Sequence[Source]) -> list[str]:
     """Return an instant query for the metrics and labels in each of the candidates' scopes."""
     groups: dict[Matchers, list[Source]] = {}
-    for source in candidates:
+    for source in (source for source in candidates if source.owner is None):
         groups.setdefault(source.scope, []).append(source)
     return [add_label(_count_series(group), _SCOPE, _tag_scope(group[0])) for group in groups.values()]
 
@@ -203,6 +235,8 @@ def _count_series(group: Sequence[Source]) -> str:
         selectors = [first.requests, first.latency, rename_metric(first.latency, first.histogram)]
     if first.pod_label:
         labels.add("instance")
+    if is_scraped_pod(first):
+        labels.update(FORWARDING_LABELS)
 
     def count(matchers: Matchers, seconds: int) -> str:
         grouping = tree.format_names(*sorted(labels), *CLUSTER_LABELS)
@@ -217,7 +251,9 @@ def _count_series(group: Sequence[Source]) -> str:
 def _confirm(source: Source, results: Sequence[Mapping[str, str]]) -> Source:
     """Reduce a source to the signals and labels that its series have."""
     counted = [series for series in results if series.get(METRIC_NAME) == source.metric and _PAST not in series]
-    if not counted:
+    if not counted or is_forwarded(source, counted):
+        return replace(source, signals=frozenset(), flaw="")
+    if source.flaw:
         return replace(source, signals=frozenset())
     if label := find_mixed_clusters(counted):
         advice = f"set INCIDENT_COMMANDER_CLUSTER_LABELS={label}=NAME, or clusterLabels in the chart"

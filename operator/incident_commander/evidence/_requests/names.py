@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import groupby
 
-from incident_commander.evidence._requests.catalogue import Naming
+from incident_commander.evidence._requests.catalogue import CILIUM_PREFIX, Naming
 from incident_commander.evidence._symptoms.tenancy import is_public_host
 from incident_commander.evidence._workloads.backends import iter_route_backends, list_backend_names
 from incident_commander.evidence.kube import fields
@@ -52,6 +52,11 @@ class Server:
         match naming:
             case Naming.POD:
                 return pod_pattern(self.kind, self.name)
+            case Naming.RESOLVED_JOB:  # Only a likely name: ``target_info`` decides.
+                return f"(?:.+/)?{match_any([self.name])}"
+            case Naming.CILIUM:
+                clusters = match_any(map("_".join, _iter_ports(self.services)))
+                return clusters and f"{CILIUM_PREFIX}(?:{clusters})"
             case Naming.TRAEFIK:
                 return services and "|".join(self._iter_traefik_patterns())
             case Naming.URL:

@@ -12,7 +12,15 @@ from dataclasses import replace
 from datetime import datetime
 from functools import lru_cache
 
-from incident_commander.evidence._requests.catalogue import FAMILIES, SCRAPED, Family, Identity, Naming, Shape
+from incident_commander.evidence._requests.catalogue import (
+    CILIUM_PREFIX,
+    FAMILIES,
+    SCRAPED,
+    Family,
+    Identity,
+    Naming,
+    Shape,
+)
 from incident_commander.evidence._requests.discovery import confirm_sources, read_objects
 from incident_commander.evidence._requests.expressions import add_label, format_rates, format_signal, list_scrape_labels
 from incident_commander.evidence._requests.names import Server
@@ -56,7 +64,7 @@ async def read_other_sources(
     identities = {s.name: identity for source, identity in pairs for s in (source, source.to_native())}
     results: dict[str, list[Series]] = {}
     sources = await confirm_sources(metrics, [source for source, _ in pairs], end)
-    sources = [source for source in sources if source.is_native or not identities[source.name].is_common]
+    sources = [source for source in sources if _list_unread_measures(source, namespace)]
     objects = await read_objects(cluster, namespace) if sources else []
     for source in sources[:_MAX_SOURCES]:
         identity = identities[source.name]
@@ -65,15 +73,26 @@ async def read_other_sources(
             for obj in objects
             if obj.get("kind") == "Service" and fields.namespace(obj) == namespace
         }
-        # The common queries already read a counter that is separate from the histogram.
-        measures = [LATENCY] if identity.is_common and source.metric != get_metric(source.timed) else _MEASURES
-        by = format_names(identity.label)
+        measures, by = _list_unread_measures(source, namespace), format_names(identity.label)
         promql = " or ".join(add_label(_format_measure(m, source, by), _MEASURE, m) for m in measures)
         for series in await metrics.query_range(Query(_OTHER_SOURCES_QUERY, promql), start, end, step_seconds):
             if server := _identify_server(series.labels.get(identity.label, ""), identity.naming, patterns):
                 labels = {"namespace": namespace, **server, "source": source.name}
                 results.setdefault(series.labels[_MEASURE], []).append(Series(labels, series.points))
     return results
+
+
+def _list_unread_measures(source: Source, namespace: str) -> list[str]:
+    """Return the measures that the common queries miss. They read no native histogram, and only some spellings."""
+    read = {
+        get_metric(selector)
+        for common, identity in _list_other_sources(namespace)
+        if identity.is_common and common.scope == source.scope
+        for selector in (common.requests, common.latency)
+    }
+    if source.is_native:
+        read -= {get_metric(source.latency), get_metric(source.timed)}
+    return [m for m in _MEASURES if get_metric(source.latency if m == LATENCY else source.requests) not in read]
 
 
 def list_measure_series(series: Mapping[str, Sequence[Series]], measure: str) -> list[Series]:
@@ -102,7 +121,7 @@ def list_namespace_sources(namespace: str) -> Sequence[tuple[Source, Identity]]:
 
 def _identify_server(name: str, naming: Naming, patterns: Mapping[str, str]) -> dict[str, str]:
     """Return the labels of a pod, workload or Service, or none for a proxy's backend in another namespace."""
-    if naming in (Naming.POD, Naming.WORKLOAD, Naming.JOB):
+    if naming in (Naming.POD, Naming.WORKLOAD, Naming.JOB, Naming.RESOLVED_JOB):
         return {"pod" if naming is Naming.POD else "workload": name.rpartition("/")[2]}
     return next(({"service": s, "backend": name} for s, pattern in patterns.items() if re.fullmatch(pattern, name)), {})
 
@@ -113,10 +132,12 @@ def _iter_identities(*, is_common: bool) -> Iterator[tuple[Family, Identity]]:
 
 
 def _build_pattern(identity: Identity, namespace: str) -> str:
-    if identity.namespace_label:
+    if identity.namespace_label or identity.owner_labels:
         return ".*" if identity.name == SCRAPED.name else ".+"
     if identity.naming is Naming.JOB:
         return re.escape(namespace) + "/.+"
+    if identity.naming is Naming.CILIUM:
+        return f"{CILIUM_PREFIX}{re.escape(namespace)}_.+"
     return f"(httproute[-/])?{re.escape(namespace)}[-_/].+"
 
 

@@ -46,11 +46,22 @@ class RequestSignal(enum.StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
+class Owner:
+    """How ``target_info`` shows that a job belongs to a workload."""
+
+    job_label: str
+    namespace: Matcher
+    pods: Matcher
+    conditions: Matchers
+    """What else a series of ``target_info`` needs, for its job to be read."""
+
+
+@dataclass(frozen=True, slots=True)
 class Source:
     """One view of a workload's requests. Sources overlap, so their counts must never be added."""
 
     name: str
-    """``FAMILY/IDENTITY[/native][+4xx]``, from which ``find_source`` rebuilds the source."""
+    """``FAMILY/IDENTITY[/native][+4xx]``, from which ``restore_source`` rebuilds the source."""
     title: str
     scope: Matchers
     """Selects the workload's series. It applies to each of the following selectors."""
@@ -73,6 +84,8 @@ class Source:
     """Why the source could miss a failure. The failures that it does count are real."""
     is_native: bool = False
     """Whether ``histogram`` is a native histogram, which has no ``_sum`` and ``_count`` series."""
+    owner: Owner | None = None
+    """Set until ``ownership.resolve_jobs`` has put the workload's jobs into ``scope``, which selects nothing before."""
 
     @property
     def status_labels(self) -> tuple[str, ...]:
@@ -144,13 +157,17 @@ def list_candidates(workload: Object, objects: Sequence[Object]) -> list[Source]
     guards = list_namespace_guards(server.namespace) if any(server.iter_ingress_urls()) else []
     for family in FAMILIES:
         for identity in (identity for identity in family.identities if patterns[identity.naming]):
-            source = build_source(family, identity, server.namespace, patterns[identity.naming], paths)
+            pattern = patterns[Naming.POD if identity.owner_labels else identity.naming]
+            source = build_source(family, identity, server.namespace, pattern, paths)
             sources.append(replace(source, scope=(*source.scope, *guards)) if identity.naming is Naming.URL else source)
     return sources
 
 
 def find_source(name: str, workload: Object, objects: Sequence[Object]) -> Source | None:
-    """Rebuild a source from its name. No name selects the series of another workload."""
+    """Rebuild a source from its name. No name selects the series of another workload.
+
+    A source that needs ``target_info`` selects nothing yet; ``discovery.restore_source`` completes it.
+    """
     if name.endswith(WITH_CLIENT_ERRORS):
         plain = find_source(name.partition(WITH_CLIENT_ERRORS)[0], workload, objects)
         return plain.include_client_errors() if plain else None
@@ -161,8 +178,13 @@ def find_source(name: str, workload: Object, objects: Sequence[Object]) -> Sourc
 def build_source(
     family: Family, identity: Identity, namespace: str, pattern: str, probe_paths: Sequence[str] = ()
 ) -> Source:
-    """Build the source for the servers whose names match ``pattern``, without health checks and client errors."""
+    """Build the source for the servers whose names match ``pattern``, without health checks and client errors.
+
+    If ``target_info`` identifies the servers, the pattern is for their pods.
+    """
     scope = [Matcher(identity.namespace_label, "=", namespace)] if identity.namespace_label else []
+    owner = _build_owner(identity, namespace, pattern)
+    names = (Matcher(identity.label, "=~", "" if owner else pattern), *(owner.conditions if owner else ()))
     health = "|".join(filter(None, (HEALTH_PATHS, match_any(probe_paths))))
     served = [*family.exclusions, *(Matcher(label, "!~", health) for label in family.path_labels)]
     refused = [Matcher(status.label, "=~", status.client_error) for status in family.statuses if status.client_error]
@@ -174,7 +196,7 @@ def build_source(
     return Source(
         name=f"{family.name}/{identity.name}",
         title=family.title,
-        scope=(*scope, Matcher(identity.label, "=~", pattern), *identity.matchers),
+        scope=tuple(dict.fromkeys((*scope, *names, *identity.matchers))),
         requests=select(family.requests),
         failures=tuple((*select(family.requests), Matcher(s.label, "=~", s.failure)) for s in family.statuses),
         latency=select(f"{family.latency}_sum" if is_summed else family.latency),
@@ -184,7 +206,21 @@ def build_source(
         pod_label=identity.pod_label,
         seconds_per_unit=family.seconds_per_unit,
         shape=family.shape,
+        owner=owner,
     )
+
+
+def _build_owner(identity: Identity, namespace: str, pods: str) -> Owner | None:
+    if identity.owner_labels is None:
+        return None
+    namespace_label, pod_label = identity.owner_labels
+    # A target that is scraped in the namespace is the application itself or its sidecar, which ``SCRAPED`` reads.
+    conditions = (
+        Matcher(identity.label, "!=", ""),
+        Matcher("namespace", "!=", namespace),
+        *(matcher for matcher in identity.matchers if matcher.label != namespace_label),
+    )
+    return Owner(identity.label, Matcher(namespace_label, "=", namespace), Matcher(pod_label, "=~", pods), conditions)
 
 
 def list_profile_sources(workload: Object, objects: Sequence[Object]) -> list[Source]:

@@ -23,9 +23,9 @@ from incident_commander.evidence._graph.build import select_configured_calls
 from incident_commander.evidence._promql_syntax import Matcher, parse
 from incident_commander.evidence._requests.catalogue import Shape
 from incident_commander.evidence._requests.counts import Interval, read_counts
-from incident_commander.evidence._requests.discovery import discover_sources, read_objects
+from incident_commander.evidence._requests.discovery import discover_sources, read_objects, restore_source
 from incident_commander.evidence._requests.expressions import format_signal
-from incident_commander.evidence._requests.sources import WITH_CLIENT_ERRORS, RequestSignal, Source, find_source
+from incident_commander.evidence._requests.sources import WITH_CLIENT_ERRORS, RequestSignal, Source
 from incident_commander.evidence._service.statistics import add_min_effect
 from incident_commander.evidence._symptoms import tree
 from incident_commander.evidence._symptoms.reader import SymptomReader
@@ -69,7 +69,8 @@ async def measure_regressions(
     symptoms: list[Symptom] = []
     for alert in latest:
         workload = await _read_workload(cluster, namespace, alert)
-        source = find_source(alert.labels.get(REQUEST_SOURCE_LABEL, ""), workload, objects) if workload else None
+        name = alert.labels.get(REQUEST_SOURCE_LABEL, "")
+        source = await restore_source(metrics, name, workload, objects, now) if workload else None
         signal = next((s for s in RequestSignal if s == alert.labels.get(REQUEST_SIGNAL_LABEL)), None)
         if not (workload and source and signal):
             continue

@@ -12,6 +12,7 @@ from incident_commander.api._forwarding import Consent, get_origin_namespace
 from incident_commander.api.incident import Alert
 from incident_commander.errors import QueryRefused
 from incident_commander.evidence._promql_syntax import Call, Matcher, Node
+from incident_commander.evidence._requests.catalogue import CILIUM_PREFIX
 from incident_commander.evidence._symptoms import tree
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.promql import parse_selectors
@@ -31,6 +32,7 @@ _BACKEND_LABEL = re.compile(
     r"(?:exported_)?(?:service|router|proxy|backend|upstream|instance|target|envoy_cluster_name)"
 )
 _HOST = re.compile(r"(?:\w+://)?([\w.-]+)(?:[:/].*)?")
+_CILIUM_CONFIG = re.compile(f"^{CILIUM_PREFIX}(?=[^/_]+_[^/_]+_[^/_]+$)")
 _CLUSTER_SUFFIX = re.compile(r"\.svc(?:\..*)?$")
 
 
@@ -99,7 +101,8 @@ class Tenant:
             return True
         if any(re.match(rf"{re.escape(name)}-(?![a-z0-9]+(?:@|$))", matcher.value) for name in self.namesakes):
             return False
-        backend = re.fullmatch(rf"(?:httproute/)?{re.escape(self.namespace)}([-_/])(.*)", matcher.value)
+        unprefixed = _CILIUM_CONFIG.sub("", matcher.value)
+        backend = re.fullmatch(rf"(?:httproute/)?{re.escape(self.namespace)}([-_/])(.*)", unprefixed)
         return backend is not None and any(f"{backend[2]}/".startswith(name + backend[1]) for name in self.names)
 
 

@@ -21,9 +21,9 @@ from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.api.stored_text import parse_series_ref
 from incident_commander.errors import ClusterError, MetricsUnavailable
 from incident_commander.evidence import namespace_queries, queries
-from incident_commander.evidence._requests.discovery import read_objects
+from incident_commander.evidence._requests.discovery import read_objects, restore_source
 from incident_commander.evidence._requests.expressions import format_signal
-from incident_commander.evidence._requests.sources import RequestSignal, find_source
+from incident_commander.evidence._requests.sources import RequestSignal
 from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
 from incident_commander.evidence._symptoms.tenancy import Tenant
 from incident_commander.evidence.alert_expression import ALERT_SERIES, is_confined
@@ -95,7 +95,9 @@ async def read_report_context(
         gaps.append("metrics: Prometheus was not queried")
     else:
         step = max(15, int((end - start).total_seconds() / _POINTS))
-        regression = await _read_regression_query(cluster, incident, target) if cluster and target else None
+        regression = (
+            await _read_regression_query(cluster, metrics, incident, target, end) if cluster and target else None
+        )
         try:
             async for result in _query_plots(incident, metrics, start, end, step, regression=regression):
                 measured += [result]  # Earlier results are still plotted if a later query fails.
@@ -140,16 +142,19 @@ async def _query_plots(
             yield Measured(query, await fetch(query), is_cited)
 
 
-async def _read_regression_query(cluster: Cluster, incident: Incident, target: Object) -> Query | None:
+async def _read_regression_query(
+    cluster: Cluster, metrics: Metrics, incident: Incident, target: Object, at: datetime
+) -> Query | None:
     """Derive the query for the signal that regressed. It is often too long to be cited in full."""
     if (alert := next(filter(is_regression, reversed(incident.spec.alerts)), None)) is None:
         return None
     namespace = target["metadata"].get("namespace", "")
     try:
-        source = find_source(alert.labels.get(REQUEST_SOURCE_LABEL, ""), target, await read_objects(cluster, namespace))
+        name, objects = alert.labels.get(REQUEST_SOURCE_LABEL, ""), await read_objects(cluster, namespace)
+        source = await restore_source(metrics, name, target, objects, at)
         if source and not any("namespace" in matcher.label for matcher in source.scope):
             await cluster.list(kinds.NAMESPACE)  # Without this permission, a proxy's name may be another tenant's.
-    except ClusterError:
+    except (ClusterError, MetricsUnavailable):
         return None
     if source is None:
         return None

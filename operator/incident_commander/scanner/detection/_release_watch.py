@@ -31,8 +31,7 @@ from incident_commander.api.incident import Alert
 from incident_commander.api.policy import ReleaseAnalysis, RemediationPolicy
 from incident_commander.errors import AlreadyExists, ClusterError, MetricsUnavailable, NotDelivered
 from incident_commander.evidence._requests.counts import read_counts
-from incident_commander.evidence._requests.discovery import Survey, read_objects
-from incident_commander.evidence._requests.sources import find_source
+from incident_commander.evidence._requests.discovery import Survey, read_objects, restore_source
 from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.evidence import Evidence, build_target_ref, reference
 from incident_commander.evidence.kube import fields
@@ -350,7 +349,8 @@ class ReleaseWatch:
         alert = regression.alert
         if regression.source is None and (live := await self._read_live(workload)):
             objects = await read_objects(self.detector.cluster, fields.namespace(live))
-            regression.source = find_source(alert.labels.get(REQUEST_SOURCE_LABEL, ""), live, objects)
+            name = alert.labels.get(REQUEST_SOURCE_LABEL, "")
+            regression.source = await restore_source(self.metrics, name, live, objects, now)
         source, start = regression.source, max(alert.starts_at, now - MAX_ANALYSIS)
         return source is not None and regression.has_recovered(await read_counts(self.metrics, source, start, now), now)
 
