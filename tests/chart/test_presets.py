@@ -98,3 +98,10 @@ def test_read_only_rejects_a_value_that_grants_writes():
 def test_the_trial_installs_the_preset():
     text = template("--set=prometheus.url=http://prometheus:9090", *(f"--set={s}" for s in list_settings()))
     assert list_deployments(filter(None, yaml.load_all(text, yaml.CSafeLoader))) >= {"detector", "scanner", "console"}
+
+
+@pytest.mark.parametrize("preset", Preset)
+async def test_doctor_asks_for_a_destination_if_the_preset_sends_requests_for_approval(preset):
+    setup = await discover([*PROMETHEUS, *ALERTMANAGER], preset=preset)
+    is_advised = any("notifications.destinations" in finding.advice for finding in setup.findings)
+    assert is_advised is (preset is not Preset.OBSERVE)

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import timedelta
+from fnmatch import fnmatchcase
 
 from incident_commander.adapters.destinations import BY_FORMAT
 from incident_commander.api import kinds
 from incident_commander.api.notification_policy import NotificationEvent
+from incident_commander.api.policy import Mode
 from incident_commander.api.statement import Severity
 from incident_commander.doctor.facts import Facts, Unread
 from incident_commander.doctor.finding import Finding, fail, ok, skipped, warn
@@ -18,10 +20,12 @@ from incident_commander.evidence.kube import fields
 from incident_commander.notifier.policies import build_default_policy, find_policy_errors, parse_policies
 from incident_commander.notifier.preview import build_example, preview, replay_last_event
 from incident_commander.notifier.schedule import Rules
+from incident_commander.planning.policy import parse_stored_policy
 from incident_commander.ports import Cluster, Object
 from incident_commander.runtime.destinations import CONFIG_MAP, FILE, WEBHOOK, parse_destinations
 from incident_commander.settings import PREFIX, Settings
 
+DESTINATION_ADVICE = "set the chart value notifications.destinations (docs/notifications.md)"
 _ENV_PREFIX = "INCIDENT_COMMANDER_NOTIFY_"
 
 
@@ -96,17 +100,51 @@ def check_routing(facts: Facts) -> Iterator[Finding]:
             yield warn("Notifications", f"NotificationPolicy {policy.metadata.name}: {problem}", advice)
     rules, namespaces = Rules(tuple(policies), build_default_policy(names)), facts.list_objects(kinds.NAMESPACE)
     known = () if isinstance(namespaces, Unread) else map(fields.name, namespaces)
-    unrouted = [name for name in known if not _is_routed(rules, names, name, facts)]
+    hour = timedelta(hours=1)
+    unrouted = [name for name in known if not _is_routed(rules, facts, NotificationEvent.ESCALATED, name, hour)]
     if names and unrouted:
-        shown = ", ".join(unrouted[:5]) + (" …" if len(unrouted) > 5 else "")
-        yield warn(
-            "Notifications", f"no destination is notified within an hour of a Critical Incident in {shown}", advice
+        problem = f"no destination is notified within an hour of a Critical Incident in {_abridge(unrouted)}"
+        yield warn("Notifications", problem, advice)
+
+
+def check_approval_requests(facts: Facts) -> Iterator[Finding]:
+    """Warn if a RemediationPolicy's requests for approval would expire unseen. Mode Auto sends some too."""
+    stored, names = facts.list_objects(kinds.REMEDIATION_POLICY), facts.destinations
+    if isinstance(stored, Unread) or isinstance(names, Unread):
+        return
+    asking = [policy for policy in map(parse_stored_policy, stored) if policy.spec.mode is not Mode.OBSERVE]
+    if asking and not names and facts.notifications is None:
+        shown = _abridge([policy.metadata.name for policy in asking])
+        problem = f"requests for approval under {shown} reach no destination, because none is configured"
+        yield warn("Notifications", problem, DESTINATION_ADVICE)
+    bodies, namespaces = facts.list_objects(kinds.NOTIFICATION_POLICY), facts.list_objects(kinds.NAMESPACE)
+    if not names or not bodies or isinstance(bodies, Unread) or isinstance(namespaces, Unread):
+        return
+    rules = Rules(tuple(parse_policies(bodies)[0]), build_default_policy(names))
+    for policy in asking:
+        globs = policy.spec.match.namespaces or ["*"]
+        covered = (name for name in map(fields.name, namespaces) if any(fnmatchcase(name, glob) for glob in globs))
+        expiry, event = (
+            timedelta(seconds=policy.spec.approval.expires_after_seconds),
+            NotificationEvent.APPROVAL_REQUIRED,
         )
+        if unrouted := [name for name in covered if not _is_routed(rules, facts, event, name, expiry)]:
+            problem = (
+                f"requests for approval under {policy.metadata.name} reach no destination in {_abridge(unrouted)} "
+                "before they expire"
+            )
+            advice = f"send the event {event} in spec.notify of a NotificationPolicy (docs/notifications.md)"
+            yield warn("Notifications", problem, advice)
 
 
-def _is_routed(rules: Rules, names: Sequence[str], namespace: str, facts: Facts) -> bool:
-    """Return True if a Critical Incident in the namespace reaches a destination within an hour."""
-    incident = build_example(NotificationEvent.ESCALATED, Severity.CRITICAL, namespace, facts.now)
+def _abridge(names: Sequence[str]) -> str:
+    return ", ".join(names[:5]) + (" …" if len(names) > 5 else "")
+
+
+def _is_routed(rules: Rules, facts: Facts, event: NotificationEvent, namespace: str, within: timedelta) -> bool:
+    """Return True if the event of a Critical Incident in the namespace reaches a destination in time."""
+    names = () if isinstance(facts.destinations, Unread) else facts.destinations
+    incident = build_example(event, Severity.CRITICAL, namespace, facts.now)
     fresh = replay_last_event(incident, names, facts.now)
-    until = facts.now + timedelta(hours=1)
+    until = facts.now + within
     return fresh is not None and any(any(preview(rules, fresh, name, facts.now, until)) for name in names)

@@ -18,7 +18,7 @@ from incident_commander.doctor._safe_fixes import check_safe_fixes
 from incident_commander.doctor._sizing import check_memory_limits
 from incident_commander.doctor.audit import check_audit_sinks
 from incident_commander.doctor.console import check_console
-from incident_commander.doctor.destinations import check_notifications, check_routing
+from incident_commander.doctor.destinations import check_approval_requests, check_notifications, check_routing
 from incident_commander.doctor.facts import ADMISSION_POLICIES, Facts, Unread, find_policy
 from incident_commander.doctor.finding import Finding, fail, ok, unknown, warn
 from incident_commander.doctor.inputs import find_env_value
@@ -240,6 +240,7 @@ CHECKS = (
     check_breaker,
     check_notifications,
     check_routing,
+    check_approval_requests,
     check_safe_fixes,
     language_models,
     check_console,

@@ -14,6 +14,7 @@ from incident_commander.api._presets import Preset, list_chart_settings, set_pat
 from incident_commander.api.plan import ActionName
 from incident_commander.doctor._setup.discovery import GRAFANA_KIND, VM_AGENT_KIND, VM_ALERT_KIND, Stack
 from incident_commander.doctor._setup.endpoints import Endpoint, list_containers, runs_binary
+from incident_commander.doctor.destinations import DESTINATION_ADVICE
 from incident_commander.doctor.finding import Finding, skipped, warn
 from incident_commander.doctor.network_policies import find_blocking_policy
 from incident_commander.evidence.kube import fields
@@ -98,6 +99,9 @@ def _add_preset(setup: Setup, preset: Preset) -> None:
     if unsupported:
         message = f"the values leave {', '.join(unsupported)} off, because a server was not found"
         setup.findings.append(warn("Preset", message, "pass --prometheus-url and --alertmanager-url"))
+    if preset is not Preset.OBSERVE:
+        message = "the values have no notification destination, so requests for approval would expire unseen"
+        setup.findings.append(warn("Preset", message, DESTINATION_ADVICE))
     if preset is Preset.AUTO and "alertPolling" in setup.values:
         advice = "switch to the webhook before you apply a policy in mode Auto (docs/alertmanager.md)"
         setup.findings.append(warn("Preset", "the values poll Alertmanager", advice))

@@ -10,8 +10,9 @@ from typing import Any
 import pytest
 
 from incident_commander.api import kinds
-from incident_commander.doctor.destinations import check_routing, validate_webhook
+from incident_commander.doctor.destinations import check_approval_requests, check_routing, validate_webhook
 from incident_commander.doctor.facts import Facts, Unread
+from incident_commander.doctor.finding import Verdict
 from incident_rehearsal.world import World
 
 NAMESPACE = "incident-commander"
@@ -70,3 +71,34 @@ def test_policies_that_tell_nobody_are_named() -> None:
     night = [{"from": "22:00", "to": "07:00", "severities": []}]
     assert told_of([everybody | {"quietHours": night}]).endswith("Critical Incident in shop, bank")
     assert "is invalid" in told_of([{"notify": "everybody"}])
+
+
+def route(namespace: str, *events: str) -> dict[str, Any]:
+    return {"match": {"namespaces": [namespace]}, "notify": [{"destination": "chat", "events": list(events)}]}
+
+
+@pytest.mark.parametrize(
+    ("mode", "names", "routes", "problem"),
+    [
+        ("Approve", (), [], "requests for approval under shop-fixes reach no destination, because none is configured"),
+        ("Auto", (), [], "none is configured"),
+        ("Observe", (), [], ""),
+        ("Approve", Unread("forbidden"), [], ""),
+        ("Approve", ("chat",), [], ""),
+        ("Approve", ("chat",), [route("shop", "ApprovalRequired"), route("bank", "Escalated")], ""),
+        ("Approve", ("chat",), [route("*", "Escalated")], "under shop-fixes reach no destination in shop before"),
+    ],
+)
+def test_requests_for_approval_that_reach_no_destination_are_reported(mode, names, routes, problem) -> None:
+    objects = {
+        kinds.REMEDIATION_POLICY.resource: [
+            {"metadata": {"name": "shop-fixes"}, "spec": {"mode": mode, "match": {"namespaces": ["sh*"]}}}
+        ],
+        kinds.NOTIFICATION_POLICY.resource: [
+            {"metadata": {"name": f"p{number}"}, "spec": spec} for number, spec in enumerate(routes)
+        ],
+        kinds.NAMESPACE.resource: [{"metadata": {"name": name}} for name in ("shop", "bank")],
+    }
+    facts = Facts(datetime(2026, 3, 4, 23, tzinfo=UTC), NAMESPACE, "ann", objects=objects, destinations=names)
+    findings = [(finding.verdict, problem in finding.message) for finding in check_approval_requests(facts)]
+    assert findings == ([(Verdict.WARN, True)] if problem else [])
