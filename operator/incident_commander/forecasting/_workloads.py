@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
-from os.path import commonprefix
+from itertools import takewhile
 
 from incident_commander.forecasting.catalogue import Resource
 
@@ -68,5 +68,5 @@ def build_pattern(values: Iterable[str]) -> str:
     """Build a regex for any of the values. Punctuation becomes a wildcard, so filter the results exactly afterwards."""
     names = [re.sub(r"[^A-Za-z0-9_-]", ".", value) for value in sorted(set(values))]
     # A query repeats the pattern in every selector, so it names a shared prefix once.
-    prefix = commonprefix(names)  # noqa: RUF071
+    prefix = "".join(column[0] for column in takewhile(lambda column: len(set(column)) == 1, zip(*names, strict=False)))
     return min("|".join(names), f"{prefix}({'|'.join(name.removeprefix(prefix) for name in names)})", key=len)

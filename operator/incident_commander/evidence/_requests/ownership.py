@@ -59,9 +59,9 @@ async def resolve_jobs(
     for source in candidates:
         if source.owner is None:
             resolved.append(_exclude_claimed(source, claimed))
-        elif jobs := claimed.get(source.owner):
+        elif source.owner in claimed:
             shared = _select_jobs(source.owner, _CONFLICT, conflicts)
-            resolved.append(_narrow(source, source.owner.job_label, jobs, shared))
+            resolved.append(_narrow(source, source.owner.job_label, claimed[source.owner], shared))
     return resolved
 
 
