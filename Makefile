@@ -208,7 +208,7 @@ test-request-metrics: $(STAMP) ## count requests through a real HAProxy, Traefik
 test-kubelet: $(STAMP) ## compare the simulated kubelet's logs with a real kubelet's (needs Go, and root on Linux)
 	@e2e/cluster/binaries etcd kubernetes coredns > /dev/null
 	@GOWORK=off go -C e2e/cluster/modules/kubernetes list -deps $(CURDIR)/tests/realnode/*.go > /dev/null # The node has no network.
-	@$(BIN)/python -m tests.functional.contract.check_kubelet_logs $(ARGS)
+	@$(BIN)/python -m tests.realnode.node $(PYTEST) tests/functional/contract/check_kubelet_logs.py $(ARGS)
 
 test-log-store: $(STAMP) ## test the log store against a real VictoriaLogs (needs Go)
 	@VICTORIA_LOGS="$$(e2e/cluster/binaries victoria-logs)/victoria-logs" $(PYTEST) tests/functional/log_store/check_victorialogs.py $(ARGS)

@@ -260,3 +260,8 @@ def _wait(plane: ControlPlane, name: str) -> None:
             said = (plane.folder / name / "kubelet.log").read_text(errors="replace")[-3000:]
             raise ControlPlaneError(f"{name} did not get ready:\n{said}")
         time.sleep(0.5)
+
+
+if __name__ == "__main__":
+    apart()
+    sys.exit(subprocess.call(sys.argv[1:]))

@@ -1,7 +1,5 @@
 """`make test-kubelet`: a real kubelet cuts a log like the simulated one, and the adapter still reads its end."""
 
-import subprocess
-import sys
 from urllib.parse import urlencode
 
 import pytest
@@ -9,7 +7,7 @@ import pytest
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.api.kinds import POD
 from tests.functional.installed import wait
-from tests.realnode.node import apart, real_node
+from tests.realnode.node import real_node
 from tests.unit.rehearsal.test_log_tail import LIMIT_BYTES, SHAPES, TAIL_LINES, build_lines, get_tail, request_simulated
 
 
@@ -47,8 +45,3 @@ async def test_the_end_of_a_log_is_read(plane, name):
         assert text == get_tail(lines)
     finally:
         await cluster.close()
-
-
-if __name__ == "__main__":
-    apart()
-    sys.exit(subprocess.call([sys.executable, "-m", "pytest", __file__, *sys.argv[1:]]))
