@@ -32,8 +32,9 @@ from incident_commander.bundles.recorder import RecordingCluster, RecordingMetri
 from incident_commander.errors import BundleError
 from incident_commander.evidence._credentials import KEY_SUMMARY, describe_secret_keys
 from incident_commander.evidence.logs.stamps import split_stamp
+from incident_commander.evidence.redaction._configuration import redact_configuration
 from incident_commander.evidence.redaction.objects import redact_object, redact_value
-from incident_commander.evidence.redaction.redactor import Redactor
+from incident_commander.evidence.redaction.redactor import Redactor, redact_document
 from incident_commander.evidence.spans import format_otlp, redact_spans
 from incident_commander.evidence.versions import to_json
 from incident_commander.ports import LogRef, Object, Series, Span, Version
@@ -116,16 +117,23 @@ def _write_contents(root: Path, record: Record, redactor: Redactor) -> None:
         _write(root, ALERTS, [redact_value(dict(alert), redactor) for alert in record.alerts])
     if record.versions:
         # Redact again, because the rules may have changed since the versions were stored.
-        _write(root, CHANGES, [redact_value(to_json(version), redactor) for version in record.versions])
+        _write(root, CHANGES, [_export_version(version, redactor) for version in record.versions])
     for name, text in record.notes.items():
         if _NAME.fullmatch(name):
-            _write(root, f"{EXTRA}/{name}.txt", "\n".join(redactor.lines(text.split("\n"))))
+            _write(root, f"{EXTRA}/{name}.txt", redact_document(text, redactor))
     # The manifest is written last and marks the bundle as complete.
     _write(root, MANIFEST, _build_manifest(record, redactor))
 
 
 def _export_object(kind: Kind, obj: Object, redactor: Redactor) -> Object:
     return redact_object(kind, obj, redactor) | ({KEY_SUMMARY: describe_secret_keys(obj)} if kind == SECRET else {})
+
+
+def _export_version(version: Version, redactor: Redactor) -> Object:
+    exported: Object = redact_value(to_json(version), redactor)
+    if "content" in exported:
+        exported["content"] = redact_configuration(version.kind, exported["content"], redactor)
+    return exported
 
 
 def _redact_log(text: str, redactor: Redactor) -> str:

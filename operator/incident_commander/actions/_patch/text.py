@@ -14,6 +14,8 @@ from incident_commander.actions.withheld import count_shared_ends
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.redaction._generated import hide_generated_secrets
+from incident_commander.evidence.redaction._labelled import find_labelled_secrets, hide_labelled_secrets
 from incident_commander.evidence.redaction.names import holds_secret
 from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.evidence.redaction.settings import HIDDEN_VALUE, mask_credentials
@@ -70,6 +72,8 @@ def _apply_edit(live: Object, key: str, old: str, new: str) -> Object:
         raise refuse_patch(f"type text needs a ConfigMap, not {reference(live)}")
     if key not in (data := fields.strings(live, "data")):
         raise refuse_patch(f"{reference(live)} has no key {key[:253]!r}; it has {', '.join(data) or 'none'}")
+    if key in _list_labelled_keys(data):
+        raise _refuse_edit(key)
     old, new = (_adopt_line_endings(text, data[key]) for text in (old, new))
     lines, redactions = data[key].split("\n"), list_redactions(key, data[key])
     visible = "\n".join(_UNMATCHABLE if hidden else line for line, hidden in zip(lines, redactions, strict=True))
@@ -86,6 +90,11 @@ def _apply_edit(live: Object, key: str, old: str, new: str) -> Object:
     return {**live, "data": {**data, key: edited}}
 
 
+def _list_labelled_keys(data: dict[str, str]) -> list[str]:
+    """Return the keys whose whole value is a credential according to another key."""
+    return [list(data)[index] for index in find_labelled_secrets(list(data.items()))]
+
+
 def _adopt_line_endings(text: str, file: str) -> str:
     """Join the text's lines with CRLF if the whole file uses it. The last line takes the ending of the matched one."""
     is_crlf = 0 < file.count("\n") == file.count("\r\n")
@@ -98,7 +107,9 @@ def omit_safe_edits(live: Object, result: Object) -> Object:
     safe = {
         key: text
         for key, text in old.items()
-        if new.get(key, text) != text and _list_redacted_lines(key, text) == _list_redacted_lines(key, new[key])
+        if new.get(key, text) != text
+        and key not in _list_labelled_keys(old)
+        and _list_redacted_lines(key, text) == _list_redacted_lines(key, new[key])
     }
     return {**result, "data": {**result["data"], **safe}} if safe else result
 
@@ -161,9 +172,11 @@ def list_redactions(key: str, text: str) -> list[tuple[str, str] | None]:
             redacted.append(HIDDEN_VALUE)  # The redactor yields nothing for the body of a private key.
             yield line
 
-    for line in Redactor().lines(feed()):
+    redactor = Redactor()
+    for line in redactor.lines(feed()):
         redacted[-1] = line
-    views = ((line, mask_credentials("", line)) for line in redacted)
+    stored = hide_generated_secrets(key, hide_labelled_secrets("\n".join(redacted), redactor.hide), redactor.hide)
+    views = ((line, mask_credentials("", line)) for line in stored.split("\n"))
     return [None if view == (line, line) else view for line, view in zip(lines, views, strict=True)]
 
 

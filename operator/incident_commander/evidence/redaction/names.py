@@ -116,6 +116,16 @@ def holds_secret(name: str, value: str) -> bool:
     return _HARMLESS.fullmatch(value) is None and indicates_secret(name, value)
 
 
+def holds_password(name: str, value: str) -> bool:
+    """Return True for a password. Under other sensitive names, a custom resource often has the name of a Secret."""
+    return _PASSWORD.search(name) is not None and holds_secret(name, value)
+
+
+def split_name(name: str) -> list[str]:
+    """Split a name in any case convention into lowercase words, numbers and dots."""
+    return [word.lower() for word in _WORD.findall(name[-128:])]
+
+
 def looks_random(value: str) -> bool:
     """Return True if a value looks randomly generated."""
     return _RANDOM.fullmatch(value) is not None
@@ -134,7 +144,7 @@ def _classify_name(name: str) -> bool | None:
     """Return whether a name is sensitive, or None if that depends on the value."""
     if _SECRET.search(name):
         return True
-    words = [word.lower() for word in _WORD.findall(name[-128:])]
+    words = split_name(name)
     while words and (_NEUTRAL_SUFFIX.fullmatch(words[-1]) or words[-1].isdigit()):
         words.pop()
     last, before = (words[-1], words[-2] if len(words) > 1 else "") if words else ("", "")

@@ -6,10 +6,11 @@ from typing import Any
 
 from incident_commander.api.kinds import CONFIG_MAP, SECRET, Kind
 from incident_commander.evidence.kube import fields
+from incident_commander.evidence.redaction._configuration import redact_configuration
 from incident_commander.evidence.redaction._references import ReferenceRedactor, uses_references
 from incident_commander.evidence.redaction.commands import find_command_secrets
 from incident_commander.evidence.redaction.names import holds_secret
-from incident_commander.evidence.redaction.redactor import Redactor, hide_wrapped_secrets
+from incident_commander.evidence.redaction.redactor import Redactor, hide_wrapped_secrets, redact_document
 from incident_commander.evidence.trim import trim_managed_fields
 from incident_commander.ports import Object
 
@@ -23,7 +24,7 @@ def redact_object(kind: Kind, obj: Object, redactor: Redactor) -> Object:
 
     ``managedFields`` is reduced to managers and times, and the last-applied annotation is dropped. All Secret values
     become markers, as do variables, ConfigMap keys and annotations with sensitive names. Other strings are scanned for
-    credentials.
+    credentials, and configuration also for generated keys.
     """
     meta = dict(fields.mapping(obj, "metadata"))
     if "managedFields" in meta:
@@ -43,8 +44,8 @@ def redact_object(kind: Kind, obj: Object, redactor: Redactor) -> Object:
             redacted["data"] = _redact_entries(data, redactor)
         if binary:
             redacted["binaryData"] = {k: redactor.hide(str(v), "binary") for k, v in binary.items()}
-        return redacted
-    return dict(redact_value(cleaned, redactor))
+        return redact_configuration(kind, redacted, redactor)
+    return redact_configuration(kind, redact_value(cleaned, redactor), redactor)
 
 
 def _redact_secret(secret: Object, redactor: Redactor) -> Object:
@@ -130,9 +131,6 @@ def _follows_flag(arguments: list[Any], index: int) -> bool:
 def _redact_string(text: str, redactor: Redactor) -> str:
     if len(text) < 6:
         return text
-    if "\n" in text:
-        redacted = "\n".join(redactor.lines(hide_wrapped_secrets(text, redactor).split("\n")))
-    else:
-        redacted = redactor.text(text)
+    redacted = redact_document(hide_wrapped_secrets(text, redactor), redactor) if "\n" in text else redactor.text(text)
     # The redactor also replaces the two private-use characters that it needs, which a restore would not notice.
     return redacted if "[REDACTED:" in redacted else text

@@ -12,7 +12,7 @@ from pydantic import BaseModel
 
 from incident_commander.api.names import GROUP
 from incident_commander.evidence.redaction.names import holds_secret
-from incident_commander.evidence.redaction.redactor import Redactor
+from incident_commander.evidence.redaction.redactor import Redactor, redact_document
 
 T = TypeVar("T")
 
@@ -88,7 +88,7 @@ def _redact_text(text: str) -> str:
 
 def _scan(text: str) -> str:
     """Redact credentials from a multi-line text, without caching."""
-    return "\n".join(_REDACTOR.lines(text.split("\n")))
+    return redact_document(text, _REDACTOR)
 
 
 _scan_cached = lru_cache(1024)(_scan)

@@ -9,6 +9,7 @@ import string
 from collections.abc import Iterable, Iterator
 
 from incident_commander.evidence.redaction._encoded import ENCODED_RUN, WRAPPED_RUN, WrappedRunScanner, decode_text
+from incident_commander.evidence.redaction._labelled import hide_labelled_secrets
 from incident_commander.evidence.redaction.multiline import MultilineSecretScanner
 from incident_commander.evidence.redaction.names import indicates_secret
 from incident_commander.evidence.redaction.patterns import (
@@ -89,7 +90,7 @@ class Redactor:
                 continue
             if pattern.outline is None or not text.isascii() or pattern.outline.search(lowered):
                 text = hidden.matches(pattern, text)
-        return _hide_encoded_secrets(ENCODED_RUN, hidden.expand(text), self)
+        return hide_labelled_secrets(_hide_encoded_secrets(ENCODED_RUN, hidden.expand(text), self), self.hide)
 
     def lines(self, lines: Iterable[str]) -> Iterator[str]:
         """Redact a sequence of lines, including secrets such as private keys that span several."""
@@ -109,6 +110,11 @@ class Redactor:
             yield self.text(line)
             if key_start and not _END.search(line, key_start.end()):
                 key_lines = 1
+
+
+def redact_document(text: str, redactor: Redactor) -> str:
+    """Redact a whole text, in which a later line may identify a secret."""
+    return hide_labelled_secrets("\n".join(redactor.lines(text.split("\n"))), redactor.hide)
 
 
 def hide_wrapped_secrets(text: str, redactor: Redactor) -> str:

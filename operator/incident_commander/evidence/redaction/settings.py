@@ -14,7 +14,7 @@ from incident_commander.api.names import GROUP
 from incident_commander.evidence.redaction.named import NO_VALUE
 from incident_commander.evidence.redaction.names import holds_secret
 from incident_commander.evidence.redaction.objects import redact_value
-from incident_commander.evidence.redaction.redactor import Redactor
+from incident_commander.evidence.redaction.redactor import Redactor, redact_document
 
 HIDDEN_VALUE = "[REDACTED:value]"
 MAX_HARMLESS_LENGTH = 256
@@ -132,7 +132,7 @@ def mask_config(name: str, text: str) -> str:
     """Mask a ConfigMap entry. In a file, each line keeps its key."""
     if holds_secret(name, text) or ("\n" not in text and "." not in name):
         return mask_value(name, text)
-    return "\n".join(_mask_line(name, line) for line in _REDACTOR.lines(text.split("\n")))
+    return "\n".join(_mask_line(name, line) for line in redact_document(text, _REDACTOR).split("\n"))
 
 
 def _mask_line(name: str, line: str) -> str:
@@ -158,7 +158,7 @@ def mask_credentials(name: str, text: str) -> str:
     """
     if _is_sensitive(name, text) and ("\n" not in text.strip() or holds_secret(name, text)):
         return mask_value(name, text)
-    text = "\n".join(map(_mask_sensitive_setting, _REDACTOR.lines(text.split("\n"))))
+    text = "\n".join(map(_mask_sensitive_setting, redact_document(text, _REDACTOR).split("\n")))
     text = _USERINFO_PASSWORD.sub(HIDDEN_VALUE, text)
     return _TOKEN.sub(lambda m: m[0] if _is_word(m[0]) or _CAMEL_CASE.fullmatch(m[0]) else HIDDEN_VALUE, text)
 

@@ -7,11 +7,12 @@ import pytest
 from incident_commander.actions._restore.compute import RestoreRefused, compute_restore
 from incident_commander.errors import ClusterError
 from incident_commander.evidence.edited import list_edits
-from incident_commander.evidence.redaction import redactor
+from incident_commander.evidence.redaction import objects, redactor
 from incident_commander.evidence.redaction.markers import has_marker
 from incident_commander.history.changes import journal
 from tests.unit.actions.recorded import config
 from tests.unit.evidence.redaction.test_configuration import KEY, encode
+from tests.unit.evidence.redaction.test_unnamed import MIXED
 from tests.unit.history.changes.test_emails import CONFIG, read_stored_text, read_versions
 from tests.unit.history.changes.test_timeline import Recorder
 
@@ -46,6 +47,24 @@ async def test_an_upgrade_erases_a_key_and_retains_every_change(monkeypatch, sto
     after, before = versions = await read_versions(recorder)
     assert [(version.gap, version.confirmed) for version in versions] == [(None, True)] * 2
     assert not list_edits(versions)[0].obstacle
+    assert compute_restore(CONFIG, live, before, after).result["data"] == states[0]["data"]
+
+
+@pytest.mark.parametrize("setting", ["sealing: {}", "value: {:.7}\ntype: password"])
+async def test_an_upgrade_erases_an_unnamed_secret_without_a_change_and_its_file_can_be_restored(monkeypatch, setting):
+    states = [config(app=f"size: {size}\n{setting.format(MIXED)}\npassword: quince\n") for size in "12"]
+    recorder = Recorder()
+    with monkeypatch.context() as patched:
+        patched.setattr(objects, "redact_configuration", lambda _, obj, __: obj)
+        patched.setattr(redactor, "hide_labelled_secrets", lambda text, _: text)
+        live = [recorder.put(CONFIG, "it", state) for state in states][-1]
+        assert MIXED[:7] in await read_stored_text(recorder)
+    await recorder.restart(0, 1)
+
+    assert MIXED[:7] not in await read_stored_text(recorder)
+    after, before = versions = await read_versions(recorder)
+    assert [(version.gap, version.confirmed) for version in versions] == [(None, True)] * 2
+    assert after.changed_redactions == ()
     assert compute_restore(CONFIG, live, before, after).result["data"] == states[0]["data"]
 
 
