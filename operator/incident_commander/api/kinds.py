@@ -121,6 +121,8 @@ ALL: tuple[Kind, ...] = tuple(value for value in list(globals().values()) if isi
 ROLLOUT = Kind("argoproj.io", "v1alpha1", "rollouts", "Rollout")
 """The only third-party workload that can be a target. It is not in ``ALL``, and is diagnosed as a custom resource."""
 _KNOWN = (*ALL, ROLLOUT)
+HELM_CLI_RELEASE = Kind("helm.sh", "v3", "releases", "Release")
+"""A release in pasted output of ``helm``. No API server has this kind."""
 
 
 @lru_cache(1024)

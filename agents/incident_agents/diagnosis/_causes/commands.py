@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 from incident_agents.diagnosis._attribution.outages import find_outages
 from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.custom_resources.tools import get_look_command
 from incident_agents.diagnosis.finding import MAX_FACT_LENGTH, Finding
 from incident_agents.diagnosis.topology.stores import detect_datastore, find_service_backend
 from incident_commander.api import kinds
@@ -128,9 +129,16 @@ def _iter_evidence_checks(case: Case, finding: Finding, error: Citation | None) 
                 reading = f"expect the error to begin with the failure, at about {onset:%H:%M}Z"
                 yield _build_check(*logs, "--timestamps", since, reading=reading)
             yield _build_check(*logs, "--previous" if source.is_previous else "--tail=200")
-        yield _build_check("describe", f"{source.kind}/{source.name}", *location)
+        yield _describe(case, source.kind, source.name, source.namespace)
     if subject := finding.object:
-        yield _build_check("describe", subject.short_ref, *_format_namespace(subject.namespace))
+        yield _describe(case, subject.kind, subject.name, subject.namespace)
+
+
+def _describe(case: Case, kind: str, name: str, namespace: str | None) -> Check:
+    """Show an object. A Helm release is only modelled as one, so kubectl cannot find it."""
+    if kind == kinds.HELM_CLI_RELEASE.kind and (release := case.find(kinds.HELM_CLI_RELEASE, namespace or "", name)):
+        return Check(get_look_command(release))
+    return _build_check("describe", f"{kind}/{name}", *_format_namespace(namespace))
 
 
 def _find_start(case: Case) -> datetime | None:

@@ -106,6 +106,11 @@ def _match_first_rule(entries: Iterable[Mapping[str, Any]], obj: Object, message
     return {}
 
 
+def get_look_command(obj: Object) -> str:
+    """Return the tool's command for showing the resource, or "" if it has none."""
+    return _fill_placeholders(_find_entry(obj).get("look", ""), obj)
+
+
 def get_resume_command(obj: Object) -> str:
     """Return the tool's command for resuming the paused resource, or "" if it has none."""
     return _fill_placeholders(_find_entry(obj).get("resume", ""), obj)

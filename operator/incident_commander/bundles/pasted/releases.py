@@ -8,13 +8,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 
-from incident_commander.api.kinds import Kind
+from incident_commander.api.kinds import HELM_CLI_RELEASE
 from incident_commander.bundles.pasted.times import format_timestamp
 from incident_commander.bundles.pasted.tree import Node
 from incident_commander.evidence.logs.times import find_time
 from incident_commander.ports import Object
 
-RELEASE = Kind("helm.sh", "v3", "releases", "Release")
+RELEASE = HELM_CLI_RELEASE
 _PENDING = "pending-"
 _STALLED_AFTER = timedelta(minutes=15)
 """Well above Helm's default timeout of five minutes."""
