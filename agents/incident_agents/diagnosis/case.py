@@ -186,9 +186,8 @@ class Case:
         if kind is not None and all(top is not o for o in owned.get(kind.resource, ())):
             owned.setdefault(kind.resource, []).append(top)
         members = tuple(owned.get(kinds.POD.resource, ()))
-        return Workload(
-            top, members, owned, self.evidence, self.now, self.symptom_at, self.topology.find_custom_owner(top)
-        )
+        owner, logs = self.topology.find_custom_owner(top), tuple(log for pod in members for log in self.logs(pod))
+        return Workload(top, members, owned, self.evidence, self.now, self.symptom_at, owner, logs)
 
     @cached_property
     def _by_pod(self) -> dict[str, Workload]:

@@ -10,12 +10,13 @@ from typing import Any
 
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.revision_health import was_revision_healthy
+from incident_agents.diagnosis.topology._server_logs import detect_log_format
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import queries
 from incident_commander.evidence._workloads.revisions import RevisionHistory, date_last_update
-from incident_commander.evidence.evidence import Evidence, build_target_ref, reference
+from incident_commander.evidence.evidence import Evidence, Log, build_target_ref, reference
 from incident_commander.evidence.health import WorkloadHealth, assess_workload_health
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import Objects
@@ -49,6 +50,7 @@ class Workload:
     symptom_at: datetime | None
     custom_owner: Object | None = None
     """The owning custom resource, whose operator reverts direct changes to the workload."""
+    logs: tuple[Log, ...] = ()
 
     @cached_property
     def ref(self) -> str:
@@ -69,6 +71,12 @@ class Workload:
     def labels(self) -> dict[str, str]:
         """The labels of the pod template."""
         return fields.strings(self.object, "spec", "template", "metadata", "labels")
+
+    @cached_property
+    def log_format(self) -> str:
+        """The type of the datastore in whose format all of the workload's containers log, or an empty string."""
+        formats = {detect_log_format(log.lines) for log in self.logs if log.lines}
+        return formats.pop() if len(formats) == 1 else ""
 
     @property
     def image(self) -> str:

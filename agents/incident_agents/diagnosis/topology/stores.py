@@ -34,10 +34,11 @@ _KINDS: tuple[tuple[str, re.Pattern[str], frozenset[int]], ...] = (
     ("clickhouse", re.compile(r"clickhouse(?!-(?:keeper|operator|backup))", re.IGNORECASE), frozenset({8123, 9440})),
     ("elasticsearch", re.compile(r"elasticsearch|opensearch", re.IGNORECASE), frozenset({9200})),
 )
+_MEMBER_ROLE = re.compile(r"\d+|primary|secondary|master|replicas?|read|server|node|broker|controller|cluster|db|ha")
 
 
 def detect_datastore(workload: Workload) -> str:
-    """Return a workload's datastore type, such as ``redis``, from its images or ports; empty if it is not one."""
+    """Return a workload's datastore type, such as ``redis``, from its images, ports or logs; empty if it is none."""
     template = fields.mapping(workload.object, "spec", "template") or workload.object
     specs = fields.items(template, "spec", "containers")
     images = [fields.text(spec, "image").rsplit("/", 1)[-1].split("@", 1)[0].split(":", 1)[0] for spec in specs]
@@ -45,7 +46,19 @@ def detect_datastore(workload: Workload) -> str:
         if any(pattern.search(image) and "exporter" not in image for image in images):
             return kind
     declared = {fields.integer(p, "containerPort") for spec in specs for p in fields.items(spec, "ports")}
-    return next((kind for kind, _, ports in _KINDS if declared & ports), "")
+    if kind := next((kind for kind, _, ports in _KINDS if declared & ports), workload.log_format):
+        return kind
+    return "" if any(images) else _detect_by_name(workload)
+
+
+def _detect_by_name(workload: Workload) -> str:
+    """Return the datastore that a workload is named after. A Deployment such as ``blog-mysql`` may be its client."""
+    words = [word for word in workload.name.split("-") if not _MEMBER_ROLE.fullmatch(word)]
+    is_stateful = workload.kind == "StatefulSet" or workload.name.rpartition("-")[2].isdecimal()
+    if not words or (len(words) > 1 and not is_stateful):
+        return ""
+    spellings = (words[-1], re.sub(r"(?:ql|db|d)$", "", words[-1]))
+    return next((kind for kind, pattern, _ in _KINDS if any(map(pattern.fullmatch, spellings))), "")
 
 
 def detect_service_datastore(case: Case, service: Object) -> str:

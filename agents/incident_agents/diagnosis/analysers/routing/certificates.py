@@ -44,7 +44,10 @@ QUESTION = Question(
 )
 
 _REFUSED = get_phrases("CertificateRefused")
-_INBOUND_HANDSHAKE = re.compile(r"handshake error from |\bclient: ?\d|\bclient \[?\d|\bfrom client\b", re.IGNORECASE)
+_INBOUND_HANDSHAKE = re.compile(
+    r"handshake error from |\bclient: ?\d|\bclient \[?\d|\bfrom client\b|\baccept(?:ing)? (?:SSL|TLS|a client) conn",
+    re.IGNORECASE,
+)
 """Inbound handshake errors. They are ignored because a real client cannot be distinguished from a scanner."""
 _PROBLEMS = (
     ("Expired", re.compile(r"expired|not yet valid|CertificateExpired|NotAfter", re.IGNORECASE)),

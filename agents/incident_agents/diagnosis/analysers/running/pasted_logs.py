@@ -16,7 +16,8 @@ from incident_agents.diagnosis.custom_resources.reconcile_errors import build_lo
 from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.symptoms.exit_reason import ExitReason, exit_reason
 from incident_agents.diagnosis.symptoms.known_errors import KnownError
-from incident_agents.diagnosis.symptoms.store_errors import CAUSES
+from incident_agents.diagnosis.symptoms.store_errors import CAUSES, ERRORS
+from incident_agents.diagnosis.topology.stores import detect_datastore
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
@@ -28,6 +29,9 @@ from incident_commander.ports import Object
 _MIN_RECOVERY_TIME = timedelta(hours=1)
 _MAX_QUOTE_LENGTH = 200
 """Maximum length of the log excerpt in a summary."""
+_REJECTED_CLIENT_ADVICE = (
+    "Find the client by the user and address in this log, and check the credentials that it sends."
+)
 
 
 def check_pasted_logs(case: Case) -> Iterator[Finding]:
@@ -61,18 +65,30 @@ def _has_recovered(case: Case, workload: Workload, error: KnownError) -> bool:
     return min(quiet_periods, default=timedelta(0)) > _MIN_RECOVERY_TIME
 
 
+def _rejects_login(workload: Workload, line: str) -> bool:
+    """Return True if a datastore logs that a client failed to authenticate."""
+    kind = detect_datastore(workload)
+    return any(
+        e.kind == kind and e.cause is Cause.DATABASE_CREDENTIALS_INVALID and e.phrases.match(line) for e in ERRORS
+    )
+
+
 def _build_finding(workload: Workload, pod: Object, container: str, reason: ExitReason, error: KnownError) -> Finding:
     """Build the finding for a known error in a pasted log."""
     is_database_error = error.everyday and error.cause in CAUSES.values()  # covered by the database analysers
     cause = Cause.APPLICATION_ERROR if error.cause in (None, Cause.BAD_COMMAND) or is_database_error else error.cause
     facts = {**reason.advice, "resource": error.resource, "key": reason.captured_name}
+    summary = Summary(f"container {container} logs", f"{reason.excerpt}{reason.meaning}")
+    if _rejects_login(workload, reason.citation.value):
+        summary = Summary(f"container {container} rejects a client's login", reason.excerpt)
+        facts = {"remedy": _REJECTED_CLIENT_ADVICE} if error.everyday else facts
     finding = build_workload_finding(
         cause,
         workload,
         [pod],
         container,
         confidence=estimate(Basis.INTERPRETED, gaps=not reason.settled),
-        summary=Summary(f"container {container} logs", f"{reason.excerpt}{reason.meaning}"),
+        summary=summary,
         evidence=[reason.citation],
         facts={fact: value for fact, value in facts.items() if fact in KNOWN[cause]},
         affected=[workload, pod],
