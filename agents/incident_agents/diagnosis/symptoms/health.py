@@ -11,7 +11,7 @@ from incident_agents.diagnosis.symptoms.coverage import describe_unread_target_p
 from incident_agents.diagnosis.symptoms.freshness import is_event_resolved
 from incident_agents.diagnosis.symptoms.impact import find_inspected_workloads
 from incident_agents.diagnosis.symptoms.old_jobs import has_job_failed, has_successful_successor, is_obsolete_job
-from incident_agents.diagnosis.symptoms.restarts import is_stable
+from incident_agents.diagnosis.symptoms.restarts import describe_restarts, is_stable
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
@@ -107,7 +107,7 @@ def _states_failure(workload: Workload) -> bool:
 
 
 _FAILURE_REASON = re.compile(r"Err|BackOff|Invalid|Killed|Cannot")
-_STARTING = "Starting"
+_STARTING, _RESTARTED = "Starting", "ContainersRestarted"
 
 
 def is_starting(case: Case) -> bool:
@@ -125,6 +125,7 @@ def _assess(case: Case, target: TargetRef, workload: Workload | None) -> Workloa
     """Assess one object's health, allowing for pods that are still starting.
 
     A recently Failed pod known only from a ``kubectl get`` table makes an otherwise healthy workload unhealthy.
+    So does a pasted pod that flaps, because no alert reports its restarts.
     """
     since = case.now - _STABLE_PERIOD
     objects = workload.objects if workload is not None and workload.ref == str(target) else case.evidence.objects
@@ -136,6 +137,9 @@ def _assess(case: Case, target: TargetRef, workload: Workload | None) -> Workloa
         and all(is_stable(case, p, c) for p in workload.active_pods for c in pods.containers(p))
     ):
         state = assess_workload_health(target, objects)
+    is_ready = state.healthy or state.reason == _RESTARTED
+    if is_ready and workload and case.evidence.pasted and (restarts := describe_restarts(case, workload.ready)):
+        return replace(state, healthy=False, reason=_RESTARTED, message=restarts)
     if (
         state.healthy
         and workload is not None

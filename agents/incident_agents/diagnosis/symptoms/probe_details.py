@@ -52,6 +52,11 @@ class FailingProbe:
         return self.container.ready and self.probe != "readiness"
 
     @property
+    def has_spec(self) -> bool:
+        """Whether the probe's timing is known. A pod table and Events do not show it."""
+        return "image" in self.container.spec or "periodSeconds" in self.spec
+
+    @property
     def timeout(self) -> int:
         """The probe's timeout in seconds."""
         return fields.integer(self.spec, "timeoutSeconds") or 1
@@ -150,6 +155,12 @@ def _status_suggests_failure(container: pods.Container, probe: str) -> bool:
     return container.restarts > 0 and (killed or graceful)
 
 
+def may_have_been_killed(failing: FailingProbe) -> bool:
+    """Return True unless the last exit has another reason. A list of Warning Events omits the ``Killing`` Event."""
+    _, terminated = failing.container.termination() or ("", {})
+    return terminated.get("reason") != "OOMKilled" and terminated.get("exitCode") in (None, *_SIGNAL_EXIT_CODES)
+
+
 def get_probe_type(spec: dict[str, Any]) -> str:
     """Return the probe type: ``httpGet``, ``tcpSocket``, ``grpc`` or ``exec``."""
     return next((h for h in ("httpGet", "tcpSocket", "grpc", "exec") if h in spec), "")
@@ -211,6 +222,8 @@ def premature_kill_confidence(failing: FailingProbe) -> int:
     """Return the confidence that the probe allows too little startup time, or 0 if it allows enough or passed
     before.
     """
+    if not failing.has_spec:
+        return 0
     most, many, few = (_failure_window_seconds(failing.spec) <= seconds for seconds in _STARTUP_SECONDS)
     return estimate(Basis.OBSERVED, most, alternatives=not many) if few and not passed_before_kill(failing) else 0
 

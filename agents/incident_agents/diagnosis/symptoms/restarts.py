@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from datetime import datetime, timedelta
 
 from incident_agents.diagnosis.case import RECOVERED, Case, cached_per_case, group_by
@@ -57,7 +58,8 @@ def is_stable(case: Case, pod: Object, container: pods.Container) -> bool:
     if exited_at and booted_at and abs(exited_at - booted_at) <= _BOOT_TIME and not is_oom:
         return True
     is_flapping = container.restarts >= (_MIN_FLAPPING_OOM_KILLS if is_oom else _MIN_FLAPPING_RESTARTS)
-    return case.recovered(container) and not (is_flapping and state and _ran_for(state) < _MAX_FLAPPING_RUN)
+    is_flapping = is_flapping and bool(state) and _estimate_run(pod, container) < _MAX_FLAPPING_RUN
+    return case.recovered(container) and not is_flapping
 
 
 def has_recovered_before_alerts(case: Case, container: pods.Container) -> bool:
@@ -73,6 +75,32 @@ def has_recovered_before_alerts(case: Case, container: pods.Container) -> bool:
 def is_pod_failing(case: Case, pod: Object) -> bool:
     """Return True if the pod is unhealthy now, rather than marked by earlier restarts."""
     return case.is_unhealthy(pod) and not all([is_stable(case, pod, c) for c in pods.containers(pod)] or [False])
+
+
+def describe_restarts(case: Case, members: Iterable[Object]) -> str:
+    """Describe the failing pod with the most restarts, or return an empty string if no pod's restarts are a symptom."""
+    unstable = (
+        (pod, container)
+        for pod in members
+        for container in pods.containers(pod)
+        if container.restarts and case.is_unhealthy(pod) and not is_stable(case, pod, container)
+    )
+    if (worst := max(unstable, key=lambda pair: pair[1].restarts, default=None)) is None:
+        return ""
+    pod, container = worst
+    exited_at = fields.moment(container.status, *_LAST_EXIT, "finishedAt")
+    count = "once" if container.restarts == 1 else f"{container.restarts} times"
+    last = f", last at {exited_at:%H:%M}Z" if exited_at else ""
+    return f"pod {fields.name(pod)} is ready but has restarted {count}{last}"
+
+
+def _estimate_run(pod: Object, container: pods.Container) -> timedelta:
+    """Return the length of a restarted container's last run, or the mean of its runs if only the end is known."""
+    state = fields.mapping(container.status, *_LAST_EXIT)
+    created, finished = fields.created(pod), fields.moment(state, "finishedAt")
+    if created and finished and not fields.moment(state, "startedAt"):
+        return (finished - created) / container.restarts
+    return _ran_for(state)
 
 
 def _ran_for(state: Object) -> timedelta:

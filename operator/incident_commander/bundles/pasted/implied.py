@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 
 from incident_commander.api import kinds
+from incident_commander.bundles.pasted._container_names import is_probe_kill
 from incident_commander.bundles.pasted.probed import failing_probe
 from incident_commander.bundles.pasted.times import format_timestamp
 from incident_commander.evidence.kube import fields
@@ -65,7 +66,7 @@ def infer_pods_from_events(events: Iterable[Object]) -> Iterator[Object]:
                 yield _build_pod(namespace, name, status)
                 break
         else:
-            if (container := failing_probe(newest_first)) is not None:
+            if (container := failing_probe([event for event in newest_first if not is_probe_kill(event)])) is not None:
                 unready = {"type": "Ready", "status": "False"}
                 yield _build_pod(
                     namespace, name, {"phase": "Running", "conditions": [unready], "containerStatuses": [container]}

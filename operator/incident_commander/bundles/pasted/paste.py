@@ -16,6 +16,7 @@ from incident_commander.bundles.folder import BundleFileError
 from incident_commander.bundles.layout import EXTRA, MANIFEST, VERSION, log_path, objects_path
 from incident_commander.bundles.mixed import objects_by_kind
 from incident_commander.bundles.pasted import descriptions, implied, logged, reported, selected, tables
+from incident_commander.bundles.pasted._container_names import name_probed_containers
 from incident_commander.bundles.pasted.commands import Command
 from incident_commander.bundles.pasted.completing import (
     assign_single_node,
@@ -144,6 +145,7 @@ def build_bundle(contents: Sequence[tuple[str, bytes]], now: datetime) -> Bundle
     typed = (line for piece in texts if _has_unknown_source(piece) for line in piece.lines)
     _add_mentioned_objects(parsed, logs, typed, namespace, at)
     _add_implied(parsed, logs, at)
+    name_probed_containers(parsed.list_objects(kinds.POD), parsed.list_objects(kinds.EVENT), logs)
     guessed = [
         f"{kind.kind}/{scope}/{name}" for kind, scope, name in parsed.objects if (kind, scope, name) not in known
     ]

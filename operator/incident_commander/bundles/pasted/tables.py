@@ -21,6 +21,7 @@ from incident_commander.bundles.pasted.headless import infer_heading
 from incident_commander.bundles.pasted.resources import resolve_kind
 from incident_commander.bundles.pasted.times import format_timestamp, parse_age
 from incident_commander.bundles.pasted.tree import parse_table
+from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
 from incident_commander.ports.recording import UNNAMED
 
@@ -32,6 +33,8 @@ _MAX_CONTAINERS = 100
 """A larger count in the READY column comes from a misaligned row."""
 _MAX_BACKOFF = timedelta(minutes=5)
 """Maximum restart backoff (https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#restart-policy)."""
+_MIN_UNDATED_RESTARTS, _MAX_UNDATED_RUN = 10, timedelta(hours=1)
+"""A pod that waited for a dependency at startup has fewer restarts."""
 _CODE = re.compile(r"(?:ExitCode|Signal):(?P<code>\d+)")
 _EXIT_CODES = {"Completed": 0, "OOMKilled": 137}
 """Exit codes that are known by the reason."""
@@ -177,12 +180,12 @@ def _parse_pod(row: Row, at: datetime) -> Object:
         status["conditions"] = [{"type": "PodScheduled", "status": "True"}]
         affected = _build_container_status(reason, row["RESTARTS"], at)
         healthy = {"name": UNNAMED, "ready": True, "restartCount": 0, "state": {"running": {}}}
-        healthy |= {"lastState": affected["lastState"]} if "lastState" in affected and ready == total else {}
         if init:
             status["initContainerStatuses"] = [affected]
+        elif 0 < total == ready:
+            status["containerStatuses"] = [healthy | _parse_past_restarts(row, affected)] + [healthy] * (ready - 1)
         else:
-            unready = max(0, total - ready)
-            status["containerStatuses"] = [affected] * unready + [healthy] * ready
+            status["containerStatuses"] = [affected] * max(0, total - ready) + [healthy] * ready
     spec: Object = {"containers": [{"name": UNNAMED}] * total}
     if (node := row.get("NODE", "")) not in ("", "<none>"):
         spec["nodeName"] = node
@@ -191,6 +194,19 @@ def _parse_pod(row: Row, at: datetime) -> Object:
         status.setdefault("conditions", []).append({"type": "Ready", "status": "True" if is_ready else "False"})
     deleted = {"metadata": {"deletionTimestamp": format_timestamp(at)}} if state == "Terminating" else {}
     return {"spec": spec, "status": status, **deleted}
+
+
+def _parse_past_restarts(row: Row, status: Object) -> Object:
+    """Return the restart fields for a ready pod's container, which has run since the last restart.
+
+    Before version 1.22, kubectl does not date that restart. Only a high rate then shows that restarts continue.
+    """
+    count, age = status.get("restartCount", 0), parse_age(row["AGE"])
+    if restarted_at := fields.text(status, "lastState", "terminated", "finishedAt"):
+        running = {"running": {"startedAt": restarted_at}}
+        return {"restartCount": count, "state": running, "lastState": status["lastState"]}
+    is_frequent = count >= _MIN_UNDATED_RESTARTS and age is not None and age / count <= _MAX_UNDATED_RUN
+    return {"restartCount": count} if is_frequent else {}
 
 
 def _has_stopped_restarting(row: Row) -> bool:

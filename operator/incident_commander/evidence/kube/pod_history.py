@@ -103,8 +103,10 @@ def has_outlived_startup_crashes(pod: Object, container: pods.Container, now: da
     last, created = fields.mapping(container.status, "lastState", "terminated"), fields.created(pod)
     started, finished = fields.moment(last, "startedAt"), fields.moment(last, "finishedAt")
     running_since = fields.moment(container.status, "state", "running", "startedAt")
-    if not (container.ready and created and started and finished and running_since) or pods.was_oom_killed(pod):
+    if not (container.ready and created and finished and running_since) or pods.was_oom_killed(pod):
         return False
+    if started is None:  # A pod table does not show how long the last run took.
+        return finished - created <= min(_STARTUP_PERIOD, now - running_since)
     is_startup_crash = finished - started <= _MAX_STARTUP_CRASH_RUN and finished - created <= _STARTUP_PERIOD
     return is_startup_crash and now - running_since >= 3 * _MAX_STARTUP_CRASH_RUN
 

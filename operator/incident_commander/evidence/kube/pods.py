@@ -96,17 +96,17 @@ def _pair_containers(pod: Object) -> Iterator[Container]:
     ):
         if specs not in pod_spec and statuses not in pod_status:
             continue
-        by_name = {
-            fields.text(s, "name"): (s, f"status.{statuses}[{n}]")
-            for n, s in enumerate(_read_list(pod, "status", statuses))
-            if isinstance(s, dict)
-        }
+        by_name: dict[str, list[tuple[Object, str]]] = {}  # The containers of a pasted table share one placeholder.
+        for n, status in enumerate(_read_list(pod, "status", statuses)):
+            if isinstance(status, dict):
+                by_name.setdefault(fields.text(status, "name"), []).append((status, f"status.{statuses}[{n}]"))
         for n, spec in enumerate(_read_list(pod, "spec", specs)):
             if isinstance(spec, dict):
-                status, path = by_name.pop(fields.text(spec, "name"), ({}, f"status.{statuses}"))
+                unpaired = by_name.get(fields.text(spec, "name"))
+                status, path = unpaired.pop(0) if unpaired else ({}, f"status.{statuses}")
                 yield Container(fields.text(spec, "name"), init, spec, status, path, f"spec.{specs}[{n}]")
-        for name, (status, path) in by_name.items():
-            yield Container(name, init, {}, status, path, f"spec.{specs}")
+        for name, unpaired in by_name.items():
+            yield from (Container(name, init, {}, status, path, f"spec.{specs}") for status, path in unpaired[:1])
 
 
 def all_containers(spec: Mapping[str, Any]) -> list[dict[str, Any]]:

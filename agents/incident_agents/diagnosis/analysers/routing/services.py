@@ -42,7 +42,6 @@ from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.owners import selects
 from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.ports import Object
-from incident_commander.ports.recording import UNNAMED
 
 QUESTION = Question(
     topic="Service selectors and ports",
@@ -73,7 +72,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 def _fill_containers(case: Case, pod: Object) -> Object:
     """Fill in a pod from a pasted table with its template's containers. Those fields must not be cited."""
-    bare = case.evidence.pasted and fields.text(pod, "spec", "containers", 0, "name") in ("", UNNAMED)
+    bare = case.evidence.pasted and fields.mapping(pod, "spec", "containers", 0).keys() <= {"name"}
     workload = case.workload_of(pod) if bare else None
     containers = fields.items(workload.object, "spec", "template", "spec", "containers") if workload is not None else []
     return {**pod, "spec": {**fields.mapping(pod, "spec"), "containers": containers}} if containers else pod

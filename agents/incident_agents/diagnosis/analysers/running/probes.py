@@ -37,6 +37,7 @@ from incident_agents.diagnosis.symptoms.probe_details import (
     classify_probe_change,
     get_handler,
     known_ports,
+    may_have_been_killed,
     passed_before_kill,
     resolve_port,
     was_available,
@@ -50,7 +51,6 @@ from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.kube.pod_history import has_lost_readiness, measure_fastest_start
 from incident_commander.ports import Object
-from incident_commander.ports.recording import UNNAMED
 
 QUESTION = Question(
     topic="probes",
@@ -120,7 +120,7 @@ def _find_failures_in_events(case: Case, workload: Workload, pod: Object) -> Ite
         for container in pods.containers(pod):
             spec = fields.mapping(container.spec, f"{probe}Probe")
             if (
-                (not spec and container.name != UNNAMED)  # a pasted pod list does not show probes
+                (not spec and "image" in container.spec)  # a pasted pod list does not show probes
                 or (event_container is not None and event_container[1] != container.name)
                 or (container.name, probe) in reported
             ):
@@ -248,6 +248,8 @@ _NO_LOG_ADVICE = (
     "Read the previous container's log. If it was killed while starting, add a startupProbe (failureThreshold 30 "
     "and periodSeconds 10 allow five minutes). Otherwise fix what it is waiting on."
 )
+_AVOID_RESTART = "another restart: the probe has already caused one"
+"""Replaces the cause's warning against relaxing the probe, which would contradict a startupProbe."""
 
 
 def _adjust_for_slow_start(case: Case, failing: FailingProbe, verdict: ProbeVerdict) -> ProbeVerdict:
@@ -257,7 +259,8 @@ def _adjust_for_slow_start(case: Case, failing: FailingProbe, verdict: ProbeVerd
         description = f"{verdict.description} because the application is still starting: {work}"
         return replace(verdict, description=description, remedy=verdict.remedy or _WAIT_ADVICE, still_starting=True)
     may_kill = bool(failing.kills) or failing.event is None
-    start = explain_slow_start(case, failing) if may_kill and verdict.problem in ("", "Timing") else None
+    is_interrupted = (may_kill or may_have_been_killed(failing)) and verdict.problem in ("", "Timing")
+    start = explain_slow_start(case, failing) if is_interrupted else None
     if (
         start is None
         and may_kill
@@ -265,13 +268,13 @@ def _adjust_for_slow_start(case: Case, failing: FailingProbe, verdict: ProbeVerd
         and not verdict.problem
         and was_killed_before_listening(case, failing)
     ):
-        return replace(verdict, remedy=verdict.remedy or _STARTUP_PROBE_ADVICE)
+        return replace(verdict, remedy=verdict.remedy or _STARTUP_PROBE_ADVICE, avoid=_AVOID_RESTART)
     no_logs = not any(log.lines for log in case.logs(failing.pod, failing.container.name))
     if start is None and failing.kills and not verdict.problem and no_logs and not passed_before_kill(failing):
-        return replace(verdict, remedy=verdict.remedy or _NO_LOG_ADVICE)
+        return replace(verdict, remedy=verdict.remedy or _NO_LOG_ADVICE, avoid=_AVOID_RESTART)
     if start is None:
         return verdict
-    confidence = estimate(max(start.confidence, verdict.confidence), gaps=failing.event is None)
+    confidence = estimate(max(start.confidence, verdict.confidence), gaps=not failing.kills)
     return ProbeVerdict(confidence, start.description, "Timing", start.remedy, start)
 
 
