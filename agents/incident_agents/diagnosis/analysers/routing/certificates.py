@@ -44,11 +44,10 @@ QUESTION = Question(
 )
 
 _REFUSED = get_phrases("CertificateRefused")
-_INBOUND_HANDSHAKE = re.compile(
-    r"handshake error from |\bclient: ?\d|\bclient \[?\d|\bfrom client\b|\baccept(?:ing)? (?:SSL|TLS|a client) conn",
-    re.IGNORECASE,
-)
+_INBOUND_HANDSHAKE = re.compile(r"handshake error from |\bclient: ?\d|\bclient \[?\d|\bfrom client\b", re.IGNORECASE)
 """Inbound handshake errors. They are ignored because a real client cannot be distinguished from a scanner."""
+_NOT_ACCEPTED = re.compile(r"\baccept(?:ing)? (?:SSL|TLS|a client) connection", re.IGNORECASE)
+"""A datastore's inbound handshake error. The client may be one of its own members, but only if one is failing."""
 _PROBLEMS = (
     ("Expired", re.compile(r"expired|not yet valid|CertificateExpired|NotAfter", re.IGNORECASE)),
     ("Name", re.compile(r"altname|valid for .{0,200}, not|doesn'?t match|hostname mismatch|IP SANs", re.IGNORECASE)),
@@ -104,6 +103,8 @@ def _find_rejections(case: Case, workload: Workload) -> list[tuple[Log, str]]:
         lines = [
             (log, line) for log, line in once if _explain_search_domain(case, workload, [line], _parse_host(line))[1]
         ]
+    if not case.list_unhealthy_pods(workload):
+        lines = [entry for entry in lines if not _NOT_ACCEPTED.search(entry[1])]
     return [entry for entry in lines if not _INBOUND_HANDSHAKE.search(entry[1])]
 
 
