@@ -6,6 +6,7 @@ from dataclasses import replace
 
 from incident_agents.diagnosis._failure.fit import list_fits
 from incident_agents.diagnosis._failure.requests import count_failed_requests, is_working
+from incident_agents.diagnosis._failure.survived import list_survived_errors
 from incident_agents.diagnosis._failure.timing import find_onset
 from incident_agents.diagnosis.case import Case
 from incident_commander.api import kinds
@@ -31,6 +32,9 @@ def exclude_background(case: Case) -> Case:
     for message, fit in (pair for workload in case.workloads for pair in list_fits(case, workload)):
         for log, groups in message.groups.items() if fit is Fit.BACKGROUND else ():
             excluded.setdefault(log, []).extend(groups)
+    for log, group in (pair for workload in case.workloads for pair in list_survived_errors(case, workload)):
+        if group not in excluded.setdefault(log, []):
+            excluded[log].append(group)
     if not excluded:
         return case
     indexed = {id(log): case.listen(log) for log in (*case.evidence.logs, *case.evidence.baseline_logs)}
