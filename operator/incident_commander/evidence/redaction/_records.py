@@ -43,6 +43,8 @@ _PLAIN_IN_BRACES = compile_lazily(r"(?:\$?\{[^{}\n]{0,200}\}|(?!\s#|\\n|\s[\w.-]
 _LINE_PREFIX = compile_lazily(r"[ \t-]*+")
 _COMMENT = compile_lazily(r"[ \t]*+(?:[#;]|//)")
 _MAX_INDENT = 200
+_MAX_RESCAN_LENGTH = 200
+"""Longer unquoted values are not searched for records, which keeps the scan linear."""
 
 
 class Field(NamedTuple):
@@ -134,6 +136,9 @@ class _Reader:
         else:
             string = _STRING.match(text, token.end())
             end = string.end() if string else token.end()
+        is_plain = not _STRING.match(text, token.end()) and not _BLOCK_START.match(text, token.end())
+        if is_plain and end - token.end() > _MAX_RESCAN_LENGTH:
+            return end
         # A string may have records of its own, as JSON in JSON does.
         has_records = any(self._is_wanted(inner["key"] or "") for inner in _TOKEN.finditer(text, token.end(), end))
         return token.end() if has_records else end

@@ -4,17 +4,20 @@ import base64
 import json
 import random
 import string
+from datetime import UTC, datetime
 
 import pytest
 import yaml
 
 from incident_commander.actions._patch.text import list_redactions, omit_safe_edits
 from incident_commander.api.kinds import CONFIG_MAP, DEPLOYMENT, ROLLOUT, Kind
+from incident_commander.bundles.writer import Record, write_bundle
 from incident_commander.evidence.redaction.markers import list_changed_redactions
 from incident_commander.evidence.redaction.objects import redact_object
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.evidence.redaction.settings import mask_config, mask_credentials
+from incident_commander.ports import Version
 from tests.unit.evidence.redaction.test_configuration import encode, store
 
 MIXED = "u4TzP9bWq2LmX7cKd0RvHs5NjE8aYg3F"
@@ -240,3 +243,17 @@ def test_a_change_of_a_hidden_value_is_noticed(file):
     before, after = ({"data": {"app.yaml": file.format(key)}} for key in (MIXED, MIXED[::-1]))
     assert list_changed_redactions(CONFIG_MAP, before, after) == ("/data/app.yaml",)
     assert list_changed_redactions(CONFIG_MAP, before, before) == ()
+
+
+def test_a_record_inside_a_long_block_is_found():
+    text = "data: |\n" + "  size: 1\n" * 40 + "  login:\n    type: password\n    value: {}\n"
+    assert store(text.format("quince")) == text.format(NAMED)
+
+
+def test_a_bundle_has_no_key_that_an_older_journal_stored(tmp_path):
+    at = datetime(2026, 1, 1, tzinfo=UTC)
+    version = Version(CONFIG_MAP, "shop", "settings", "uid", at, "helm", {"data": {"sealing": MIXED}}, "digest")
+    write_bundle(tmp_path / "bundle", Record(at, ["shop"], "test", objects={}, versions=[version]), Redactor())
+    written = "".join(path.read_text() for path in tmp_path.rglob("*.json"))
+    assert GENERATED in written
+    assert MIXED not in written

@@ -134,7 +134,7 @@ def _find_task_behind_open_port(failing: FailingProbe, log: Log, listening: Coll
 def _find_interrupted_task(failing: FailingProbe, log: Log) -> SlowStart | None:
     tail = log.lines[-_TAIL_LINES:]
     if not failing.has_spec:  # Nor is the start time known, so it may have run for hours after a finished task.
-        tail = [*takewhile(lambda line: not _FINISHED.search(line[:500]), reversed(tail))][::-1]
+        tail = tuple(takewhile(lambda line: not _FINISHED.search(line[:500]), reversed(tail)))[::-1]
     for pattern in (_MIGRATION, _STARTUP_TASK):
         for line in reversed(tail):
             if pattern.match(line):
