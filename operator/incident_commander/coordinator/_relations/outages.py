@@ -17,16 +17,17 @@ from incident_commander.coordinator._relations.roots import NamespaceTopology
 from incident_commander.coordinator._relations.topology import Topologies
 from incident_commander.errors import NotFound
 from incident_commander.evidence.dependencies import Relation
+from incident_commander.evidence.reachability import find_reachable
 from incident_commander.guards.past_attempts import may_have_written
 from incident_commander.history.attention import find_page_entry
 from incident_commander.intake.cascade import Needs, needs_of
 from incident_commander.intake.correlate import AFTERMATH, MAX_ALERT_SPREAD
-from incident_commander.planning._change_steps import CHANGE_SET, SUSPECTED_CHANGE
+from incident_commander.planning._change_steps import CHANGE_SET, SUSPECTED_CHANGE, decode_failing
 from incident_commander.planning._failed_reverts import is_refuted
 from incident_commander.ports import Clock, Cluster
 from incident_commander.ports.cluster import iter_pages
 
-_MIN_CONFIDENCE = 50
+_MIN_CONFIDENCE, _MIN_LEAD_CONFIDENCE = 50, 30
 
 
 class Outages:
@@ -76,20 +77,25 @@ def _are_tied(incident: Incident, other: Incident, topology: NamespaceTopology) 
     needs = needs_of([link for link in topology.links if link.relation is not Relation.RUNS_ON])
     application = topology.applications.get(own)
     return (
-        theirs in _list_dependencies(own, needs)
-        or own in _list_dependencies(theirs, needs)
+        theirs in _list_involved(incident, needs)
+        or own in _list_involved(other, needs)
         or (application is not None and application == topology.applications.get(theirs))
         or not _list_subjects(incident).isdisjoint(_list_subjects(other))
     )
 
 
-def _list_dependencies(ref: str, needs: Needs) -> set[str]:
-    found, pending = set[str](), [ref]
-    while pending:
-        causes = {link.cause for link in needs.get(pending.pop(), ())} - found
-        found |= causes
-        pending += causes
-    return found
+def _list_involved(incident: Incident, needs: Needs) -> set[str]:
+    """Return the objects that the target or the likely cause depends on, and those of any plausible hypothesis.
+
+    The diagnosis also knows the calls that only a ConfigMap or a log shows, such as a proxy's.
+    """
+    hypotheses = [h for h in incident.status.hypotheses if h.confidence > _MIN_LEAD_CONFIDENCE and not is_refuted(h)]
+    roots = {str(incident.spec.target_ref or incident.key)}
+    for top in (h for h in hypotheses[:1] if h.confidence >= _MIN_CONFIDENCE):
+        controller = top.facts.get("controller", "").replace("/", f"/{incident.metadata.namespace}/", 1)
+        roots |= {str(top.object), controller, *decode_failing(top)}
+    needed = (find_reachable(root, lambda ref: [link.cause for link in needs.get(ref, ())]) for root in roots)
+    return roots.union(*needed, (str(h.object) for h in hypotheses if h.object))
 
 
 def _list_subjects(incident: Incident) -> set[str]:
