@@ -6,6 +6,7 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase, StepOutcome
 from incident_rehearsal.behaviour import Exit
 from tests.simulation.release_shop import BAD, CRASH, ERRORS, HELM, KUBECTL, ReleaseShop, when_changed
+from tests.simulation.test_last_working_state import admit_within_quota
 
 UNKNOWN_MODE = {"exit_after": 1.0, "exit": Exit(1, ("FATAL: unknown MODE turbo",))}
 ONE_PER_NODE = {"labelSelector": {"matchLabels": {"app": "web"}}, "topologyKey": "kubernetes.io/hostname"}
@@ -166,3 +167,21 @@ async def test_a_good_release_ends_the_block_of_an_overwritten_fix(tag, is_fixed
     shop.release("web", env=BAD)
     await shop.run(400)
     assert shop.get_env("web") == ({} if is_fixed else BAD)
+
+
+async def test_a_quota_that_leaves_no_room_for_the_fixed_pod_is_named_and_the_fix_stays(monkeypatch):
+    def behave(_, context):
+        return ERRORS if context.env["MODE"] == "turbo" else {}
+
+    shop = await ReleaseShop(behave, manager=KUBECTL, policy={"mode": "Approve", "safeFixes.enabled": False}).settle()
+    monkeypatch.setattr("incident_rehearsal.apiserver.admit_pod", admit_within_quota)
+    hard = {"pods": str(len(list(shop.world.api.store.scan(kinds.POD, "shop"))))}
+    shop.world.apply(kinds.RESOURCE_QUOTA, "shop", {"metadata": {"name": "team"}, "spec": {"hard": hard}})
+    await shop.run(1500)
+    shop.edit(kinds.CONFIG_MAP, "web", {"data": {"MODE": "turbo"}}, manager="kubectl-edit")
+    for name in shop.list_ready_pods("web"):
+        shop.world.api.delete(kinds.POD, "shop", name)
+    await apply_first_fix(shop)
+    page = await await_page(shop, 100)
+    assert "ResourceQuota team has no room" in page, page
+    assert (shop.settings["MODE"] != "turbo", shop.writes[0].outcome) == (True, StepOutcome.APPLIED)

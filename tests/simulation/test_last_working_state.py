@@ -42,19 +42,20 @@ def application(context: Context) -> Behaviour:
     return Behaviour(start_lines=lines, error_ratio=float(fails), port=8080, has_steady_cpu=True)
 
 
+def admit_within_quota(store, pod):
+    admit_pod(store, pod)
+    used = len(list(store.scan(kinds.POD, "shop")))
+    for quota in store.scan(kinds.RESOURCE_QUOTA, "shop"):
+        if used >= int(hard := quota["spec"]["hard"]["pods"]):
+            usage = f"requested: pods=1, used: pods={used}, limited: pods={hard}"
+            raise errors.Forbidden(f'pods "api" is forbidden: exceeded quota: {quota["metadata"]["name"]}, {usage}')
+
+
 @pytest.fixture(autouse=True)
 def extend_simulator(monkeypatch):
     """Enforce pod quotas, and record the metadata of Secrets as the chart can."""
 
-    def admit(store, pod):
-        admit_pod(store, pod)
-        used = len(list(store.scan(kinds.POD, "shop")))
-        for quota in store.scan(kinds.RESOURCE_QUOTA, "shop"):
-            if used >= int(hard := quota["spec"]["hard"]["pods"]):
-                usage = f"requested: pods=1, used: pods={used}, limited: pods={hard}"
-                raise errors.Forbidden(f'pods "api" is forbidden: exceeded quota: {quota["metadata"]["name"]}, {usage}')
-
-    monkeypatch.setattr("incident_rehearsal.apiserver.admit_pod", admit)
+    monkeypatch.setattr("incident_rehearsal.apiserver.admit_pod", admit_within_quota)
     monkeypatch.setattr(journals, "WATCHED", (*journals.WATCHED, kinds.SECRET))
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from datetime import datetime, timedelta
 from itertools import product
 
@@ -22,6 +23,8 @@ _MIN_RESTARTS = 2
 """This many restarts rule out a container that merely started before its dependencies."""
 _MAX_STALL = timedelta(minutes=5)
 """Long enough for a dependency's failover or a new node."""
+_EXCEEDED_QUOTA = re.compile(r"exceeded quota: (?P<name>[\w.-]+), requested: (?P<only_pods>(?:count/)?pods=1, used)?")
+"""The API server lists only the resources that would exceed the quota."""
 MAX_RECORDING_DELAY = timedelta(seconds=10)
 """A change can create pods this long before it is recorded as applied."""
 
@@ -57,7 +60,9 @@ def describe_blocked_rollout(obj: Object, objects: Objects, since: datetime, now
     https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#forced-rollback
     """
     if fields.text(obj, "kind") == "Deployment":
-        return _describe_blocked_surge(obj, objects, now) if now - since >= _BLOCK_GRACE_PERIOD else ""
+        if now - since < _BLOCK_GRACE_PERIOD:
+            return ""
+        return _describe_blocked_surge(obj, objects, now) or _describe_refused_surge(obj, objects, since)
     if fields.text(obj, "kind") != "StatefulSet" or fields.text(obj, "spec", "podManagementPolicy") == "Parallel":
         return ""
     members, history = list_pods(obj, objects), list_revisions(obj, objects)
@@ -88,6 +93,26 @@ def _describe_blocked_surge(obj: Object, objects: Objects, now: datetime) -> str
                 f"starting. To let it proceed, run kubectl delete pod {name} -n {namespace}"
             )
     return ""
+
+
+def _describe_refused_surge(obj: Object, objects: Objects, since: datetime) -> str:
+    """Describe a quota that the old pods fill, so that it refuses a replacement that needs no more than they do."""
+    refusal, history = fields.condition(obj, "ReplicaFailure"), list_revisions(obj, objects)
+    quota = _EXCEEDED_QUOTA.search(fields.text(refusal, "message"))
+    refused_at = fields.parse_moment(fields.text(refusal, "lastTransitionTime"))
+    if quota is None or refusal.get("status") != "True" or (refused_at or since) < since - MAX_RECORDING_DELAY:
+        return ""
+    members = [pod for pod in list_pods(obj, objects) if not pods.is_finished(pod)]
+    are_old = all(is_in_newest_revision(pod, obj, history) is False for pod in members)
+    if not (members and are_old and len(history) > 1) or any(map(pods.is_terminating, members)):
+        return ""
+    new, old = ([c.get("resources") for c in fields.items(r.template, "spec", "containers")] for r in history[:2])
+    if new != old and not quota["only_pods"]:
+        return ""
+    return (
+        f"the rollout is blocked by the old pods, because ResourceQuota {quota['name']} has no room for a replacement "
+        "beside them. To let it proceed, raise the quota, or set maxSurge to 0 and maxUnavailable to 1"
+    )
 
 
 def _find_conflict(pod: Object, holder: Object) -> str:
