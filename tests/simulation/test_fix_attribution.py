@@ -140,4 +140,4 @@ async def test_a_rollback_in_mid_rollout_is_not_blamed_for_a_slow_vendor(seconds
     await store.until(lambda: store.tag == "1", 450)
     status = await store.await_page(900)
     await store.wait(60)
-    assert (store.tag, "ran normally with the fix" in status.message) == ("1", True), status.message
+    assert (store.tag, "did not begin when the fix took effect" in status.message) == ("1", True), status.message

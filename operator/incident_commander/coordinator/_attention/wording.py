@@ -31,7 +31,7 @@ def describe_page(reason: AttentionReason, view: View, incident: Incident) -> Pa
         case AttentionReason.HARMFUL_FIX if status.verification:
             return _build_detail(f"the fix made the service worse and is being undone: {status.verification.message}")
         case AttentionReason.OUTAGE_AFTER_FIX:
-            return _build_detail(f"a failure began after the fix ({outage}). Verification continues")
+            return _build_detail(f"the service fails although the fix is applied ({outage}). Verification continues")
         case AttentionReason.FIX_OVERDUE:
             causes = [
                 h for h in status.hypotheses[:1] if h.cause is not Cause.UNKNOWN and h.confidence >= MIN_CONFIDENCE

@@ -22,7 +22,7 @@ from incident_commander.verification.observation import Owner, Owners
 
 _UNEXPLAINED = {
     Trend.BETTER: "the recovery did not begin when the fix took effect",
-    Trend.WORSE: "the service ran normally with the fix before this failure",
+    Trend.WORSE: "this failure did not begin when the fix took effect",
 }
 _CONTENTS = {"created": Content.CREATION, "deleted": Content.STOP, "restarted": Content.RESTART}
 
