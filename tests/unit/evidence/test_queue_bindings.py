@@ -90,6 +90,18 @@ def test_a_config_map_names_the_queue_and_the_vhost_also_in_evidence(is_trimmed,
     assert (binding.queue, binding.brokers) == ("orders", (Address(System.RABBITMQ, "rabbitmq.mq.svc", "shop"),))
 
 
+@pytest.mark.parametrize("topology", ["cluster", "sentinel"])
+@pytest.mark.parametrize(
+    ("suffix", "names", "group"),
+    [("", {"listName": "jobs"}, ""), ("-streams", {"stream": "jobs", "consumerGroup": "g"}, "g")],
+)
+def test_keda_names_a_queue_in_a_replicated_redis(topology, suffix, names, group):
+    trigger = {"type": f"redis-{topology}{suffix}", "metadata": {"addresses": "kv.data.svc:26379,other:26379", **names}}
+    scaled = named(SCALED_OBJECT, spec={"scaleTargetRef": {"name": "mail"}, "triggers": [trigger]})
+    (binding,) = list_bindings(worker(), [scaled])
+    assert (binding.queue, binding.group, binding.brokers) == ("jobs", group, (Address(System.REDIS, "kv.data.svc"),))
+
+
 def test_a_declaration_or_an_autoscaler_replaces_a_guess():
     workload, target = worker(QUEUE="guess", BROKER=AMQP), {"scaleTargetRef": {"name": "mail"}}
     trigger = {"type": "rabbitmq", "metadata": {"queueName": "scaled", "hostFromEnv": "BROKER"}}

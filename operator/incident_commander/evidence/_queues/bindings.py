@@ -61,6 +61,10 @@ _TRIGGERS = {
     "nats-jetstream": (System.NATS, "stream", "consumer", "natsServerMonitoringEndpoint", "account"),
     "redis": (System.REDIS, "listName", "", "address", "databaseIndex"),
     "redis-streams": (System.REDIS, "stream", "consumerGroup", "address", "databaseIndex"),
+    "redis-cluster": (System.REDIS, "listName", "", "addresses", ""),
+    "redis-cluster-streams": (System.REDIS, "stream", "consumerGroup", "addresses", ""),
+    "redis-sentinel": (System.REDIS, "listName", "", "addresses", "databaseIndex"),
+    "redis-sentinel-streams": (System.REDIS, "stream", "consumerGroup", "addresses", "databaseIndex"),
 }
 """For each type of KEDA trigger: its broker, and the keys of the queue, the group, the address and the space."""
 
