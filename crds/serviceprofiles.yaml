@@ -255,3 +255,15 @@ spec:
                         type: string
                         maxLength: 1024
                         pattern: ^\s*([a-zA-Z_:][a-zA-Z0-9_:]*\s*(\{[\s\S]*\})?|\{\s*"[\s\S]*\})\s*$
+                      periodSeconds:
+                        description: >-
+                          For SQS, the exporter's period if it was changed: period in YACE, period_seconds in cloudwatch_exporter.
+                        type: integer
+                        minimum: 60
+                        maximum: 600
+                      delaySeconds:
+                        description: >-
+                          For SQS, the exporter's delay if it was changed: delay in YACE, delay_seconds in cloudwatch_exporter.
+                        type: integer
+                        minimum: 0
+                        maximum: 900

@@ -47,10 +47,10 @@ def rabbitmq(prefix, labels="", **span):
     }
 
 
-def sqs(label, period):
+def sqs(label, period, statistic="average"):
     return {
-        f"aws_sqs_approximate_number_of_messages_visible_average {label}=jobs": hold(40),
-        f"aws_sqs_approximate_number_of_messages_not_visible_average {label}=jobs": hold(10),
+        f"aws_sqs_approximate_number_of_messages_visible_{statistic} {label}=jobs": hold(40),
+        f"aws_sqs_approximate_number_of_messages_not_visible_{statistic} {label}=jobs": hold(10),
         f"aws_sqs_number_of_messages_deleted_sum {label}=jobs": hold(2 * period),
         f"aws_sqs_number_of_messages_sent_sum {label}=jobs": hold(3 * period),
     }
@@ -112,7 +112,11 @@ BY_FAMILY = {
         FULL,
     ),
     "sqs-yace": (sqs("dimension_QueueName", 300), FULL),
+    "sqs-yace-maximum": (sqs("dimension_QueueName", 300, "maximum"), FULL),
+    "sqs-yace-sum": (sqs("dimension_QueueName", 60, "sum"), FULL),
     "sqs": ({k: {n: v[n] for n in range(0, 21, 4)} for k, v in sqs("queue_name", 60).items()}, FULL),
+    "sqs-maximum": (sqs("queue_name", 60, "maximum"), FULL),
+    "sqs-sum": (sqs("queue_name", 60, "sum"), FULL),
     "jetstream": (nats("jetstream"), FULL),
     "nats": (nats("nats"), FULL),
     "redis-stream": (
@@ -233,6 +237,13 @@ async def test_failed_tasks_are_not_consumed(metrics):
 async def test_polled_samples_are_dated_back(metrics):
     (source,) = (await survey(metrics, worker(namespace="sqs-yace", QUEUE="jobs"))).sources
     assert (await read_queue(metrics, source, at(4), at(STEPS)))[-1].end == at(STEPS).timestamp() - 300
+
+
+async def test_a_profile_states_the_exporters_period_and_delay(metrics):
+    declared = profile("sqs-yace-sum", name="jobs", periodSeconds=120, delaySeconds=30)
+    (source,) = (await survey(metrics, worker(namespace="sqs-yace-sum"), declared)).sources
+    assert await measure(metrics, source) == (25, 1, 1.5)
+    assert (await read_queue(metrics, source, at(4), at(STEPS)))[-1].end == at(STEPS).timestamp() - 150
 
 
 async def test_a_consumer_group_finds_its_topic(metrics):

@@ -11,6 +11,7 @@ from incident_commander.api.policy import Mode
 from incident_rehearsal.behaviour import Behaviour, Exit
 from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
 from incident_rehearsal.dataplane._broker import BrokerQueue
+from incident_rehearsal.dataplane._queue_exporters import CLOUDWATCH_EXPORTER, YACE, KafkaExporter
 from incident_rehearsal.detection import DETECTOR
 from incident_rehearsal.prometheus.rules import DEFAULT_RULES, Rule
 from incident_rehearsal.scenarios.scenario import Service
@@ -42,7 +43,9 @@ def consume(context):
 class Shop:
     """Two workers that can take six of the four messages that arrive each second."""
 
-    def __init__(self, workers=OPTED_IN, rules=(), broker="shop", strategy="RollingUpdate", seed=1, **spec):
+    def __init__(
+        self, workers=OPTED_IN, rules=(), broker="shop", strategy="RollingUpdate", seed=1, exporter=None, **spec
+    ):
         world = self.world = World(seed, rules=rules, scrape_seconds=30, noise=True)
         groups = {"namespaceGroups": [{"name": "shop", "namespaces": ["shop", broker]}]} if broker != "shop" else {}
         spec = {"workers": workers, "verification": {"windowSeconds": 240}, **groups, **spec}
@@ -51,7 +54,8 @@ class Shop:
             world.add_namespace(namespace, managed=True)
         world.add_node("node-1", cpu="16")
         world.set_config("shop", "worker", {"QUEUE_NAME": "orders", "BATCH": "20"})
-        self.env = {"AMQP_URL": f"amqp://rabbitmq.{broker}.svc:5672/", "PRICING_URL": "http://pricing"}
+        self.env = {"PRICING_URL": "http://pricing"}
+        self.env |= {} if exporter else {"AMQP_URL": f"amqp://rabbitmq.{broker}.svc:5672/"}
         self.worker = Service(
             world,
             "shop",
@@ -71,7 +75,7 @@ class Shop:
         self.pricing = Service(world, "shop", "pricing", lambda context: versions[context.tag], tuple(versions), 1)
         self.pricing.deploy()
         self.worker.deploy()
-        self.queue = BrokerQueue(world, broker, "rabbitmq", "orders", 4)
+        self.queue = BrokerQueue(world, broker, "rabbitmq", "orders", 4, exporter)
 
     async def wait(self, seconds):
         await self.system.engine.run(seconds=seconds)
@@ -81,7 +85,7 @@ class Shop:
         def has_reached():
             return any(incident.status.phase in phases for incident in self.system.incidents())
 
-        await self.system.engine.run(seconds=1200, until=has_reached)
+        await self.system.engine.run(seconds=2400, until=has_reached)
         (incident,) = self.system.incidents()
         assert incident.status.phase in phases, incident.status.message
         return incident
@@ -374,3 +378,46 @@ async def test_a_pause_that_has_healed_by_itself_is_reported_again_only_if_it_la
     shop.system.engine.start(DETECTOR)
     await pause(shop, seconds)
     assert len(await shop.wait(60)) == alerts
+
+
+VISIBLE = "aws_sqs_approximate_number_of_messages_visible_average"
+SLOW_EXPORTERS = {
+    "cloudwatch_exporter": (CLOUDWATCH_EXPORTER, f"{VISIBLE} offset 10m"),
+    "yace": (YACE, VISIBLE),
+    "kafka": (KafkaExporter(commit_seconds=60, partitions=2), "kafka_consumergroup_lag"),
+}
+
+
+async def start_behind(name):
+    """Start a worker with a baseline and a backlog alert from a slow exporter."""
+    exporter, backlog = SLOW_EXPORTERS[name]
+    shop = Shop(rules=[Rule("OrdersWaiting", f"{backlog} > 1500", for_seconds=30)], exporter=exporter)
+    await shop.wait(1900 if name == "yace" else 600)
+    return shop
+
+
+@pytest.mark.parametrize("name", SLOW_EXPORTERS)
+async def test_a_restart_is_verified_on_a_slow_exporters_samples_from_after_it(name):
+    shop = await start_behind(name)
+    shop.hang()
+    offer = await shop.approve("RestartRollout")
+    assert offer.status.plan.cause is Cause.CONSUMER_STALLED
+    assert_remediated(await shop.finish())
+
+
+async def test_a_useless_restart_fails_once_the_late_samples_have_arrived():
+    shop = await start_behind("cloudwatch_exporter")
+    shop.world.clock.every(1, shop.hang)
+    await shop.approve("RestartRollout")
+    (incident,) = await shop.wait(900)
+    assert incident.status.phase is Phase.VERIFYING
+    status = (await shop.finish()).status
+    assert (status.phase, status.verification.result) == (Phase.ESCALATED, "Fail"), status.message
+
+
+@pytest.mark.parametrize("name", ["cloudwatch_exporter", "yace"])
+async def test_a_release_is_not_rolled_back_on_late_samples_without_approval(name):
+    shop = await start_behind(name)
+    shop.worker.roll_out(tag="requeues")
+    await shop.approve("RollbackRollout")
+    assert_remediated(await shop.finish())

@@ -9,9 +9,8 @@ from incident_commander._releases.judge import find_deadline
 from incident_commander._releases.passing import MIN_OBSERVATION
 from incident_commander._releases.release import Release
 from incident_commander._releases.verdict import Analysis, Reason, Verdict
-from incident_commander.evidence._queues.counts import read_queue
 from incident_commander.evidence._workers.flows import assess_queue
-from incident_commander.evidence._workers.gather import BASELINE, find_queues
+from incident_commander.evidence._workers.gather import find_queues, read_history
 from incident_commander.evidence._workers.health import QueueHealth
 from incident_commander.ports import Cluster, Metrics
 
@@ -26,8 +25,8 @@ async def analyse_worker_release(
     end, queues = min(now, find_deadline(release)), []
     for source in await find_queues(cluster, metrics, release.workload, end):
         if source.has_consumption:
-            intervals = await read_queue(metrics, source, release.at - BASELINE, end)
-            queues.append(assess_queue(source.queue, intervals, end.timestamp() - source.family.delay_seconds))
+            intervals = await read_history(metrics, source, release.at, end)
+            queues.append(assess_queue(source.queue, intervals, end.timestamp()))
     return judge_queues(release, queues, end) if queues else None
 
 
@@ -35,13 +34,16 @@ def judge_queues(release: Release, queues: Sequence[QueueHealth], at: datetime) 
     """Judge the queues' state at one time. An idle queue shows nothing. Pure."""
     completed_at = release.completed_at or at
     earliest, latest = (release.at - _MARGIN).timestamp(), (completed_at + _MARGIN).timestamp()
-    for queue in queues if release.completed_at and at >= completed_at + _MARGIN else ():
+    measured = [queue for queue in queues if not queue.is_awaited(completed_at, _MARGIN)]
+    for queue in measured if release.completed_at and at >= completed_at + _MARGIN else ():
         if queue.state.is_worker_failure and queue.is_lasting and earliest <= (queue.failing_since or 0) <= latest:
             return Analysis(Verdict.REGRESSED, Reason.CONSUMPTION_FELL, queue.describe(), decided_at=at)
     if failing := [queue for queue in queues if not queue.state.is_served]:
         reason, message = Reason.INCONCLUSIVE, failing[0].describe()
     elif at < completed_at + MIN_OBSERVATION:
         reason, message = Reason.OBSERVING, "a pass needs five minutes after the change has reached every pod"
+    elif awaited := [queue for queue in queues if queue.is_awaited(completed_at, MIN_OBSERVATION)]:
+        reason, message = Reason.INCONCLUSIVE, awaited[0].describe_wait()
     elif busy := [queue for queue in queues if queue.consumed_rate]:
         return Analysis(Verdict.GOOD, Reason.NO_REGRESSION, busy[0].describe(), decided_at=at)
     else:

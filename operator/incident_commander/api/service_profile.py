@@ -77,6 +77,10 @@ class Queue(Model):
     """Gauge of the waiting messages, for example jobs_pending{queue="mail"}. It replaces the known metrics."""
     consumed: Annotated[str, Field(max_length=1024, pattern=_SELECTOR)] | None = None
     """Counter of the successfully processed messages, for example jobs_done_total. It is read only with backlog."""
+    period_seconds: Annotated[int, Field(ge=60, le=600)] | None = None
+    """For SQS, the exporter's period if it was changed: period in YACE, period_seconds in cloudwatch_exporter."""
+    delay_seconds: Annotated[int, Field(ge=0, le=900)] | None = None
+    """For SQS, the exporter's delay if it was changed: delay in YACE, delay_seconds in cloudwatch_exporter."""
 
 
 class ServiceProfileSpec(Model):

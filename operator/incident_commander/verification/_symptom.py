@@ -19,6 +19,7 @@ from incident_commander.evidence._symptoms.recovery import (
 )
 from incident_commander.evidence._symptoms.steps import average
 from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_commander.evidence._workers.health import QueueHealth
 from incident_commander.verification.observation import NewFailure
 
 SYMPTOM_RECOVERED = "SymptomRecovered"
@@ -35,8 +36,22 @@ _OUTAGE_RANGES = 1.25
 """One range of the rule leaves the rollout behind, and a quarter more shows whether the errors decline."""
 _MAX_SILENT_TIME = timedelta(minutes=3)
 """Leaves time for the next measurement and the delivery before the page deadline."""
-_WORST_FIRST = (Course.WORSE, Course.UNCHANGED, Course.RELAPSED, Course.BETTER, Course.UNKNOWN, Course.RECOVERED)
-_RESULTS = {Course.RECOVERED: CheckResult.PASS, Course.UNKNOWN: CheckResult.INCONCLUSIVE}
+_WORST_FIRST = (
+    Course.WORSE,
+    Course.UNCHANGED,
+    Course.RELAPSED,
+    Course.BETTER,
+    Course.AWAITED,
+    Course.UNKNOWN,
+    Course.RECOVERED,
+)
+_RESULTS = {
+    Course.RECOVERED: CheckResult.PASS,
+    Course.AWAITED: CheckResult.INCONCLUSIVE,
+    Course.UNKNOWN: CheckResult.INCONCLUSIVE,
+}
+QUEUE_OBSERVATION = timedelta(minutes=10)
+"""How much of the time after a fix a slow queue exporter must have reported: the window of the built-in Runbooks."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,7 +106,9 @@ def judge_symptoms(
 
     A queue or a plain rate can lag behind a good fix, so it can only confirm a recovery.
     """
-    recoveries, outdated, has_lasting_relapse = [], set(), False
+    symptoms, awaited = _split_awaited(symptoms, times)
+    recoveries = [Recovery(Course.AWAITED, queue.describe_wait()) for queue in awaited]
+    outdated, has_lasting_relapse = set(), False
     for symptom in symptoms:
         recovery = _assess(symptom, times, now)
         is_harm = recovery is None and not symptom.is_refusal and _began_with_fix(symptom, times, now)
@@ -122,6 +139,17 @@ def judge_symptoms(
     )
 
 
+def _split_awaited(symptoms: Iterable[Symptom], times: FixTimes) -> tuple[list[Symptom], list[QueueHealth]]:
+    """Return the symptoms that can judge a fix, and the queues that cannot yet."""
+    current, awaited = [], []
+    for symptom in symptoms:
+        if symptom.queue and symptom.queue.is_awaited(times.written_at, QUEUE_OBSERVATION):
+            awaited.append(symptom.queue)
+        else:
+            current.append(symptom)
+    return current, awaited
+
+
 def discount_earlier_recoveries(
     verdict: SymptomVerdict | None, symptoms: Sequence[Symptom], plan: VerificationPlan, times: FixTimes, now: datetime
 ) -> SymptomVerdict | None:
@@ -143,6 +171,7 @@ def judge_thresholds(
     verdict: SymptomVerdict | None, symptoms: Sequence[Symptom], times: FixTimes, now: datetime
 ) -> SymptomVerdict | None:
     """Add the symptoms whose failure began too long ago to show a baseline. Their rules' thresholds replace it."""
+    symptoms, _ = _split_awaited(symptoms, times)
     recoveries = [(s.fingerprint, r) for s in symptoms if (r := _compare_with_threshold(s, times, now))]
     if not recoveries:
         return verdict
@@ -163,7 +192,7 @@ def _compare_with_threshold(symptom: Symptom, times: FixTimes, now: datetime) ->
     before = [point for point in symptom.points if 0 <= written_at - point[0] <= _EARLY_SECONDS]
     after = [point for point in symptom.points if point[0] >= times.delivered_at.timestamp() + symptom.window_seconds]
     after = after[len(after) // 2 :]
-    bad, current = average(before, 0), average(after, now.timestamp() - symptom.window_seconds)
+    bad, current = average(before, 0), average(after, symptom.get_recent_start(now))
     if bad is None or current is None or sign * bad < sign * limit or _assess(symptom, times, now):
         return None
     message = f"{symptom.noun} is {symptom.format_value(current)} ({symptom.format_value(bad)} before the fix)"
@@ -181,7 +210,7 @@ def find_new_failure(
     """Return an ongoing symptom that is new since the fix or consists of 4xx, preferably an overdue one."""
     firing_since = {alert.fingerprint: alert.starts_at for alert in alerts if alert.status is AlertStatus.FIRING}
     failures = []
-    for symptom in symptoms:
+    for symptom in _split_awaited(symptoms, times)[0]:
         if symptom.step is None or not symptom.quantity.is_service_level:
             continue
         relapsed_at = _date_relapse(symptom, times.written_at)

@@ -1,10 +1,11 @@
-"""A message queue with the per-object series of RabbitMQ's Prometheus plugin."""
+"""A message queue, by default with the per-object series of RabbitMQ's Prometheus plugin."""
 
 from __future__ import annotations
 
 import random
 from collections.abc import Iterator
 
+from incident_rehearsal.dataplane._queue_exporters import QueueExporter, QueueTotals
 from incident_rehearsal.dataplane.network import Network, Process
 from incident_rehearsal.prometheus.tsdb import Scraped
 from incident_rehearsal.world import World
@@ -19,7 +20,15 @@ class BrokerQueue:
     A consumer stops while one of its upstreams has no endpoint, and is slowed by their delay.
     """
 
-    def __init__(self, world: World, namespace: str, broker: str, name: str, published_per_second: float) -> None:
+    def __init__(
+        self,
+        world: World,
+        namespace: str,
+        broker: str,
+        name: str,
+        published_per_second: float,
+        exporter: QueueExporter | None = None,
+    ) -> None:
         self.published_per_second = published_per_second
         self.backlog = 0
         self.hung: set[str] = set()
@@ -28,11 +37,14 @@ class BrokerQueue:
         """Whether the broker moves no message, although it is ready and still scraped."""
         self._broker, self._name = (namespace, broker), name
         self._network, self._rng = Network(world), random.Random(f"queue/{world.seed}/{name}")
-        self._published = 0
+        self._published = self._consumed = 0
         self._server: Process | None = None
         self._acked: dict[Process, int] = {}
         self._channels: dict[Process, int] = {}
-        world.prometheus.exporters[f"queue/{name}"] = self._scrape
+        if exporter:
+            exporter.install(world, {"namespace": namespace, "job": broker}, name, self._read_totals)
+        else:
+            world.prometheus.exporters[f"queue/{name}"] = self._scrape
         world.clock.every(_INTERVAL_SECONDS, self._advance)
 
     def measure_capacity(self) -> float:
@@ -59,7 +71,12 @@ class BrokerQueue:
             self._channels.setdefault(consumer, len(self._channels))
             taken = min(max(0, self.backlog - in_progress), round(self._get_rate(consumer) * _INTERVAL_SECONDS))
             self.backlog -= taken
-            self._acked[consumer] += 0 if consumer.container.behaviour.discards_messages else taken
+            if not consumer.container.behaviour.discards_messages:
+                self._acked[consumer] += taken
+                self._consumed += taken
+
+    def _read_totals(self) -> QueueTotals | None:
+        return QueueTotals(self.backlog, self._published, self._consumed) if self._server else None
 
     def _get_rate(self, consumer: Process) -> float:
         behaviour = consumer.container.behaviour

@@ -136,6 +136,16 @@ def test_release_verdict(steps, verdict):
     )
 
 
+def test_a_release_does_not_pass_on_late_samples_from_before_it():
+    late = [replace(interval, delay_seconds=660) for interval in build(NORMAL * 2)]
+    release = Release(workload={}, at=at(500), completed_at=at(520))
+    assert judge_queues(release, [assess_queue("orders", late, 900)], at(900)).verdict == "Pending"
+
+
+def test_rare_bursts_do_not_delay_the_recognition_of_a_stall():
+    assert assess(([(0, 0)] * 9 + [(600, 600)]) * 6 + [(600, 0), (0, 0), (1, 0)]).is_lasting
+
+
 def test_a_bundle_retains_the_state():
     symptom = to_symptom(assess([*NORMAL, *STALL]))
     assert decode_symptoms(list(encode_symptoms([symptom])))[0].queue == symptom.queue

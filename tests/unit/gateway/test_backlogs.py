@@ -11,6 +11,7 @@ from tests.unit.gateway.harness import Reviews
 from tests.unit.gateway.test_subjects import Site, build_alert
 
 BROKER = "amqp://kafka.data:5672"
+SQS = "aws_sqs_approximate_"
 BACKLOG = "data/kafka queue=mail vhost=/ ? rabbitmq_queue_messages_ready > 100"
 
 
@@ -28,6 +29,7 @@ def site():
     add(site, "mailer", QUEUE="mail", AMQP_URL=BROKER)
     add(site, "portal", QUEUE="mail", AMQP_URL=BROKER)
     add(site, "tasks", command="celery -A bank worker", BROKER_URL="redis://kafka.data/0")
+    add(site, "exports-worker", JOBS="https://sqs.eu-west-1.amazonaws.com/123456789012/exports")
     add(site, "outsider-worker", "bank-test", QUEUE="mail", AMQP_URL=BROKER)
     return site
 
@@ -43,6 +45,9 @@ def site():
         ("namespace=bank queue=mail ? rabbitmq_queue_messages > 100", "bank/mailer"),
         ("data/kafka-exporter queue_name=celery ? celery_queue_length > 100", "bank/tasks"),
         ("queue_name=celery ? sum by (queue_name) (celery_queue_length) > 100", "bank/tasks"),
+        (f"data/kafka dimension_QueueName=exports ? {SQS}number_of_messages_visible_sum > 100", "bank/exports-worker"),
+        (f"data/kafka queue_name=exports ? {SQS}number_of_messages_visible_maximum > 100", "bank/exports-worker"),
+        (f"data/kafka queue_name=exports ? {SQS}age_of_oldest_message_average > 100", "bank/exports-worker"),
         ("data/kafka key=celery db=db0 ? redis_key_size > 100", "bank/tasks"),
         ("data/kafka key=celery db=db1 ? redis_key_size > 100", "data/kafka"),
         ("namespace=bank deployment=ledger queue=mail ? rabbitmq_queue_messages > 100", "bank/ledger"),

@@ -47,6 +47,8 @@ def iter_caveats(symptom: Symptom, step: Step) -> Iterator[str]:
         yield "consumption has not been low for longer than a restart or its usual pauses"
     if symptom.queue and symptom.queue.has_lost_producers:
         yield "publishing has fallen too, so the queue may have been replaced on purpose"
+    if symptom.queue and symptom.queue.delay_seconds:
+        yield "the queue's metrics are minutes old, so the worker may have recovered since"
     if symptom.queue and symptom.queue.is_shared:
         yield "other workloads consume the same queue, and may be at fault"
     if is_recovering(symptom, step):

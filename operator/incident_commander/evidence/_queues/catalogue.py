@@ -8,6 +8,9 @@ from dataclasses import dataclass, field
 
 from incident_commander.evidence._promql_syntax import Matcher
 
+CLOUDWATCH_SECONDS = 60
+"""CloudWatch samples a queue this often, and its timestamps are multiples of this."""
+
 
 class System(enum.StrEnum):
     """A kind of message broker."""
@@ -24,6 +27,8 @@ class Shape(enum.Enum):
 
     GAUGE = enum.auto()
     """A current value. Negative samples mean unknown."""
+    SUMMED_GAUGE = enum.auto()
+    """The sum of a gauge's samples in the family's last period."""
     TIMESTAMP = enum.auto()
     """Unix seconds, read as an age."""
     COUNTER = enum.auto()
@@ -89,7 +94,7 @@ class Family:
     period_seconds: int = 0
     """The exporter's default period for ``Shape.PERIOD_SUM``."""
     delay_seconds: int = 0
-    """How much older than its timestamp a sample can be."""
+    """The exporter's default for how long ago the newest period must have ended."""
 
     @property
     def labels(self) -> tuple[str, ...]:
@@ -142,24 +147,30 @@ def _iter_rabbitmq() -> Iterator[Family]:
 
 
 def _iter_sqs() -> Iterator[Family]:
-    """Yield the families of two CloudWatch exporters. cloudwatch_exporter backdates its samples, and YACE does not."""
+    """Yield a family for each CloudWatch exporter and each statistic of the backlog."""
     approximate = "aws_sqs_approximate_"
+    states = [f"{approximate}number_of_messages_{state}" for state in ("visible", "not_visible")]
+    ages = (f"{approximate}age_of_oldest_message_{statistic}" for statistic in ("average", "minimum", "sum"))
+    related = (*ages, *(f"{state}_minimum" for state in states))
     for name, title, label, period, delay in (
-        ("sqs-yace", "SQS, YACE", "dimension_QueueName", 300, 300),
-        ("sqs", "SQS, cloudwatch_exporter", "queue_name", 60, 0),
+        ("sqs-yace", "SQS, YACE", "dimension_QueueName", 300, 0),
+        ("sqs", "SQS, cloudwatch_exporter", "queue_name", 60, 600),
     ):
-        yield Family(
-            name,
-            title,
-            frozenset({System.SQS}),
-            label,
-            tuple(Metric(f"{approximate}number_of_messages_{state}_average") for state in ("visible", "not_visible")),
-            consumed=((Metric("aws_sqs_number_of_messages_deleted_sum", Shape.PERIOD_SUM),),),
-            produced=((Metric("aws_sqs_number_of_messages_sent_sum", Shape.PERIOD_SUM),),),
-            oldest=Metric(f"{approximate}age_of_oldest_message_maximum"),
-            period_seconds=period,
-            delay_seconds=delay,
-        )
+        for statistic, shape in (("average", Shape.GAUGE), ("maximum", Shape.GAUGE), ("sum", Shape.SUMMED_GAUGE)):
+            yield Family(
+                f"{name}-{statistic}".removesuffix("-average"),
+                title,
+                frozenset({System.SQS}),
+                label,
+                tuple(Metric(f"{state}_{statistic}", shape) for state in states),
+                consumed=((Metric("aws_sqs_number_of_messages_deleted_sum", Shape.PERIOD_SUM),),),
+                produced=((Metric("aws_sqs_number_of_messages_sent_sum", Shape.PERIOD_SUM),),),
+                oldest=Metric(f"{approximate}age_of_oldest_message_maximum"),
+                related=related,
+                # The sum of a backlog is only useful for a period with one sample, which YACE's example has.
+                period_seconds=CLOUDWATCH_SECONDS if shape is Shape.SUMMED_GAUGE else period,
+                delay_seconds=delay,
+            )
 
 
 def _iter_nats() -> Iterator[Family]:

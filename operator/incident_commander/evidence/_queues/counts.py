@@ -11,7 +11,7 @@ from itertools import pairwise
 
 from incident_commander.errors import QueryRefused
 from incident_commander.evidence._promql_syntax import Matcher, Selector
-from incident_commander.evidence._queues.catalogue import Exporter, Family, Metric, Shape, Terms
+from incident_commander.evidence._queues.catalogue import CLOUDWATCH_SECONDS, Exporter, Family, Metric, Shape, Terms
 from incident_commander.evidence._queues.sources import QueueSource
 from incident_commander.evidence._requests.counts import MAX_GAP_SECONDS, MAX_INTERVALS, Scrape, deduplicate_scrapes
 from incident_commander.evidence._requests.expressions import SCRAPE_LABELS, add_label
@@ -23,6 +23,7 @@ from incident_commander.ports import Metrics, Query, Series
 QUEUE_COUNTS = "queue_counts"
 _PART = "queue_part"
 _PROCESS_LABELS = ("pod", "instance")
+_MAX_COMMIT_SECONDS = 600
 
 _Points = dict[float, float]
 
@@ -42,18 +43,28 @@ class QueueInterval:
     oldest_seconds: float | None = None
     seconds: float = 0.0
     """The time that the counts cover. It exceeds the step if scrapes are less frequent."""
+    is_repeated: bool = False
+    """Whether no value has changed, so that the scrape may have returned a cached result."""
+    committed_ratio: float | None = None
+    """The fraction of the active partitions whose offsets moved, each weighted by how often it does."""
+    unreported_seconds: float = 0.0
+    """How much consumption may be missing at ``end``, because it is reported less often than it is scraped."""
+    period_seconds: int = 0
+    """If set, the counts are estimated from the sums of a period of this length, and the backlog summarises it."""
+    delay_seconds: int = 0
+    """How long after ``end`` the interval may first be readable."""
 
 
 async def read_queue(
     metrics: Metrics, source: QueueSource, start: datetime, end: datetime, step_seconds: int = 15
 ) -> list[QueueInterval]:
-    """Return the intervals that end after ``start`` and by ``end``, in order. Steps without a scrape are omitted.
+    """Return an interval for each step with a sample after ``start`` and by ``end``, in order.
 
-    Intervals end at multiples of the step, so every reader gets the same counts. Sends one query.
-    Raises ``MetricsUnavailable``.
+    Steps are aligned, so every reader gets the same counts. A late sample is dated to the time that it describes.
+    Sends one query. Raises ``MetricsUnavailable``.
     """
-    query, delay = build_queue_query(source, step_seconds), source.family.delay_seconds
-    first, last = (start.timestamp() + delay) // step_seconds + 1, end.timestamp() // step_seconds
+    query = build_queue_query(source, step_seconds)
+    first, last = start.timestamp() // step_seconds + 1, end.timestamp() // step_seconds
     if last < first:
         return []
     if last - first >= MAX_INTERVALS:
@@ -93,6 +104,8 @@ class _Expressions:
                 yield name, self._format_gauge(gauge)
         counters = [m for _, options in _iter_counts(family) for terms in options for m in terms]
         yield from ((metric.name, self._format_count(metric)) for metric in counters)
+        if family.partition_label:
+            yield "committed", self._format_commits(family.consumed[0][0])
         firsts = [terms[0] for _, options in _iter_counts(family) for terms in options]
         selectors = map(self.source.select, (waiting, *firsts))
         continued = " or ".join(f"{self._format_current(s)} and {self._format_previous(s)}" for s in selectors)
@@ -116,6 +129,12 @@ class _Expressions:
             return f"max(sum {self._format_grouping()} ({current} >= 0))"
         return f"sum(max by ({family.partition_label}) ({current} >= 0))"
 
+    def _format_commits(self, offset: Metric) -> str:
+        selector, total = self.source.select(offset), f"sum {self._format_grouping()}"
+        commits = f"changes({_format(selector)}[{_MAX_COMMIT_SECONDS}s])"
+        moved = f"{self._format_current(selector)} != bool {self._format_previous(selector)}"
+        return f"{total} ({commits} * ({moved})) / {total} ({commits})"
+
     def _format_count(self, metric: Metric) -> str:
         selector = self.source.select(metric)
         current, previous = self._format_current(selector), self._format_previous(selector)
@@ -134,25 +153,54 @@ def _format(matchers: Matchers) -> str:
 def build_intervals(source: QueueSource, results: Sequence[Series], step_seconds: int) -> list[QueueInterval]:
     """Convert the result of ``build_queue_query``. There is one interval for each step with a backlog."""
     family, parts = source.family, _merge_parts(source.family, results)
+    stamps, period = parts["previous"].values(), source.period_seconds
+    is_backdated = bool(period and stamps) and not any(stamp % CLOUDWATCH_SECONDS for stamp in stamps)
+    samples = period / CLOUDWATCH_SECONDS if family.backlog[0].shape is Shape.SUMMED_GAUGE else 1
     intervals: list[QueueInterval] = []
     for at in sorted(parts["backlog"]):
         if at in parts["previous"] and at not in parts["continued"] and family.consumed:
             continue  # The counters of this step's scrape are duplicates, or have just been relabelled.
+        if is_backdated and parts["previous"].get(at) == at - step_seconds and step_seconds < CLOUDWATCH_SECONDS:
+            continue  # Prometheus 2 includes a sample at the start of a range.
         scraped = math.ceil(parts["previous"].get(at, 0) / step_seconds) * step_seconds
         since = intervals[-1].end if intervals else scraped
         backlog = parts["backlog"][at] + sum(parts[f"in_progress/{m.name}"].get(at, 0) for m in family.backlog[1:])
-        oldest = parts["oldest"].get(at)
-        interval = QueueInterval(at, backlog, consumers=parts["consumers"].get(at), oldest_seconds=oldest)
-        if at - since <= max(MAX_GAP_SECONDS, step_seconds):
+        interval = QueueInterval(
+            at,
+            backlog / samples,
+            consumers=parts["consumers"].get(at),
+            oldest_seconds=parts["oldest"].get(at),
+            period_seconds=period,
+            delay_seconds=source.delay_seconds,
+        )
+        if at - since <= max(MAX_GAP_SECONDS + period, step_seconds):
             consumed, produced, dead = (
                 _count(source, options, parts, since, at) for _, options in _iter_counts(family)
             )
             is_unattended = interval.consumers == 0 and all(before.consumers == 0 for before in intervals[-1:])
             if consumed and is_unattended and family.consumed[0][0].shape is Shape.OFFSET:
                 consumed = None  # Only a reset moves the offsets of a group without members.
-            interval = replace(interval, consumed=consumed, produced=produced, dead_lettered=dead, seconds=at - since)
+            interval = replace(
+                interval,
+                consumed=consumed,
+                produced=produced,
+                dead_lettered=dead,
+                seconds=at - since,
+                committed_ratio=parts["committed"].get(at),
+            )
+            if intervals and not is_backdated:
+                interval = replace(interval, is_repeated=_is_repeated(intervals[-1], interval))
         intervals.append(interval)
-    return [replace(interval, end=interval.end - family.delay_seconds) for interval in intervals]
+    # CloudWatch's timestamp is the start of a period. A scrape's is later than the period's end.
+    shift = min([period, *(i.seconds for i in intervals if i.seconds)]) if is_backdated else -source.delay_seconds
+    return [replace(interval, end=interval.end + shift) for interval in intervals] if shift else intervals
+
+
+def _is_repeated(before: QueueInterval, interval: QueueInterval) -> bool:
+    """Return True if no series has changed. An unchanged counter adds nothing, and an unchanged sum keeps its rate."""
+    pairs = (before.consumed, interval.consumed), (before.produced, interval.produced), (0, interval.dead_lettered)
+    scale = interval.seconds / before.seconds if interval.period_seconds and before.seconds else 0
+    return before.backlog == interval.backlog and all(math.isclose((a or 0) * scale, b or 0) for a, b in pairs)
 
 
 def _merge_parts(family: Family, results: Sequence[Series]) -> Mapping[str, _Points]:
@@ -160,7 +208,7 @@ def _merge_parts(family: Family, results: Sequence[Series]) -> Mapping[str, _Poi
     # VictoriaMetrics replaces the points of the last 30 s by copies of an earlier one, which then shows the wrong time.
     copied = {at for s in results if s.labels.get(_PART) == "clock" for at, value in s.points if abs(at - value) >= 1}
     counted = {m.name for _, options in _iter_counts(family) for terms in options for m in terms}
-    per_scrape = set() if family.period_seconds else {*counted, "continued"}
+    per_scrape = set() if family.period_seconds else {*counted, "committed", "continued"}
     parts: dict[str, _Points] = defaultdict(dict)
     processes: dict[tuple[str, ...], dict[tuple[str, ...], Scrape]] = defaultdict(lambda: defaultdict(dict))
     for series in results:
@@ -206,7 +254,7 @@ def _count(
         return None
     values = [value for metric in terms for time, value in parts[metric.name].items() if since < time <= at]
     if terms[0].shape is Shape.PERIOD_SUM:
-        return values[-1] * (at - since) / family.period_seconds if values else None
+        return values[-1] * (at - since) / source.period_seconds if values else None
     # The exporter of the backlog drops a counter with its channel or worker. A client's counter may just be unscraped.
     is_dropped = terms[0].shape is Shape.COUNTER and family.exporter is not Exporter.CLIENTS
     return math.fsum(values) if values or (is_dropped and at in parts["continued"]) else None

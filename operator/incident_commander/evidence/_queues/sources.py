@@ -46,6 +46,19 @@ class QueueSource:
         return dict(self.labels).get(self.family.group_label, "")
 
     @property
+    def period_seconds(self) -> int:
+        """The period that a CloudWatch exporter sums up. Zero for other exporters."""
+        declared = self.binding.declared and self.binding.declared.period_seconds
+        return self.family.period_seconds and (declared or self.family.period_seconds)
+
+    @property
+    def delay_seconds(self) -> int:
+        """How long ago a newly exported period can have ended. Zero for the exporters of current values."""
+        declared = self.binding.declared.delay_seconds if self.binding.declared else None
+        delay = self.family.delay_seconds if declared is None else declared
+        return self.period_seconds and self.period_seconds + delay
+
+    @property
     def name(self) -> str:
         """An identifier that is the same for every reader, and survives a restart of the exporter."""
         values = [value for _, value in self.labels] or [self.queue]

@@ -31,6 +31,8 @@ class Course(enum.StrEnum):
     RELAPSED = "Relapsed"
     UNCHANGED = "Unchanged"
     WORSE = "Worse"
+    AWAITED = "Awaited"
+    """Only for a queue: its exporter has yet to report enough of the time after the fix."""
     UNKNOWN = "Unknown"
 
 
@@ -58,7 +60,7 @@ def assess_recovery(symptom: Symptom, fixed_at: datetime, settled_at: datetime, 
     step = find_step(outage, symptom.sign, symptom.threshold)
     if step is None:
         return None
-    start = max(settled_at.timestamp() + symptom.window_seconds, now.timestamp() - symptom.window_seconds)
+    start = max(settled_at.timestamp() + symptom.window_seconds, symptom.get_recent_start(now))
     current = average(symptom.points, start)
     if current is None:
         return Recovery(Course.UNKNOWN, f"{symptom.noun} has no recent samples from after the fix")

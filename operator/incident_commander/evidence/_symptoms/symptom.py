@@ -24,7 +24,7 @@ _BASELINE_SECONDS = 300
 _MIN_ONGOING_LEVEL = 0.25
 _MIN_RATIO_INCREASE, _MIN_SLOWDOWN_FACTOR = 0.02, 2.0
 _TOTAL_ERROR_RATIO = 0.99
-_MAX_CONFIRMATION_SECONDS = 90
+_MAX_CONFIRMATION_SECONDS, _SAMPLE_SECONDS = 90, 15
 _REQUEST_SECONDS = 10
 """A request is counted only when it ends, which may be after retries or a timeout."""
 
@@ -114,8 +114,19 @@ class Symptom:
         if self.step is None:
             return None
         # A backlog needs time to leave its normal range.
-        lag = self.scrape_seconds * (2 if self.began_as_new_series or self.queue else 1) + _REQUEST_SECONDS
-        return self.step.last_normal_at - lag, self.step.first_bad_at
+        scrapes = 2 if self.began_as_new_series or self.queue else 1
+        lag = max(scrapes * self.scrape_seconds, self.span_seconds) + _REQUEST_SECONDS
+        return self.step.last_normal_at - lag, self.step.first_bad_at + self.lead_seconds
+
+    @property
+    def span_seconds(self) -> float:
+        """How long before a queue's sample the work that it reports can have been done."""
+        return self.queue.measured[1] - self.queue.measured[0] if self.queue and self.queue.measured else 0.0
+
+    @property
+    def lead_seconds(self) -> float:
+        """How much too early a sample can be dated. A late one gets the earliest time that it can describe."""
+        return self.scrape_seconds if self.queue and self.queue.delay_seconds else 0.0
 
     @cached_property
     def level(self) -> Level | None:
@@ -159,11 +170,16 @@ class Symptom:
         lag = self.scrape_seconds if self.is_total_failure else self.window_seconds - self.scrape_seconds
         return self.points[-1][0] - self.step.first_bad_at < min(lag, _MAX_CONFIRMATION_SECONDS)
 
+    def get_recent_start(self, now: datetime) -> float:
+        """Return the Unix time from which samples show the present. For a queue, that is as of its newest update."""
+        newest = self.points[-1][0] + _SAMPLE_SECONDS if self.queue and self.queue.measured else math.inf
+        return min(now.timestamp(), newest) - self.window_seconds
+
     def is_ongoing(self, now: datetime) -> bool:
         """Return True if the series made a material step and has not come back."""
         if (step := self.step) is None or (self.queue and self.queue.state.is_served):
             return False
-        current = average(self.points, max(step.first_bad_at, now.timestamp() - self.window_seconds))
+        current = average(self.points, max(step.first_bad_at, self.get_recent_start(now)))
         if current is None or step.scale(current) < _MIN_ONGOING_LEVEL:
             return False
         peak = max(step.scale(value) for at, value in self.points if at >= step.first_bad_at)

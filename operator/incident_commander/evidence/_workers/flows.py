@@ -14,12 +14,15 @@ from itertools import groupby, pairwise
 from statistics import fmean, median_low
 
 from incident_commander.evidence._queues.counts import QueueInterval
+from incident_commander.evidence._queues.rhythm import MIN_MESSAGES, merge_updates
 from incident_commander.evidence._workers.health import QueueHealth, QueueState
 
 MIN_SHORTFALL = 0.1
 _BASELINE_INTERVALS, _MIN_BASELINE_INTERVALS, _RECENT_INTERVALS = 20, 3, 3
-_MIN_MESSAGES, _IN_PROGRESS_SECONDS, _MAX_SPREADS = 10, 5, 3
-"""A backlog is normal up to its usual level plus this many messages, seconds of work or usual fluctuations."""
+_IN_PROGRESS_SECONDS, _MAX_SPREADS = 5, 3
+"""A backlog is normal up to its usual level plus this many seconds of work or usual fluctuations."""
+_MIN_UNEVEN_RATIO = 0.5
+"""One interval may have half of the usual commits, if they fall unevenly between the scrapes."""
 _MIN_LOSS_RATIO = 0.3
 """Less may be routine task failures, or counters that were sampled at different moments."""
 _MIN_MISSED_MESSAGES = 15
@@ -40,6 +43,9 @@ class Flow:
     arrival_rate: float
     lost_rate: float
     consumers: float | None
+    unreported_seconds: float = 0.0
+    is_committed: bool = False
+    """Whether consumption shows only when offsets are committed."""
     usual_rate: float | None = None
     """None without enough normal intervals before this one."""
     is_waiting: bool = False
@@ -63,21 +69,41 @@ class Flow:
 
 
 def measure_flows(intervals: Sequence[QueueInterval]) -> list[Flow]:
-    """Compare each interval with the normal ones before it. Intervals with unknown counts are left out."""
+    """Compare each update of a queue with the normal ones before it. Those with unknown counts are left out."""
     flows: list[Flow] = []
     normal: deque[Flow] = deque(maxlen=_BASELINE_INTERVALS)
-    for flow in _iter_counted(intervals):
-        usual = fmean(earlier.consumed_rate for earlier in normal) if normal else 0.0
+    before = None
+    for counted in _iter_counted(merge_updates(intervals)):
+        usual = _average([(earlier.consumed_rate, earlier.seconds) for earlier in normal]) if normal else 0.0
         flow = replace(
-            flow,
+            counted,
             usual_rate=usual if len(normal) >= _MIN_BASELINE_INTERVALS else None,
-            is_waiting=flow.backlog > _find_backlog_limit(flow, normal, usual),
-            is_shrinking=any(flow.backlog < earlier.backlog for earlier in flows[-_RECENT_INTERVALS:]),
+            is_waiting=counted.backlog > _find_backlog_limit(counted, normal, usual),
+            is_shrinking=any(counted.backlog < earlier.backlog for earlier in flows[-_RECENT_INTERVALS:]),
         )
+        if before and flows[-1].is_served and flows[-1].is_waiting and not flow.is_served:
+            flow = _even_out(before, flow)
         flows.append(flow)
+        before = counted
         if flow.is_served and not flow.is_waiting:
             normal.append(flow)
     return flows
+
+
+def _average(rates: Sequence[tuple[float, float]]) -> float:
+    """Return the mean of rates, each with its duration."""
+    return fmean([rate for rate, _ in rates], [seconds for _, seconds in rates])
+
+
+def _even_out(before: Flow, flow: Flow) -> Flow:
+    """Share the counts of two intervals of a shrinking backlog, if that explains why the later one fell short."""
+    seconds = before.seconds + flow.seconds
+    even = replace(
+        flow,
+        consumed_rate=_average([(f.consumed_rate, f.seconds) for f in (before, flow)]),
+        growth=(before.growth + flow.growth) * flow.seconds / seconds,
+    )
+    return even if even.is_served and flow.consumed_rate >= _MIN_UNEVEN_RATIO * (flow.usual_rate or 0) > 0 else flow
 
 
 def _iter_counted(intervals: Sequence[QueueInterval]) -> Iterator[Flow]:
@@ -88,34 +114,60 @@ def _iter_counted(intervals: Sequence[QueueInterval]) -> Iterator[Flow]:
         growth = interval.backlog - before.backlog
         arrived = max(interval.produced or 0, consumed + (interval.dead_lettered or 0) + growth, 0)
         lost = arrived - consumed - growth
-        if lost < max(_MIN_MESSAGES, _MIN_LOSS_RATIO * (consumed + lost)):
+        if interval.period_seconds:  # Such a backlog is out of step with the counts, so these must confirm a loss.
+            lost = min(lost, *((i.produced or 0) - (i.consumed or 0) for i in (before, interval)))
+        if lost < max(MIN_MESSAGES, _MIN_LOSS_RATIO * (consumed + lost)):
             lost = 0
         rates = consumed / seconds, arrived / seconds, lost / seconds
-        yield Flow(interval.end, seconds, interval.backlog, growth, *rates, consumers=interval.consumers)
+        yield Flow(
+            interval.end,
+            seconds,
+            interval.backlog,
+            growth,
+            *rates,
+            consumers=interval.consumers,
+            unreported_seconds=interval.unreported_seconds,
+            is_committed=interval.committed_ratio is not None,
+        )
 
 
 def _find_backlog_limit(flow: Flow, normal: Sequence[Flow], usual_rate: float) -> float:
     """Return the largest normal backlog. A queue can have a standing one, such as the lag between two commits."""
     if not flow.consumed_rate:
-        return _MIN_MESSAGES
+        return MIN_MESSAGES
+    seconds = _IN_PROGRESS_SECONDS + max(f.unreported_seconds for f in (flow, *normal))
+    uncommitted = flow.is_committed * flow.seconds * (usual_rate or flow.consumed_rate)
     if not normal:
         is_level = abs(flow.growth) < MIN_SHORTFALL * flow.consumed_rate * flow.seconds
-        return flow.backlog if is_level else max(_MIN_MESSAGES, _IN_PROGRESS_SECONDS * flow.consumed_rate)
+        return flow.backlog if is_level else max(MIN_MESSAGES, seconds * flow.consumed_rate, uncommitted)
     level, spread = median_low(f.backlog for f in normal), median_low(abs(f.growth) for f in normal)
-    return level + max(_MIN_MESSAGES, _IN_PROGRESS_SECONDS * usual_rate, _MAX_SPREADS * spread)
+    # The lag between two commits is half of its peak on average.
+    return level + max(MIN_MESSAGES, seconds * usual_rate, _MAX_SPREADS * spread, min(uncommitted, 2 * level))
 
 
 def assess_queue(queue: str, intervals: Sequence[QueueInterval], now: float) -> QueueHealth:
-    """Classify a queue at a Unix time, from the intervals that had ended by then."""
+    """Classify a queue as of its newest update. ``now`` is a Unix time, and shows whether its samples have stopped."""
     known = [interval for interval in intervals if interval.end <= now]
     if not known:
         return QueueHealth(queue, QueueState.UNKNOWN)
-    backlog, flows = known[-1].backlog or 0.0, measure_flows(known)
-    if now - known[-1].end > max(_MAX_SILENT_SECONDS, _MAX_MISSED_SCRAPES * known[-1].seconds):
-        return QueueHealth(queue, QueueState.BROKER_DOWN, backlog)
-    if not flows or flows[-1].end < known[-1].end:
-        return QueueHealth(queue, QueueState.UNKNOWN, backlog)
-    if (latest := flows[-1]).is_served:
+    newest, flows = known[-1], measure_flows(known)
+    if now - newest.end > newest.delay_seconds + max(_MAX_SILENT_SECONDS, _MAX_MISSED_SCRAPES * newest.seconds):
+        return QueueHealth(queue, QueueState.BROKER_DOWN, newest.backlog or 0.0, is_silent=True)
+    if not flows or any(interval.consumed is None for interval in known if interval.end > flows[-1].end):
+        return QueueHealth(queue, QueueState.UNKNOWN, newest.backlog or 0.0)
+    # A commit reports the work since the previous one, and an exporter may cache it for as long again.
+    first = flows[-_RECENT_INTERVALS:][0] if flows[-1].is_committed else flows[-1]
+    return replace(
+        _assess_flows(queue, flows),
+        measured=(first.end - first.seconds, flows[-1].end),
+        pace_seconds=median_low(flow.seconds for flow in flows[-_RECENT_INTERVALS:]),
+        delay_seconds=newest.delay_seconds,
+    )
+
+
+def _assess_flows(queue: str, flows: Sequence[Flow]) -> QueueHealth:
+    latest, backlog = flows[-1], flows[-1].backlog
+    if latest.is_served:
         state = QueueState.CATCHING_UP if latest.is_waiting else QueueState.STEADY
         return QueueHealth(queue, state, backlog, latest.consumed_rate, latest.usual_rate or 0, latest.arrival_rate)
     *earlier, failure = (list(run) for is_served, run in groupby(flows, lambda f: f.is_served) if not is_served)

@@ -35,7 +35,7 @@ from incident_commander.ports import Cluster, Metrics, Object
 BASELINE = timedelta(minutes=30)
 """How much history before an alert or a change is read."""
 MAX_QUEUES = 8
-_MAX_HISTORY = timedelta(hours=5)
+_MAX_HISTORY, _LATE_BASELINES = timedelta(hours=5), 3
 _STEP_SECONDS, _MIN_WINDOW_SECONDS = 15, 60
 _QUEUE_TERM = re.compile(
     r"queue|backlog|messages|consumer|celery|sidekiq|redis_(key|stream)|jobs_waiting", re.IGNORECASE
@@ -100,18 +100,25 @@ async def measure_queues(
     Raises ``ClusterError`` or ``MetricsUnavailable``.
     """
     detected = (alert.labels.get(QUEUE_LABEL, "") for alert in alerts if is_backlog(alert))
-    start = max(min([now, *(alert.starts_at for alert in alerts)]) - BASELINE, now - _MAX_HISTORY)
+    since = min([now, *(alert.starts_at for alert in alerts)])
     symptoms = []
     kind = kinds.find_kind_by_name(target.kind) or kinds.DEPLOYMENT
     with suppress(NotFound, QueryRefused):
         workload = kind.body(**await cluster.get(kind, target.namespace, target.name))
         objects = await read_queue_objects(cluster, fields.namespace(workload), with_config_maps=may_list_config_maps)
         for source in await find_queues(cluster, metrics, workload, now, {*known, *detected} - {""}, objects):
-            if symptom := build_symptom(source, await read_queue(metrics, source, start, now), now):
+            if symptom := build_symptom(source, await read_history(metrics, source, since, now), now):
                 fingerprints = [alert.fingerprint for alert in alerts if _is_about(alert, source)]
                 labels = {"namespace": fields.namespace(workload), "job": fields.name(workload)}
                 symptoms += [replace(symptom, fingerprint=own, labels=labels) for own in fingerprints or [""]]
     return sorted(symptoms, key=lambda s: list(QueueState).index(s.queue.state) if s.queue else 0)
+
+
+async def read_history(metrics: Metrics, source: QueueSource, since: datetime, now: datetime) -> list[QueueInterval]:
+    """Read a queue up to now, with a baseline before an alert or a change. Raises ``MetricsUnavailable``."""
+    # An alert on a late series begins long after the failure, and a baseline needs several of its periods.
+    baseline = BASELINE * (_LATE_BASELINES if source.delay_seconds else 1)
+    return await read_queue(metrics, source, max(since - baseline, now - _MAX_HISTORY), now)
 
 
 def replace_gauges(symptoms: Iterable[Symptom], queues: Sequence[Symptom]) -> list[Symptom]:
@@ -125,8 +132,9 @@ def build_symptom(source: QueueSource, intervals: Sequence[QueueInterval], now: 
     """Express a queue as its shortfall, or as its backlog if consumption is not counted. None without samples."""
     if not intervals:
         return None
-    flows, scrape = measure_flows(intervals), max(intervals[-1].seconds, _STEP_SECONDS)
-    # Like a range query, repeat each value until the next scrape.
+    flows, health = measure_flows(intervals), assess_queue(source.queue, intervals, now.timestamp())
+    scrape = max(health.pace_seconds or intervals[-1].seconds, _STEP_SECONDS)
+    # Like a range query, repeat each value until the next update.
     ends = [*(flow.end for flow in flows[1:]), math.inf]
     samples = [
         (float(at), flow)
@@ -134,7 +142,6 @@ def build_symptom(source: QueueSource, intervals: Sequence[QueueInterval], now: 
         for at in range(int(flow.end), int(min(end, flow.end + flow.seconds, now.timestamp() + 1)), _STEP_SECONDS)
     ]
     backlog = source.family.backlog[0]
-    health = assess_queue(source.queue, intervals, now.timestamp() - source.family.delay_seconds)
     return Symptom(
         fingerprint="",
         metric=backlog.name,

@@ -10,10 +10,9 @@ from datetime import UTC, datetime
 
 from incident_commander.api.incident import Alert
 from incident_commander.errors import MetricsUnavailable
-from incident_commander.evidence._queues.counts import read_queue
 from incident_commander.evidence._queues.sources import QueueSource
 from incident_commander.evidence._workers.flows import assess_queue
-from incident_commander.evidence._workers.gather import BASELINE
+from incident_commander.evidence._workers.gather import BASELINE, read_history
 from incident_commander.evidence._workers.health import QueueHealth
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.ports import Cluster, Metrics
@@ -37,8 +36,8 @@ async def is_known_pause(
             start = record.starts_at
             if any(start <= at <= end for at in ready_times):
                 continue  # A restart may have ended it.
-            intervals = await read_queue(metrics, source, start - BASELINE, start)
-            earlier = assess_queue(source.queue, intervals, start.timestamp() - source.family.delay_seconds)
+            intervals = await read_history(metrics, source, start, start)
+            earlier = assess_queue(source.queue, intervals, start.timestamp())
             length = end - _get_start(earlier, end)
             if length <= MAX_LENGTH and now - began <= MAX_LENGTH_RATIO * length and _is_no_worse(health, earlier):
                 return True

@@ -12,11 +12,11 @@ from incident_commander.api import kinds
 from incident_commander.api.detection import QUEUE_LABEL, DetectedFailure, is_backlog
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.errors import ClusterError, MetricsUnavailable, NotDelivered
-from incident_commander.evidence._queues.counts import QueueInterval, read_queue
+from incident_commander.evidence._queues.counts import QueueInterval
 from incident_commander.evidence._queues.discovery import read_queue_objects
 from incident_commander.evidence._queues.sources import QueueSource
 from incident_commander.evidence._workers.flows import assess_queue
-from incident_commander.evidence._workers.gather import BASELINE, find_queues
+from incident_commander.evidence._workers.gather import BASELINE, find_queues, read_history
 from incident_commander.evidence._workers.health import QueueHealth
 from incident_commander.evidence._workloads.rollouts import desired_pods
 from incident_commander.evidence.config_state import readiness_changed_at
@@ -35,7 +35,7 @@ from incident_commander.scanner.detection.workloads import Workload, list_worklo
 _REDISCOVERY, _NEW_WORKLOAD_REDISCOVERY, _NEW_WORKLOAD_AGE = (timedelta(minutes=n) for n in (10, 1, 10))
 _START_UP = timedelta(seconds=45)
 """How long a ready pod gets to connect and to show in a scrape, besides the workload's ``minReadySeconds``."""
-_MAX_ALERT_AGE, _MAX_HISTORY = timedelta(days=1), timedelta(hours=5)
+_MAX_ALERT_AGE = timedelta(days=1)
 _log = structlog.get_logger("incident_commander.detector")
 
 _Key = tuple[str, str]
@@ -110,12 +110,11 @@ class QueueWatch:
         if not desired_pods(workload.object) or (alert and now - alert.starts_at > _MAX_ALERT_AGE):
             await self._resolve(worker)
             return
-        start = max((alert.starts_at if alert else now) - BASELINE, now - _MAX_HISTORY)
         for queue, (source, _) in worker.sources.items():
             if not source.has_consumption or (alert and alert.labels.get(QUEUE_LABEL) != queue):
                 continue
-            intervals = await read_queue(self.metrics, source, start, now)
-            health = assess_queue(queue, intervals, now.timestamp() - source.family.delay_seconds)
+            intervals = await read_history(self.metrics, source, alert.starts_at if alert else now, now)
+            health = assess_queue(queue, intervals, now.timestamp())
             if alert and health.state.is_served and health.consumed_rate:
                 await self._resolve(worker)
             elif due := alert or await self._find_new_alert(workload, source, health, intervals):
@@ -175,4 +174,5 @@ def _is_reportable(health: QueueHealth, intervals: Sequence[QueueInterval], work
         ready_at = max(readiness_changed_at(pod) or workload.now for pod in workload.pods)
     warm_up = timedelta(seconds=fields.integer(workload.object, "spec", "minReadySeconds") or 0)
     is_complete = workload.is_healthy or not health.consumed_rate
-    return is_complete and datetime.fromtimestamp(intervals[-1].end, UTC) >= ready_at + warm_up + _START_UP
+    is_settled = datetime.fromtimestamp(intervals[-1].end, UTC) >= ready_at + warm_up + _START_UP
+    return is_complete and is_settled and not health.is_awaited(ready_at + warm_up, _START_UP)

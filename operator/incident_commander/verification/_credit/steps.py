@@ -94,7 +94,8 @@ def _locate_queue_recovery(workload: str, symptom: Symptom, points: Points, writ
     if failing:
         since, level = points[points.index(failing[0]) :], min(value for _, value in failing)
         for step in _locate(workload, Trend.BETTER, since, level, points[-1][1], symptom.window_seconds):
-            yield replace(step, onset=(step.onset[0] - _MAX_CONNECT_SECONDS, step.onset[1]))
+            lag = max(_MAX_CONNECT_SECONDS, symptom.span_seconds)
+            yield replace(step, onset=(step.onset[0] - lag, step.onset[1] + symptom.lead_seconds))
 
 
 def locate_backlog_steps(workload: str, symptoms: Iterable[Symptom], written_at: datetime) -> Iterator[ServiceStep]:

@@ -30,6 +30,8 @@ INCONCLUSIVE_GRACE_PERIOD = timedelta(minutes=5)
 """Extra time for inconclusive checks, for example while Prometheus restarts."""
 MIN_HEALTHY_TIME = timedelta(seconds=90)
 """A workload that stays healthy this long after a change is considered to have been helped by it."""
+_MAX_METRICS_DELAY = timedelta(minutes=30)
+"""Extra time for a queue exporter that reports late. It ends as soon as the samples arrive or stop."""
 _Value = TypeVar("_Value")
 
 # In each list, the first entry whose signals are all present gives the fact.
@@ -210,6 +212,7 @@ def _assess_window(observation: Observation, fix: Fix, signals: Signal, now: dat
         (Signal.OVERWRITTEN, length),
         (Signal.PODS_RECOVERING, length),
         (Signal.UNSETTLED, INCONCLUSIVE_GRACE_PERIOD),
+        (Signal.SYMPTOM_AWAITED, _MAX_METRICS_DELAY),
         (Signal.SYMPTOM_UNKNOWN, INCONCLUSIVE_GRACE_PERIOD),  # A short window may end before the next sample.
         (Signal.ALERT_FIRES, max(length, observation.alert_lookback)),
         (Signal.NONE, min(length, INCONCLUSIVE_GRACE_PERIOD)),

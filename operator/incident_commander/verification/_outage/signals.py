@@ -42,6 +42,8 @@ class Signal(Flag):
     SYMPTOM_UNCHANGED = auto()
     SYMPTOM_WORSE = auto()
     SYMPTOM_UNKNOWN = auto()
+    SYMPTOM_AWAITED = auto()
+    """The samples that can judge the fix are still to come."""
     PODS_FAIL = auto()
     PODS_RECOVERING = auto()
     PODS_STARTING = auto()
@@ -100,6 +102,7 @@ _BY_REASON: dict[str, dict[str | None, Signal]] = {
         Course.RELAPSED: Signal.SYMPTOM_RELAPSED,
         Course.UNCHANGED: Signal.SYMPTOM_UNCHANGED,
         Course.WORSE: Signal.SYMPTOM_WORSE,
+        Course.AWAITED: Signal.SYMPTOM_UNKNOWN | Signal.SYMPTOM_AWAITED,
         Course.UNKNOWN: Signal.SYMPTOM_UNKNOWN,
     },
 }

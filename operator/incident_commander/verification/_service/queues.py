@@ -13,7 +13,7 @@ from incident_commander.evidence._symptoms.recovery import Course
 from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence._workers.health import QueueHealth, QueueState
 from incident_commander.verification._service.harm import Change, measure_before, measure_latest
-from incident_commander.verification._symptom import SymptomVerdict, build_check
+from incident_commander.verification._symptom import QUEUE_OBSERVATION, SymptomVerdict, build_check
 
 _MAX_TOLERATED_LOSS = 0.2
 """How much of its score a neighbour may lose to a worker that is catching up: half a second on a fast response."""
@@ -28,9 +28,11 @@ def require_consumption(
 
     The ``diagnosed`` queues showed the failure, so they must still be measured.
     """
-    if verdict is not None and verdict.check.result is CheckResult.FAIL:
+    if verdict is not None and (verdict.check.result is CheckResult.FAIL or verdict.check.reason == Course.AWAITED):
         return verdict
     for symptom in queues:
+        if symptom.queue and symptom.queue.is_awaited(written_at, QUEUE_OBSERVATION):
+            return SymptomVerdict(build_check(Course.AWAITED, symptom.queue.describe_wait()))
         if symptom.queue and (course := _find_objection(symptom.queue, bool(symptom.fingerprint), written_at)):
             return SymptomVerdict(build_check(course, symptom.queue.describe()))
     if missing := diagnosed - {symptom.queue.queue for symptom in queues if symptom.queue}:
