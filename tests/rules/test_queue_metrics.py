@@ -19,6 +19,7 @@ from incident_commander.evidence._queues.bindings import Bindings, Origin
 from incident_commander.evidence._queues.catalogue import FAMILIES
 from incident_commander.evidence._queues.counts import read_queue
 from incident_commander.evidence._queues.discovery import discover_queues, survey_queues
+from incident_commander.evidence._workers.gather import build_symptom
 from incident_commander.ports import Query
 from tests.rules import promtool
 from tests.unit.cli.doctor.test_preview import deploy
@@ -155,6 +156,15 @@ TRAPS = {
 OTHERS = {
     "mq": rabbitmq("rabbitmq_", "pod=blue-0") | rabbitmq("rabbitmq_", "pod=green-0"),
     "own": {"jobs_pending kind=mail": hold(50), "jobs_done_total": count(30)},
+    "own-workers": {
+        f"sidekiq_jobs_waiting_count queue=jobs pod={MAIL_POD}": hold(50, last=30),
+        f"sidekiq_jobs_success_total queue=jobs pod={MAIL_POD}": count(30, last=30),
+    },
+    "own-exporter": {
+        "sidekiq_jobs_waiting_count queue=jobs": hold(50, last=30),
+        f"sidekiq_jobs_success_total queue=jobs pod={MAIL_POD}": count(30, last=30),
+    },
+    "clustered-nats": {f"{key} cluster=nats": values for key, values in nats("nats").items()},
     "default-queue": {"celery_queue_length queue_name=celery": hold(1)},
 }
 
@@ -246,6 +256,13 @@ async def test_a_profile_states_the_exporters_period_and_delay(metrics):
     assert (await read_queue(metrics, source, at(4), at(STEPS)))[-1].end == at(STEPS).timestamp() - 150
 
 
+@pytest.mark.parametrize(("namespace", "state"), [("own-workers", "Unknown"), ("own-exporter", "BrokerDown")])
+async def test_series_that_end_with_the_workers_own_pods_are_no_outage_of_the_broker(metrics, namespace, state):
+    (source,) = (await survey(metrics, worker(namespace=namespace, QUEUE="jobs"))).sources
+    health = build_symptom(source, await read_queue(metrics, source, at(0), at(STEPS)), at(STEPS)).queue
+    assert (health.state, health.describe()) == (state, "the metrics of queue jobs have stopped")
+
+
 async def test_a_consumer_group_finds_its_topic(metrics):
     (source,) = (await survey(metrics, worker(namespace="kafka", KAFKA_GROUP_ID="g"))).sources
     assert (source.queue, source.group) == ("jobs", "g")
@@ -295,8 +312,12 @@ async def test_a_profiles_selectors_are_confined(metrics):
     ("namespace", "expected"),
     [
         ("rabbitmq", "mail: jobs (known from settings; rabbitmq backlog and consumption in rabbitmq)"),
-        ("no-counters", "not measured: export rabbitmq_detailed_queue_messages_acked_total"),
+        ("no-counters", "not measured: add queue_delivery_metrics (channel_queue_metrics before RabbitMQ 4) to params"),
         ("shop", "no exporter in shop reports jobs"),
+        ("amqp", "scrape RabbitMQ's /metrics/per-object"),
+        ("sqs-yace", "set periodSeconds and delaySeconds"),
+        ("own-workers", "YABEDA_SIDEKIQ_COLLECT_CLUSTER_METRICS"),
+        ("clustered-nats", "{action: labeldrop, regex: cluster}"),
     ],
 )
 async def test_doctor_shows_the_queues_or_what_is_missing(url, namespace, expected):
@@ -307,12 +328,16 @@ async def test_doctor_shows_the_queues_or_what_is_missing(url, namespace, expect
     async def get(address, _):
         return fetch(address)
 
-    prometheus, workloads = PrometheusReader(SimpleNamespace(get=get), url), [worker("mail", namespace, QUEUE="jobs")]
+    labels = {"cluster": "east"} if namespace in ("clustered-nats", "shop") else {}
+    settings = {"BROKER": "amqp://broker"} if namespace == "amqp" else {}
+    prometheus = PrometheusReader(SimpleNamespace(get=get), url, cluster_labels=labels)
+    workloads = [worker("mail", namespace, QUEUE="jobs", **settings)]
     coverage, absent = await read_queue_coverage(prometheus, [*workloads, worker("web")], [], ())
-    console = Console(width=300, record=True)
+    console = Console(width=500, record=True)
     entry = WorkloadPreview("Deployment", "mail", [], "", Mode.OBSERVE, {}, queues=coverage)
     PreviewPrinter(console, Preview(namespace, [entry]), wide=True).print()
     assert expected in console.export_text()
+    assert any("labeldrop" in problem for problem in coverage.problems) == (namespace == "clustered-nats")
     assert absent is None
 
 

@@ -95,6 +95,14 @@ class Family:
     """The exporter's default period for ``Shape.PERIOD_SUM``."""
     delay_seconds: int = 0
     """The exporter's default for how long ago the newest period must have ended."""
+    backlog_setting: str = ""
+    """What to change if the exporter reports no backlog for a queue."""
+    consumption_setting: str = ""
+    """What to change if it reports the backlog, but no consumption."""
+    sharing_setting: str = ""
+    """What to change if the workers report their own backlog, which then ends with them."""
+    own_labels: tuple[str, ...] = ()
+    """The exporter's labels that Prometheus also uses to name a Kubernetes cluster."""
 
     @property
     def labels(self) -> tuple[str, ...]:
@@ -143,6 +151,12 @@ def _iter_rabbitmq() -> Iterator[Family]:
             ),
             space_label="vhost",
             exporter=Exporter.BROKER,
+            backlog_setting="scrape RabbitMQ's /metrics/per-object, or /metrics/detailed with queue_coarse_metrics "
+            "and queue_delivery_metrics in params.family",
+            consumption_setting=""
+            if standalone
+            else "add queue_delivery_metrics (channel_queue_metrics before RabbitMQ 4) to params.family of the "
+            "/metrics/detailed endpoint in RabbitMQ's ServiceMonitor",
         )
 
 
@@ -170,6 +184,8 @@ def _iter_sqs() -> Iterator[Family]:
                 # The sum of a backlog is only useful for a period with one sample, which YACE's example has.
                 period_seconds=CLOUDWATCH_SECONDS if shape is Shape.SUMMED_GAUGE else period,
                 delay_seconds=delay,
+                backlog_setting="export the Average of ApproximateNumberOfMessagesVisible by QueueName",
+                consumption_setting="export the Sum of NumberOfMessagesDeleted by QueueName",
             )
 
 
@@ -188,6 +204,8 @@ def _iter_nats() -> Iterator[Family]:
             related=(f"{prefix}_consumer_num_redelivered",),
             group_label="consumer_name",
             space_label="account",
+            backlog_setting="run NATS's exporter with -jsz=all",
+            own_labels=("cluster",),
         )
 
 
@@ -205,6 +223,7 @@ FAMILIES = (
         consumers=Metric("celery_active_worker_count"),
         related=("celery_active_consumer_count", "celery_active_process_count", "celery_task_retried_total"),
         default_queue="celery",
+        consumption_setting="set worker_send_task_events and task_send_sent_event in Celery",
     ),
     Family(
         "sidekiq-yabeda",
@@ -218,6 +237,8 @@ FAMILIES = (
         oldest=Metric("sidekiq_queue_latency"),
         exporter=Exporter.CLIENTS,
         default_queue="default",
+        sharing_setting="set YABEDA_SIDEKIQ_COLLECT_CLUSTER_METRICS to true in another scraped process, "
+        "and to false in the workers",
     ),
     # Its counters cover all queues together, so they cannot show that one queue is consumed.
     Family(
@@ -267,6 +288,7 @@ FAMILIES = (
         produced=((Metric("redis_stream_entries_added_total", Shape.OFFSET, {"group": ""}),),),
         group_label="group",
         space_label="db",
+        backlog_setting="name a stream in redis_exporter's --check-streams",
     ),
     Family(
         "redis-list",
@@ -276,6 +298,7 @@ FAMILIES = (
         (Metric("redis_key_size"),),
         space_label="db",
         liveness="redis_up",
+        backlog_setting="name a list in redis_exporter's --check-keys",
     ),
 )
 

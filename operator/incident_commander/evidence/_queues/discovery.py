@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -103,6 +104,10 @@ class _Search:
     bindings: Bindings
     namespaces: frozenset[str]
 
+    @property
+    def _pods(self) -> str:
+        return pod_pattern(fields.text(self.workload, "kind"), fields.name(self.workload))
+
     async def run(self, consumed: Sequence[Binding]) -> QueueSurvey:
         """Find each binding's sources. A queue that another workload has a stronger claim to is left out."""
         known = [binding for binding in consumed if not (binding.declared and binding.declared.backlog)]
@@ -119,14 +124,13 @@ class _Search:
 
     async def read_client_bindings(self, configured: Binding) -> list[Binding]:
         """Return the queues that the workload's pods are reported to consume."""
-        pods = pod_pattern(fields.text(self.workload, "kind"), fields.name(self.workload))
         own = Matcher("namespace", "=", fields.namespace(self.workload))
         selectors = [
             (
                 (
                     Matcher(METRIC_NAME, "=", metric.name),
                     own if metric.pod_label == "pod" else self._match_namespaces(),
-                    Matcher(metric.pod_label, "=~", pods),
+                    Matcher(metric.pod_label, "=~", self._pods),
                 ),
                 (metric.queue_label, metric.group_label),
             )
@@ -134,6 +138,10 @@ class _Search:
         ]
         observed = (parse_client_series(labels, configured.brokers) for labels in await self._list_series(selectors))
         return sorted({binding for binding in observed if binding}, key=lambda binding: (binding.queue, binding.group))
+
+    def _has_own_pod(self, series: Iterable[_Labels]) -> bool:
+        own = (labels for labels in series if labels.get("namespace") == fields.namespace(self.workload))
+        return any(re.fullmatch(self._pods, labels.get("pod", "")) for labels in own)
 
     def _match_namespaces(self) -> Matcher:
         return Matcher("namespace", "=~", match_any(self.namespaces))
@@ -167,7 +175,10 @@ class _Search:
         """Choose the best family in which the binding means exactly one broker's queue."""
         name, options, gap = binding.queue or binding.group, [], ""
         for family in _list_families(binding):
-            found = _group_series(family, binding, series)
+            found = [
+                (replace(source, is_self_reported=self._has_own_pod(members)), members)
+                for source, members in _group_series(family, binding, series)
+            ]
             if label := find_mixed_clusters([labels for _, members in found for labels in members]):
                 gap = f"{name} has several values of the {label} label; set clusterLabels in the chart"
                 continue
@@ -181,8 +192,11 @@ class _Search:
             elif sources:
                 options.append(sources)
         if not options:
+            known = (f for f in _list_families(binding) if f.systems <= {broker.system for broker in binding.brokers})
+            settings = ", ".join(dict.fromkeys(filter(None, (family.backlog_setting for family in known))))
             absent = (
-                f"no exporter in {', '.join(sorted(self.namespaces))} reports {name}; scrape per-queue metrics, "
+                f"no exporter in {', '.join(sorted(self.namespaces))} reports {name}; "
+                f"{settings or 'scrape per-queue metrics'}, "
                 "add the exporter's namespace to a namespace group, or set spec.queues in a ServiceProfile"
             )
             return QueueSurvey(gaps=[gap or absent])
@@ -208,13 +222,14 @@ class _Search:
             Matcher("exported_namespace", "=~", f"|{match_any(self.namespaces)}"),
         )
         source = QueueSource(family, binding, namespace, "", (), scope)
-        present = [
-            bool(await self._list_series([(source.select(metric), ())]))
-            for (metric,) in (family.backlog, *family.consumed)
+        backlog, *counters = [
+            await self._list_series([(source.select(metric), ())]) for (metric,) in (family.backlog, *family.consumed)
         ]
-        if not present[0]:
+        if not backlog:
             return QueueSurvey(gaps=[f"ServiceProfile: spec.queues[{binding.queue}].backlog matches no series"])
-        return QueueSurvey([replace(source, has_consumption=any(present[1:]))])
+        return QueueSurvey(
+            [replace(source, has_consumption=any(counters), is_self_reported=self._has_own_pod(backlog))]
+        )
 
     def _compare_claims(self, source: QueueSource) -> QueueSource | None:
         """Return the source with the workloads that have an equal claim, or None if one has a stronger claim."""

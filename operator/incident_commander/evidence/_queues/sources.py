@@ -34,6 +34,8 @@ class QueueSource:
     """Whether a series counts the consumed messages."""
     other_consumers: tuple[str, ...] = ()
     """The workloads of the same namespace with an equal claim to the queue, as ``Kind/name``."""
+    is_self_reported: bool = False
+    """Whether the workload's own pods export the backlog, so that its series can end with them."""
 
     @property
     def queue(self) -> str:

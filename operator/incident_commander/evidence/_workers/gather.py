@@ -133,6 +133,8 @@ def build_symptom(source: QueueSource, intervals: Sequence[QueueInterval], now: 
     if not intervals:
         return None
     flows, health = measure_flows(intervals), assess_queue(source.queue, intervals, now.timestamp())
+    if health.is_silent and source.is_self_reported:
+        health = replace(health, state=QueueState.UNKNOWN)
     scrape = max(health.pace_seconds or intervals[-1].seconds, _STEP_SECONDS)
     # Like a range query, repeat each value until the next update.
     ends = [*(flow.end for flow in flows[1:]), math.inf]
