@@ -149,6 +149,7 @@ TRAPS = {
         },
         (50, 0, None),
     ),
+    "standing-backlog": (rabbitmq("rabbitmq_") | {f"{ACKED}1": count(45)}, (50, 3, 3)),
     "no-counters": ({f"rabbitmq_detailed_queue_messages {QUEUE}": hold(50)}, BACKLOG_ONLY),
     "moved-offsets": (KAFKA | {"kafka_consumergroup_members consumergroup=g": hold(0)}, (50, None, 3)),
     "emptied-list": ({"redis_key_size db=db0 key=jobs": hold(50, last=9), "redis_up": hold(1)}, (0, None, None)),
@@ -263,6 +264,12 @@ async def test_series_that_end_with_the_workers_own_pods_are_no_outage_of_the_br
     assert (health.state, health.describe()) == (state, "the metrics of queue jobs have stopped")
 
 
+@pytest.mark.parametrize(("namespace", "is_cached"), [("rabbitmq", True), ("standing-backlog", False)])
+async def test_a_constant_backlog_is_cached_only_if_the_counters_contradict_it(metrics, namespace, is_cached):
+    (source,) = (await survey(metrics, worker(namespace=namespace, QUEUE="jobs"))).sources
+    assert (await read_queue(metrics, source, at(4), at(9)))[-1].is_repeated is is_cached
+
+
 async def test_a_consumer_group_finds_its_topic(metrics):
     (source,) = (await survey(metrics, worker(namespace="kafka", KAFKA_GROUP_ID="g"))).sources
     assert (source.queue, source.group) == ("jobs", "g")
@@ -312,7 +319,7 @@ async def test_a_profiles_selectors_are_confined(metrics):
     ("namespace", "expected"),
     [
         ("rabbitmq", "mail: jobs (known from settings; rabbitmq backlog and consumption in rabbitmq)"),
-        ("no-counters", "not measured: add queue_delivery_metrics (channel_queue_metrics before RabbitMQ 4) to params"),
+        ("no-counters", "not measured: add queue_delivery_metrics and queue_exchange_metrics to params.family"),
         ("shop", "no exporter in shop reports jobs"),
         ("amqp", "scrape RabbitMQ's /metrics/per-object"),
         ("sqs-yace", "set periodSeconds and delaySeconds"),

@@ -16,22 +16,31 @@ from incident_commander.evidence._workers.gather import build_symptom, read_hist
 from incident_commander.evidence._workers.health import QueueState
 from incident_commander.verification._service.queues import require_consumption
 from incident_rehearsal.clock import EPOCH
-from incident_rehearsal.dataplane._queue_exporters import CLOUDWATCH_EXPORTER, YACE, KafkaExporter, QueueTotals
+from incident_rehearsal.dataplane._queue_exporters import (
+    CLOUDWATCH_EXPORTER,
+    YACE,
+    KafkaExporter,
+    QueueTotals,
+    RabbitMQPlugin,
+)
 from incident_rehearsal.world import World
 from tests.unit.evidence.test_queue_bindings import profile, worker
 
-SEEDS = range(int(os.environ.get("QUEUE_SEEDS", "12")))
+SEEDS = range(int(os.environ.get("QUEUE_SEEDS", "15")))
 READINGS = 5
 
 
 def draw_exporter(seed, rng):
     """Return the exporter, the settings that a ServiceProfile must repeat, and its update period and delay."""
-    if seed % 4 < 2:
-        commit, refresh = rng.choice((5, 20, 30, 45, 60, 120)), rng.choice((30, 60)) * (seed % 8 == 1)
+    if seed % 5 == 4:
+        refresh = rng.choice((5, 30, 60))
+        return RabbitMQPlugin(refresh), {}, refresh, 0
+    if seed % 5 < 2:
+        commit, refresh = rng.choice((5, 20, 30, 45, 60, 120)), rng.choice((30, 60)) * (seed % 10 == 1)
         return KafkaExporter(commit, rng.choice((1, 1, 2, 3)), refresh), {}, commit + refresh, 0
-    default = YACE if seed % 4 == 2 else CLOUDWATCH_EXPORTER
+    default = YACE if seed % 5 == 2 else CLOUDWATCH_EXPORTER
     exporter = default
-    if seed >= 4:
+    if seed >= 5:
         period = rng.choice((60, 300))
         exporter = replace(
             default,
@@ -41,7 +50,7 @@ def draw_exporter(seed, rng):
             keeps_timestamps=rng.random() < 0.5,
             statistic=rng.choice(("average", "maximum", "sum")),
         )
-    declared = {"periodSeconds": exporter.period_seconds, "delaySeconds": exporter.delay_seconds} if seed >= 4 else {}
+    declared = {"periodSeconds": exporter.period_seconds, "delaySeconds": exporter.delay_seconds} if seed >= 5 else {}
     period = max(exporter.period_seconds, exporter.refresh_seconds)
     return exporter, declared, period, exporter.delay_seconds + exporter.period_seconds
 
@@ -107,7 +116,7 @@ async def test_the_state_does_not_depend_on_the_rhythm(seed):
     assert {(s.queue.state, s.queue.is_lasting) for s in stalled} == {(QueueState.STALLED, True)}, case
     assert stalled[-1].is_ongoing(clock.now()), case
     earliest, latest = stalled[-1].onset
-    hidden = 0 if trial.delay else trial.exporter.refresh_seconds  # No series shows how old a cached offset is.
+    hidden = 0 if trial.delay else trial.exporter.refresh_seconds  # No series shows how old a cached value is.
     assert earliest - hidden <= trial.began_at.timestamp() <= latest, case
     assert list_results(stalled, trial.began_at)[-1] is CheckResult.FAIL, case
 

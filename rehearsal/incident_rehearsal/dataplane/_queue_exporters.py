@@ -37,6 +37,27 @@ class QueueExporter(Protocol):
 
 
 @dataclass(frozen=True, slots=True)
+class RabbitMQPlugin:
+    """RabbitMQ's Prometheus plugin. Its counters are current, but a queue reports its backlog only now and then."""
+
+    refresh_seconds: float
+    """The setting collect_statistics_interval."""
+
+    def install(self, world: World, target: Mapping[str, str], queue: str, read: _Read) -> None:
+        """See ``QueueExporter``."""
+        labels = {**target, "vhost": "/", "queue": queue}
+        list_reported = _cache(world, self.refresh_seconds, lambda: filter(None, [read()]))
+
+        def scrape() -> Iterator[Scraped]:
+            if totals := read():
+                yield from (("rabbitmq_queue_messages", labels, float(last.backlog)) for last in list_reported())
+                yield "rabbitmq_queue_messages_acked_total", labels, float(totals.consumed)
+                yield "rabbitmq_queue_exchange_messages_published_total", labels, float(totals.published)
+
+        world.prometheus.exporters[f"queue/{queue}"] = scrape
+
+
+@dataclass(frozen=True, slots=True)
 class KafkaExporter:
     """kafka_exporter, which sees consumption only when an offset is committed. Each partition has its own consumer."""
 

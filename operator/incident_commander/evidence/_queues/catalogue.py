@@ -155,8 +155,9 @@ def _iter_rabbitmq() -> Iterator[Family]:
             "and queue_delivery_metrics in params.family",
             consumption_setting=""
             if standalone
-            else "add queue_delivery_metrics (channel_queue_metrics before RabbitMQ 4) to params.family of the "
-            "/metrics/detailed endpoint in RabbitMQ's ServiceMonitor",
+            else "add queue_delivery_metrics and queue_exchange_metrics to params.family of the /metrics/detailed "
+            "endpoint in RabbitMQ's ServiceMonitor; before RabbitMQ 4, add channel_queue_metrics and "
+            "channel_queue_exchange_metrics",
         )
 
 

@@ -24,6 +24,8 @@ QUEUE_COUNTS = "queue_counts"
 _PART = "queue_part"
 _PROCESS_LABELS = ("pod", "instance")
 _MAX_COMMIT_SECONDS = 600
+_MAX_COUNT_SKEW = 3
+"""How many messages may pass between the readings of two series in one scrape."""
 
 _Points = dict[float, float]
 
@@ -44,7 +46,7 @@ class QueueInterval:
     seconds: float = 0.0
     """The time that the counts cover. It exceeds the step if scrapes are less frequent."""
     is_repeated: bool = False
-    """Whether no value has changed, so that the scrape may have returned a cached result."""
+    """Whether the scrape may have returned a cached backlog."""
     committed_ratio: float | None = None
     """The fraction of the active partitions whose offsets moved, each weighted by how often it does."""
     unreported_seconds: float = 0.0
@@ -197,10 +199,16 @@ def build_intervals(source: QueueSource, results: Sequence[Series], step_seconds
 
 
 def _is_repeated(before: QueueInterval, interval: QueueInterval) -> bool:
-    """Return True if no series has changed. An unchanged counter adds nothing, and an unchanged sum keeps its rate."""
+    """Return True if no series has changed, or the backlog should have. RabbitMQ caches it, but not its counters."""
+    if before.backlog != interval.backlog:
+        return False
+    balance = (interval.produced or 0) - (interval.consumed or 0) - (interval.dead_lettered or 0)
+    if interval.produced is not None and abs(balance) > _MAX_COUNT_SKEW and not interval.period_seconds:
+        return True
+    # An unchanged counter adds nothing, and an unchanged sum keeps its rate.
     pairs = (before.consumed, interval.consumed), (before.produced, interval.produced), (0, interval.dead_lettered)
     scale = interval.seconds / before.seconds if interval.period_seconds and before.seconds else 0
-    return before.backlog == interval.backlog and all(math.isclose((a or 0) * scale, b or 0) for a, b in pairs)
+    return all(math.isclose((a or 0) * scale, b or 0) for a, b in pairs)
 
 
 def _merge_parts(family: Family, results: Sequence[Series]) -> Mapping[str, _Points]:

@@ -113,7 +113,9 @@ def _iter_counted(intervals: Sequence[QueueInterval]) -> Iterator[Flow]:
             continue
         growth = interval.backlog - before.backlog
         arrived = max(interval.produced or 0, consumed + (interval.dead_lettered or 0) + growth, 0)
-        lost = arrived - consumed - growth
+        # A cached backlog still falls by the messages that were consumed in the interval before.
+        surplus = 0 if before.produced is None else (before.consumed or 0) - before.produced
+        lost = arrived - consumed - growth - max(0, surplus)
         if interval.period_seconds:  # Such a backlog is out of step with the counts, so these must confirm a loss.
             lost = min(lost, *((i.produced or 0) - (i.consumed or 0) for i in (before, interval)))
         if lost < max(MIN_MESSAGES, _MIN_LOSS_RATIO * (consumed + lost)):
