@@ -205,6 +205,9 @@ test-jaeger: $(STAMP) ## test trace collection against a real Jaeger (needs Go)
 test-request-metrics: $(STAMP) ## count requests through a real HAProxy, Traefik and Prometheus (needs Go, and micromamba or conda)
 	@PATH="$$(e2e/cluster/binaries prometheus):$$PATH" $(PYTEST) tests/functional/request_metrics/check_*.py $(ARGS)
 
+test-queue-metrics: $(STAMP) ## read queues from a real RabbitMQ and cloudwatch_exporter (needs root on Debian, a JDK and Maven)
+	@$(PYTEST) tests/functional/queue_metrics/check_*.py $(ARGS)
+
 test-log-store: $(STAMP) ## test the log store against a real VictoriaLogs (needs Go)
 	@VICTORIA_LOGS="$$(e2e/cluster/binaries victoria-logs)/victoria-logs" $(PYTEST) tests/functional/log_store/check_victorialogs.py $(ARGS)
 
@@ -381,7 +384,7 @@ release-notes: $(STAMP) ## write release notes from the commits since the last t
 	@$(BIN)/python -m release notes
 
 .PHONY: help help-all venv demo test test-all test-rest lint format bench bench-diagnosis bench-cases bench-ablation e2e e2e-all cluster-up cluster-down lock
-.PHONY: test-request-metrics try try-open try-down e2e-kind e2e-nodes e2e-prevention
+.PHONY: test-queue-metrics test-request-metrics try try-open try-down e2e-kind e2e-nodes e2e-prevention
 .PHONY: test-release test-smoke test-campaign-smoke test-browser-smoke test-simulation test-integration e2e-failed bench-reliability
 .PHONY: console console-packages console-pages console-lint test-browser test-login node browser
 .PHONY: bench-releases bench-recovery e2e-churn e2e-custom-fixes test-jaeger bench-investigation test-log-store test-opensearch test-victoriametrics
