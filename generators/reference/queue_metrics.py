@@ -19,8 +19,9 @@ Queues
   mailer: mail (known from settings; rabbitmq backlog and consumption in mq)
 ```
 
-RabbitMQ and Celery are in the live test suite. The other families are tested only on a real Prometheus, with
-model-written series in their documented form.
+RabbitMQ and Celery are in the live test suite. `make test-queue-metrics` tests a real RabbitMQ 3.10, and the collector
+of cloudwatch_exporter 0.16 against moto. The other families are tested only on a real Prometheus, with model-written
+series in their documented form.
 
 ## Families
 
@@ -32,16 +33,44 @@ Families are in order of preference, but one that counts consumption comes befor
 {families}
 
 RabbitMQ's `/metrics` has no `queue` label by default. Scrape `/metrics/per-object`, or `/metrics/detailed` with the
-families `queue_coarse_metrics`, `queue_consumer_count` and `queue_delivery_metrics` (`channel_queue_metrics` in older
-versions). Celery needs `worker_send_task_events` and `task_send_sent_event`; without the latter, every task is counted
-in the queue `celery`. redis_exporter needs `--check-keys` or `--check-streams`, and NATS's exporter needs `-jsz=all`.
+families `queue_coarse_metrics`, `queue_consumer_count`, `queue_delivery_metrics` and `queue_exchange_metrics`. The
+Cluster Operator's ServiceMonitor lacks the last two, so add them to `params.family`. Before RabbitMQ 4, add
+`channel_queue_metrics` and `channel_queue_exchange_metrics` instead.
+
+Celery needs `worker_send_task_events` and `task_send_sent_event`; without the latter, every task is counted in the
+queue `celery`. redis_exporter needs `--check-keys` or `--check-streams`.
+
+NATS's exporter needs `-jsz=all`. It also sets its own `cluster` label. If the chart's `clusterLabels` has that label,
+add `{{action: labeldrop, regex: cluster}}` to the exporter's `metricRelabelings`.
+
+By default, only Sidekiq's workers export yabeda-sidekiq's backlog, so it is unknown while none runs. Set
+`YABEDA_SIDEKIQ_COLLECT_CLUSTER_METRICS` to `true` in another scraped process, and to `false` in the workers.
+
+## Slow and late exporters
+
+A queue is judged at the pace at which its series really change, and as of their newest update. An exporter may repeat
+a cached result, RabbitMQ reports a backlog once per `collect_statistics_interval`, and a Kafka consumer may commit only
+every 30 seconds. The scrapes between two updates therefore count as one interval. The pace is the median of the last
+five gaps between updates, up to ten minutes. A missing update is a stall once it has taken half as long again. A
+queue's series count as stopped after the exporter's delay and three more samples, or at least 90 seconds.
+
+SQS's values describe an earlier period. The series show neither its length nor, without CloudWatch's timestamps, its
+age, so the operator assumes the exporter's defaults:
+
+| Exporter | Period | Delay |
+|---|---|---|
+| YACE | `period`: 300 s, or 60 s if the backlog is exported only as `Sum` | `delay`: 0 s |
+| cloudwatch_exporter | `period_seconds`: 60 s | `delay_seconds`: 600 s |
+
+If yours differ, set `periodSeconds` and `delaySeconds` in a [ServiceProfile](#declaring-queues). A wrong period scales
+every rate, and too short a delay makes old values look recent.
 
 ## Consumers
 
 | Source, strongest first | What is read |
 |---|---|
 | ServiceProfile | `spec.queues` |
-| KEDA | The Kafka, RabbitMQ, SQS, Redis and NATS triggers of the workload's ScaledObject |
+| KEDA | The Kafka, RabbitMQ, SQS, NATS and Redis (also Cluster and Sentinel) triggers of the workload's ScaledObject |
 | HorizontalPodAutoscaler | The label selector of an external metric |
 | Settings | Environment, arguments and ConfigMaps, such as `QUEUE_NAME`, `KAFKA_GROUP_ID` or `celery worker -Q` |
 | Client metrics, if the settings lead to no series | {clients} |
@@ -87,6 +116,7 @@ spec:
   targets: [Deployment/mailer]
   queues:
     - {{name: mail, namespace: mq, matchLabels: {{vhost: shop}}}}
+    - {{name: invoices, periodSeconds: 60, delaySeconds: 120}}
     - {{name: receipts, role: Produces}}
     - name: exports
       backlog: jobs_pending{{kind="export"}}
@@ -107,11 +137,13 @@ added.
 | Kafka's lag or offset of -1 | That partition is skipped |
 | Kafka offsets that move while the group has no members | Unknown, because a reset is not consumption |
 | Duplicate scrapes, exporter replicas, Prometheus HA pairs | Counted once |
-| SQS's sums | Converted to a rate, assuming the default period: 300 s for YACE and 60 s for cloudwatch_exporter |
+| SQS's sums | Converted to a rate over the period. The backlog's `Sum` is divided by the period's minutes |
+| Series that end | The broker is suspected. If the worker's own pods exported them, the state is unknown |
 
 ## Limits
 
-- SQS is known only up to five minutes ago with YACE, and ten with cloudwatch_exporter.
+- With the default settings, SQS's state is up to ten minutes old with YACE, and eleven with cloudwatch_exporter.
+- A slower pace is learned after three updates. Until then, the gaps look like short stalls.
 - Redis lists and sidekiq-prometheus-exporter count no consumption per queue.
 - RabbitMQ counts an acknowledged message as consumed even if its processing failed, and reports no dead letters per
   queue. Older versions count per channel, so they miss channels that open and close between two scrapes.
