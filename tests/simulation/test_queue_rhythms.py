@@ -26,7 +26,8 @@ from incident_rehearsal.dataplane._queue_exporters import (
 from incident_rehearsal.world import World
 from tests.unit.evidence.test_queue_bindings import profile, worker
 
-SEEDS = range(int(os.environ.get("QUEUE_SEEDS", "15")))
+SEEDS = sorted({*range(int(os.environ.get("QUEUE_SEEDS", "15"))), 44, 64, 69})
+"""The last three read RabbitMQ's cached backlog during a drain and at its end."""
 READINGS = 5
 
 

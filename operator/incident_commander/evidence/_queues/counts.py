@@ -7,7 +7,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
-from itertools import pairwise
+from itertools import chain, pairwise
 
 from incident_commander.errors import QueryRefused
 from incident_commander.evidence._promql_syntax import Matcher, Selector
@@ -21,9 +21,11 @@ from incident_commander.evidence.promql import METRIC_NAME
 from incident_commander.ports import Metrics, Query, Series
 
 QUEUE_COUNTS = "queue_counts"
+MIN_MESSAGES = 10
+"""A backlog of this size is never a failure."""
 _PART = "queue_part"
 _PROCESS_LABELS = ("pod", "instance")
-_MAX_COMMIT_SECONDS = 600
+_MAX_COMMIT_SECONDS, _MAX_CACHE_SECONDS = 600, 60
 _MAX_COUNT_SKEW = 3
 """How many messages may pass between the readings of two series in one scrape."""
 
@@ -191,20 +193,26 @@ def build_intervals(source: QueueSource, results: Sequence[Series], step_seconds
                 committed_ratio=parts["committed"].get(at),
             )
             if intervals and not is_backdated:
-                interval = replace(interval, is_repeated=_is_repeated(intervals[-1], interval))
+                interval = replace(interval, is_repeated=_is_repeated(intervals, interval))
         intervals.append(interval)
     # CloudWatch's timestamp is the start of a period. A scrape's is later than the period's end.
     shift = min([period, *(i.seconds for i in intervals if i.seconds)]) if is_backdated else -source.delay_seconds
     return [replace(interval, end=interval.end + shift) for interval in intervals] if shift else intervals
 
 
-def _is_repeated(before: QueueInterval, interval: QueueInterval) -> bool:
+def _is_repeated(earlier: Sequence[QueueInterval], interval: QueueInterval) -> bool:
     """Return True if no series has changed, or the backlog should have. RabbitMQ caches it, but not its counters."""
+    before = earlier[-1]
     if before.backlog != interval.backlog:
         return False
-    balance = (interval.produced or 0) - (interval.consumed or 0) - (interval.dead_lettered or 0)
-    if interval.produced is not None and abs(balance) > _MAX_COUNT_SKEW and not interval.period_seconds:
-        return True
+    if (interval.backlog or 0) > MIN_MESSAGES and interval.produced is not None and not interval.period_seconds:
+        expected = interval.backlog or 0  # Walk back, and compare each earlier backlog with what the counts imply.
+        for later, older in pairwise(chain([interval], reversed(earlier))):
+            expected -= (later.produced or 0) - (later.consumed or 0) - (later.dead_lettered or 0)
+            if abs(expected - (older.backlog or 0)) > _MAX_COUNT_SKEW:
+                return True
+            if interval.end - older.end >= _MAX_CACHE_SECONDS:
+                break
     # An unchanged counter adds nothing, and an unchanged sum keeps its rate.
     pairs = (before.consumed, interval.consumed), (before.produced, interval.produced), (0, interval.dead_lettered)
     scale = interval.seconds / before.seconds if interval.period_seconds and before.seconds else 0

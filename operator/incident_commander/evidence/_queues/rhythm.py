@@ -12,10 +12,8 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from statistics import median_high
 
-from incident_commander.evidence._queues.counts import QueueInterval
+from incident_commander.evidence._queues.counts import MIN_MESSAGES, QueueInterval
 
-MIN_MESSAGES = 10
-"""A backlog of this size is never a failure."""
 _PACE_UPDATES, _MIN_PACE_UPDATES = 5, 3
 """The pace is the median gap of the last updates. Two long gaps may be outages, but three are a rhythm."""
 _MAX_PACE_SECONDS, _MAX_IDLE_PACE_SECONDS = 600, 120

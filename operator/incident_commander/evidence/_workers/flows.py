@@ -13,8 +13,8 @@ from dataclasses import dataclass, replace
 from itertools import groupby, pairwise
 from statistics import fmean, median_low
 
-from incident_commander.evidence._queues.counts import QueueInterval
-from incident_commander.evidence._queues.rhythm import MIN_MESSAGES, merge_updates
+from incident_commander.evidence._queues.counts import MIN_MESSAGES, QueueInterval
+from incident_commander.evidence._queues.rhythm import merge_updates
 from incident_commander.evidence._workers.health import QueueHealth, QueueState
 
 MIN_SHORTFALL = 0.1
