@@ -8,6 +8,9 @@ from dataclasses import dataclass, field
 
 from incident_commander.evidence._promql_syntax import Matcher
 
+CLOUDWATCH_SECONDS = 60
+"""CloudWatch samples a queue this often, and its timestamps are multiples of this."""
+
 
 class System(enum.StrEnum):
     """A kind of message broker."""
@@ -24,6 +27,8 @@ class Shape(enum.Enum):
 
     GAUGE = enum.auto()
     """A current value. Negative samples mean unknown."""
+    SUMMED_GAUGE = enum.auto()
+    """The sum of a gauge's samples in the family's last period."""
     TIMESTAMP = enum.auto()
     """Unix seconds, read as an age."""
     COUNTER = enum.auto()
@@ -89,7 +94,15 @@ class Family:
     period_seconds: int = 0
     """The exporter's default period for ``Shape.PERIOD_SUM``."""
     delay_seconds: int = 0
-    """How much older than its timestamp a sample can be."""
+    """The exporter's default for how long ago the newest period must have ended."""
+    backlog_setting: str = ""
+    """What to change if the exporter reports no backlog for a queue."""
+    consumption_setting: str = ""
+    """What to change if it reports the backlog, but no consumption."""
+    sharing_setting: str = ""
+    """What to change if the workers report their own backlog, which then ends with them."""
+    own_labels: tuple[str, ...] = ()
+    """The exporter's labels that Prometheus also uses to name a Kubernetes cluster."""
 
     @property
     def labels(self) -> tuple[str, ...]:
@@ -138,28 +151,43 @@ def _iter_rabbitmq() -> Iterator[Family]:
             ),
             space_label="vhost",
             exporter=Exporter.BROKER,
+            backlog_setting="scrape RabbitMQ's /metrics/per-object, or /metrics/detailed with queue_coarse_metrics "
+            "and queue_delivery_metrics in params.family",
+            consumption_setting=""
+            if standalone
+            else "add queue_delivery_metrics and queue_exchange_metrics to params.family of the /metrics/detailed "
+            "endpoint in RabbitMQ's ServiceMonitor; before RabbitMQ 4, add channel_queue_metrics and "
+            "channel_queue_exchange_metrics",
         )
 
 
 def _iter_sqs() -> Iterator[Family]:
-    """Yield the families of two CloudWatch exporters. cloudwatch_exporter backdates its samples, and YACE does not."""
+    """Yield a family for each CloudWatch exporter and each statistic of the backlog."""
     approximate = "aws_sqs_approximate_"
+    states = [f"{approximate}number_of_messages_{state}" for state in ("visible", "not_visible")]
+    ages = (f"{approximate}age_of_oldest_message_{statistic}" for statistic in ("average", "minimum", "sum"))
+    related = (*ages, *(f"{state}_minimum" for state in states))
     for name, title, label, period, delay in (
-        ("sqs-yace", "SQS, YACE", "dimension_QueueName", 300, 300),
-        ("sqs", "SQS, cloudwatch_exporter", "queue_name", 60, 0),
+        ("sqs-yace", "SQS, YACE", "dimension_QueueName", 300, 0),
+        ("sqs", "SQS, cloudwatch_exporter", "queue_name", 60, 600),
     ):
-        yield Family(
-            name,
-            title,
-            frozenset({System.SQS}),
-            label,
-            tuple(Metric(f"{approximate}number_of_messages_{state}_average") for state in ("visible", "not_visible")),
-            consumed=((Metric("aws_sqs_number_of_messages_deleted_sum", Shape.PERIOD_SUM),),),
-            produced=((Metric("aws_sqs_number_of_messages_sent_sum", Shape.PERIOD_SUM),),),
-            oldest=Metric(f"{approximate}age_of_oldest_message_maximum"),
-            period_seconds=period,
-            delay_seconds=delay,
-        )
+        for statistic, shape in (("average", Shape.GAUGE), ("maximum", Shape.GAUGE), ("sum", Shape.SUMMED_GAUGE)):
+            yield Family(
+                f"{name}-{statistic}".removesuffix("-average"),
+                title,
+                frozenset({System.SQS}),
+                label,
+                tuple(Metric(f"{state}_{statistic}", shape) for state in states),
+                consumed=((Metric("aws_sqs_number_of_messages_deleted_sum", Shape.PERIOD_SUM),),),
+                produced=((Metric("aws_sqs_number_of_messages_sent_sum", Shape.PERIOD_SUM),),),
+                oldest=Metric(f"{approximate}age_of_oldest_message_maximum"),
+                related=related,
+                # The sum of a backlog is only useful for a period with one sample, which YACE's example has.
+                period_seconds=CLOUDWATCH_SECONDS if shape is Shape.SUMMED_GAUGE else period,
+                delay_seconds=delay,
+                backlog_setting="export the Average of ApproximateNumberOfMessagesVisible by QueueName",
+                consumption_setting="export the Sum of NumberOfMessagesDeleted by QueueName",
+            )
 
 
 def _iter_nats() -> Iterator[Family]:
@@ -177,6 +205,8 @@ def _iter_nats() -> Iterator[Family]:
             related=(f"{prefix}_consumer_num_redelivered",),
             group_label="consumer_name",
             space_label="account",
+            backlog_setting="run NATS's exporter with -jsz=all",
+            own_labels=("cluster",),
         )
 
 
@@ -194,6 +224,7 @@ FAMILIES = (
         consumers=Metric("celery_active_worker_count"),
         related=("celery_active_consumer_count", "celery_active_process_count", "celery_task_retried_total"),
         default_queue="celery",
+        consumption_setting="set worker_send_task_events and task_send_sent_event in Celery",
     ),
     Family(
         "sidekiq-yabeda",
@@ -207,6 +238,8 @@ FAMILIES = (
         oldest=Metric("sidekiq_queue_latency"),
         exporter=Exporter.CLIENTS,
         default_queue="default",
+        sharing_setting="set YABEDA_SIDEKIQ_COLLECT_CLUSTER_METRICS to true in another scraped process, "
+        "and to false in the workers",
     ),
     # Its counters cover all queues together, so they cannot show that one queue is consumed.
     Family(
@@ -256,6 +289,7 @@ FAMILIES = (
         produced=((Metric("redis_stream_entries_added_total", Shape.OFFSET, {"group": ""}),),),
         group_label="group",
         space_label="db",
+        backlog_setting="name a stream in redis_exporter's --check-streams",
     ),
     Family(
         "redis-list",
@@ -265,6 +299,7 @@ FAMILIES = (
         (Metric("redis_key_size"),),
         space_label="db",
         liveness="redis_up",
+        backlog_setting="name a list in redis_exporter's --check-keys",
     ),
 )
 

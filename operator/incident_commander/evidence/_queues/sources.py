@@ -34,6 +34,8 @@ class QueueSource:
     """Whether a series counts the consumed messages."""
     other_consumers: tuple[str, ...] = ()
     """The workloads of the same namespace with an equal claim to the queue, as ``Kind/name``."""
+    is_self_reported: bool = False
+    """Whether the workload's own pods export the backlog, so that its series can end with them."""
 
     @property
     def queue(self) -> str:
@@ -44,6 +46,19 @@ class QueueSource:
     def group(self) -> str:
         """The consumer group, if the family has groups."""
         return dict(self.labels).get(self.family.group_label, "")
+
+    @property
+    def period_seconds(self) -> int:
+        """The period that a CloudWatch exporter sums up. Zero for other exporters."""
+        declared = self.binding.declared and self.binding.declared.period_seconds
+        return self.family.period_seconds and (declared or self.family.period_seconds)
+
+    @property
+    def delay_seconds(self) -> int:
+        """How long ago a newly exported period can have ended. Zero for the exporters of current values."""
+        declared = self.binding.declared.delay_seconds if self.binding.declared else None
+        delay = self.family.delay_seconds if declared is None else declared
+        return self.period_seconds and self.period_seconds + delay
 
     @property
     def name(self) -> str:
