@@ -112,6 +112,22 @@ async def test_the_wait_for_a_lost_node_ends_if_errors_outlast_the_replacement_o
     assert bool(site.pages or site.list_actions()) == bool(tag or errors), site.list_messages()
 
 
+@pytest.mark.parametrize("errors", [0.7, 0.0])
+async def test_the_wait_for_a_lost_node_ends_if_errors_outlast_a_pod_that_needed_no_replacement(errors):
+    site = Site("30m")
+    await site.run(600)
+    site.lose_node()
+    await site.run(50)
+    site.fail_requests(0.7)
+    await site.run(250)
+    assert "effect of Incident" in str(site.list_messages())
+    spec = site.world.api.get(kinds.DEPLOYMENT, "shop", "web")["spec"]
+    site.world.edit(kinds.DEPLOYMENT, "shop", "web", spec=spec | {"replicas": 2})
+    site.fail_requests(errors)
+    await site.run(300)
+    assert bool(site.pages or site.list_actions()) == bool(errors), site.list_messages()
+
+
 @pytest.mark.parametrize(("seconds", "pages"), [(30, 0), (290, 1)])
 async def test_a_smaller_failure_during_verification_pages_although_its_alert_never_resolved(seconds, pages):
     site = Site(window="1h")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from datetime import timedelta
+from datetime import datetime, timedelta
 from functools import partial
 
 from incident_commander.api import kinds
@@ -36,7 +36,7 @@ from incident_commander.evidence._workloads.rollouts import desired_pods, ready_
 from incident_commander.evidence.collect.listing import format_selector
 from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.kube import fields
-from incident_commander.evidence.kube.owners import Objects
+from incident_commander.evidence.kube.owners import Objects, list_pods
 from incident_commander.evidence.situation import REVISION_KINDS
 from incident_commander.history.words.story import opened_at
 from incident_commander.intake.known import summarise_incident
@@ -75,7 +75,8 @@ async def add_symptoms(cluster: Cluster, view: View, metrics: Metrics | None = N
     if metrics is not None and incident.status.phase is not Phase.VERIFYING:
         outage = await describe_hidden_outage(cluster, metrics, view, failure, is_released=is_released)
         if awaits_node and not outage:
-            outage = await describe_outage_after_replacement(cluster, metrics, view, failure, symptoms.ready_since)
+            replaced_at = _date_replacement(target, related, symptoms)
+            outage = await describe_outage_after_replacement(cluster, metrics, view, failure, replaced_at)
         symptoms = replace(symptoms, hidden_outage=outage)
     may_worsen = may_serve and not has_verdict_of_recovery(incident)
     if metrics is not None and (is_released or incident.status.phase is not Phase.VERIFYING) and may_worsen:
@@ -85,6 +86,15 @@ async def add_symptoms(cluster: Cluster, view: View, metrics: Metrics | None = N
     if incident.status.phase.terminal and follow_failure(observed) and await has_successor(cluster, incident):
         return view
     return observed
+
+
+def _date_replacement(target: Object, related: Objects, symptoms: Symptoms) -> datetime | None:
+    """Return since when ready pods do the work of a lost node's, which stay Terminating.
+
+    After a scale-down, those may all be older than the failure.
+    """
+    deletions = (fields.text(pod, "metadata", "deletionTimestamp") for pod in list_pods(target, related))
+    return symptoms.ready_since and max([symptoms.ready_since, *filter(None, map(fields.parse_moment, deletions))])
 
 
 async def _follow_backends(
