@@ -10,6 +10,9 @@ from dataclasses import dataclass, field
 from datetime import datetime
 
 from e2e.harness.api import Json
+from incident_commander.api.incident import Incident
+from incident_commander.notifier.policies import build_default_policy
+from incident_commander.notifier.schedule import Rules
 
 
 @dataclass
@@ -44,7 +47,7 @@ class Record:
     actions: dict[str, str] = field(default_factory=dict)
     """The actions of each attempt that was applied."""
     pages: dict[str, str] = field(default_factory=dict)
-    """The first reason for which each Incident needed a person."""
+    """The first reason for which each Incident needed a person, if the default route receives that Incident."""
     names_release: bool = False
     error: str = ""
 
@@ -55,7 +58,7 @@ class Record:
             self._add_prediction(incident)
         if digest := find_offer(incident):
             self.offers[digest] = _join_actions(status["plan"]["steps"])
-        if (attention := status.get("attention", {})).get("state") == "Needed":
+        if (attention := status.get("attention", {})).get("state") == "Needed" and _is_routed(incident):
             self.pages.setdefault(incident["metadata"]["name"], attention["reason"])
         for attempt in status.get("execution", {}).get("attempts", []):
             if applied := [step for step in attempt.get("steps", []) if step["outcome"] == "Applied"]:
@@ -79,6 +82,11 @@ def find_offer(incident: Json) -> str:
     """Return the digest of the plan that awaits approval, or an empty string."""
     status = incident.get("status", {})
     return str(status.get("plan", {}).get("digest", "")) if status.get("phase") == "AwaitingApproval" else ""
+
+
+def _is_routed(incident: Json) -> bool:
+    """Return True unless only a NotificationPolicy that asks for predictions would receive the Incident."""
+    return bool(Rules((), build_default_policy(["pager"])).select_policies(Incident.model_validate(incident)))
 
 
 def _list_crashes(pod: Json) -> Iterator[tuple[str, float]]:

@@ -11,6 +11,7 @@ from e2e.prevention.case import HERE, Case, Spec, load_cases
 from e2e.prevention.record import Prediction, Record
 from e2e.prevention.report import decide_exit_code, format_check, format_report, format_scanner_delay
 from e2e.prevention.score import check_case, score
+from incident_commander.api import kinds
 
 START = 1_800_000_000
 HEALTHY_YAML = {
@@ -97,15 +98,21 @@ def test_only_the_first_forecast_of_an_incident_is_recorded():
     assert record.predictions == {"predicted": Prediction(START + 300, "memory", START + 310, 9000)}
 
 
-def test_a_request_counts_as_a_page_only_once_a_person_is_needed():
+@pytest.mark.parametrize(
+    ("phase", "state", "reason", "pages"),
+    [
+        ("AwaitingApproval", "NotYet", "ForecastOnly", 0),
+        ("AwaitingApproval", "Needed", "FailureNear", 1),
+        ("Escalated", "Needed", "Escalated", 0),
+    ],
+)
+def test_a_forecast_pages_only_with_a_request_that_needs_a_person(phase, state, reason, pages):
+    entry = {"at": format_time(310), "actor": "coordinator", "reason": reason, "message": "", "phase": phase}
+    incident = build_incident(phase=phase, timeline=[entry], attention={"state": state, "reason": reason})
+    incident["spec"]["prediction"] |= {"horizonSeconds": 14400, "labels": {"pod": "cache-0"}}
     record = build_record()
-    results = [(Case("cache", HEALTHY, Path()), record)]
-    record.add_incident(build_incident(attention={"state": "NotYet", "reason": "ForecastOnly"}))
-    assert "that paged 0 of 1" in " ".join(format_report(results).split())
-    record.add_incident(build_incident(attention={"state": "Needed", "reason": "FailureNear"}))
-    record.add_incident(build_incident(attention={"state": "Ended", "reason": "Finished"}))
-    assert record.pages == {"predicted": "FailureNear"}
-    assert "that paged 1 of 1" in " ".join(format_report(results).split())
+    record.add_incident(kinds.INCIDENT.body(**incident))
+    assert f"that paged {pages} of 1" in " ".join(format_report([(Case("cache", HEALTHY, Path()), record)]).split())
 
 
 def test_offers_and_applied_actions_are_recorded():
