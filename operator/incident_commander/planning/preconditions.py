@@ -54,7 +54,7 @@ def _require_recent_rollout(hypothesis: Hypothesis, situation: Situation) -> Non
     if hypothesis.facts.get("recentRollout") != "true":
         value = hypothesis.facts.get("recentRollout", "unknown")
         raise Refusal(
-            "NoRecentRollout", f"no recent rollout of {reference(situation.target)} was found (recentRollout: {value})"
+            "NoRecentRollout", f"no recent release of {reference(situation.target)} was found (recentRollout: {value})"
         )
 
 

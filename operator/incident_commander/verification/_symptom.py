@@ -232,7 +232,7 @@ def find_new_failure(
             failures.append(NewFailure(f"a failure began after the fix: {message}", is_overdue, is_outage))
         elif symptom.is_refusal and recovery is not None and recovery.course in _DECISIVE_AFTER:
             is_overdue = (times.delivered_at or now) <= now - _MAX_SILENT_TIME
-            failures.append(NewFailure(f"requests get client errors (4xx) after the fix: {message}", is_overdue))
+            failures.append(NewFailure(f"requests still fail or are rejected after the fix: {message}", is_overdue))
     return max(failures, key=lambda failure: (failure.is_overdue, failure.is_outage), default=None)
 
 
@@ -323,7 +323,7 @@ def _attribute_to_fix(
     if Course.RECOVERED in earlier:
         return Recovery(Course.RELAPSED, f"{recovery.message}, although it had recovered after the fix")
     if symptom.is_refusal:
-        message = f"{recovery.message}, but these are client errors (4xx), which may be intended"
+        message = f"{recovery.message}, but this measure counts client errors (4xx), which may be intended"
         return Recovery(Course.UNKNOWN, message, has_gain=False)
     delivered = times.delivered_at and assess_recovery(symptom, times.written_at, times.delivered_at, now)
     message = f"{recovery.message}, but not all pods are known to run the fix"

@@ -40,7 +40,7 @@ from incident_commander.ports import Object
 
 _MAX_LOG_SKEW = timedelta(seconds=5)
 _WAS_HEALTHY = "the service was healthy for a while after that"
-_WAS_HIDDEN = "it was made during the failure, and is suspected because another change's revert did not end that"
+_WAS_HIDDEN = "it is suspected only because another change's revert did not end the failure"
 _Rollout = tuple[Replicas, Sequence[Object]]
 """The per-pod series of a workload that the change rolled out, and the pods that it created."""
 

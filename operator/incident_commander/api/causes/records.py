@@ -1157,8 +1157,8 @@ class Cause(enum.StrEnum):
         next_steps=(
             "Correct the password of ${facts.user}, in ${facts.dependency} or in the configuration that "
             "${object.name} reads.",
-            "Correct the password, in ${facts.dependency} or in the Secret that ${object.name} reads: one of them was "
-            "changed without the other.",
+            "Correct the password, in ${facts.dependency} or in the Secret that ${object.name} reads, unless the "
+            "error names a rule that does not admit this client.",
         ),
         brought_by="command args env config",
         advice=_DATABASE,

@@ -14,6 +14,7 @@ from incident_commander.api._fix_proposal import LABEL_FIX_PROPOSAL
 from incident_commander.api.causes import Cause
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import CheckResult, Incident, Outcome, Phase, StepOutcome, StepRecord
+from incident_commander.api.names import ANNOTATION_RETRIED_AT
 from incident_commander.api.plan import ACTION_TRAITS, ActionName, Step, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Hypothesis
@@ -167,6 +168,9 @@ def _describe_steps(
         if step.action is ActionName.REVERT_CHANGE and (scaling := _describe_scaling(step)):
             phrases.append(f"{'scaled' if is_past else 'scale'} {name} back {scaling}")
             continue
+        if step.action is ActionName.REVERT_CHANGE and _is_retry(step):
+            phrases.append(f"{'made' if is_past else 'make'} {name} retry creating its pods")
+            continue
         if step.delegation:
             phrase = f"{traits.past if is_past else traits.infinitive} {step.delegation.description}"
             phrases += [] if phrase in phrases else [phrase]
@@ -182,6 +186,12 @@ def _describe_steps(
     named = {step.target.short_ref for step in steps[:_MAX_STEPS]}
     others = dict.fromkeys(step.target.short_ref for step in steps if step.target.short_ref not in named)
     return " and ".join(phrases) + more + (f" for {', '.join(others)}" if 0 < len(others) <= _MAX_STEPS else "")
+
+
+def _is_retry(step: Step | StepRecord) -> bool:
+    """Return True if the step only annotates a workload. Its record has no parameters that would show this."""
+    changes = list_changes(step.operations, step.pre_image)
+    return len(changes) == 1 and ANNOTATION_RETRIED_AT in changes[0].path
 
 
 def _describe_scaling(step: Step | StepRecord) -> str:

@@ -44,7 +44,10 @@ def describe_cause(subject: Subject) -> list[str]:
         return [diagnosis or "not identified"]
     first, *rest = _describe_diagnosis(subject)
     if outage and not wait:  # Only a page about an applied fix names no wait.
-        return ["possibly the fix itself", f"the diagnosis before the fix was: {first}"]
+        return [
+            "either the fix itself, or a fault that it has not removed",
+            f"the diagnosis before the fix was: {first}",
+        ]
     return [first, *rest, "" if subject.incident.status.related else subject.coincidence]
 
 

@@ -69,7 +69,8 @@ def _wait(subject: Subject) -> list[str]:
         task = f"when convenient, review what the fix does not revert: {left}" if left else "no action is needed"
         return [task, _offer_undo(subject), _describe_delivery(subject)]
     due = status.attention and status.attention.due_at
-    page = f"an outage that is not fixed by {due:%H:%M} UTC pages on-call" if due else ""
+    is_ahead = due and all(entry.at < due for entry in status.timeline[-1:])  # Another Incident's page may cover it.
+    page = f"an outage that is not fixed by {due:%H:%M} UTC pages on-call" if is_ahead else ""
     return ["no action is needed yet", page, _describe_delivery(subject) if status.phase is Phase.EXECUTING else ""]
 
 

@@ -72,7 +72,7 @@ def _check_workload(case: Case, subject: str, metrics: list[Movement]) -> Iterat
     if not (benign_reason or throttled or slow) and all(
         is_new(workload, m) and m.peak < _MAX_STARTUP_CORES for m in cpu
     ):
-        benign_reason = ", which is normal after startup"
+        benign_reason = ", but it is still low"
     if not (benign_reason or cpu or slow) and _is_throttling_harmless(metrics, throttled):
         benign_reason = ", but its latency has not increased"
     if not (benign_reason or throttled or slow) and _are_callers_unaffected(case, workload):
