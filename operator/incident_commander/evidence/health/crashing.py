@@ -43,6 +43,8 @@ def describe_persistent_failures(obj: Object, objects: Objects, since: datetime,
     stalled = [_is_stalled(pod, since, now) for pod in updated if not pods.is_finished(pod)]
     if stalled and all(stalled):
         return f"every updated pod has been unready or unschedulable for {_MAX_STALL.total_seconds():.0f} s"
+    if any(stalled) and not any(map(pods.is_ready, updated)):  # An autoscaler keeps adding pods to an outage.
+        return f"no updated pod is ready, and the first has not been for {_MAX_STALL.total_seconds():.0f} s"
     problems = tuple(
         problem
         for pod in updated
