@@ -185,3 +185,26 @@ async def test_a_quota_that_leaves_no_room_for_the_fixed_pod_is_named_and_the_fi
     page = await await_page(shop, 100)
     assert "ResourceQuota team has no room" in page, page
     assert (shop.settings["MODE"] != "turbo", shop.writes[0].outcome) == (True, StepOutcome.APPLIED)
+
+
+@pytest.mark.parametrize("replicas", [3, 5], ids=["same size", "scaled up"])
+async def test_pods_that_lose_readiness_together_page_and_do_not_bring_a_bad_release_back(replicas):
+    vendor = {"is_up": True}
+
+    def behave(_, context):
+        return {"accepts_probes": lambda: vendor["is_up"], "error_ratio": 0.4 * (context.tag == "2"), "ready_after": 18}
+
+    shop = await ReleaseShop(behave, manager=KUBECTL, replicas=3).settle()
+    rolling = {"strategy": {"rollingUpdate": {"maxSurge": 1, "maxUnavailable": 0}}}
+    shop.edit(kinds.DEPLOYMENT, "web", {"spec": rolling})
+    await shop.run(1500)
+    shop.release("web", tag="2")
+    await apply_first_fix(shop)
+    assert await shop.run(300, lambda: shop.status.verification.well_since), shop.status.message
+    await shop.run(10)
+    vendor["is_up"] = False
+    shop.edit(kinds.DEPLOYMENT, "web", {"spec": {"replicas": replicas}}, manager="kube-controller-manager")
+    await await_page(shop, 345)
+    await shop.run(60)
+    assert shop.tags == {"web": "1"}, shop.status.message
+    assert "lost readiness at the same moment" in str(shop.status.timeline)

@@ -31,6 +31,7 @@ from incident_commander.verification._credit.steps import (
     ServiceStep,
     locate_backlog_steps,
     locate_breakdown,
+    locate_joint_failure,
     locate_pod_steps,
     locate_request_steps,
     locate_symptom_steps,
@@ -138,6 +139,11 @@ def find_owners(
         record.well_since if record else None,
         were_failing=attempt.before is not None and not attempt.before.is_healthy,
     )
+    is_known_state = timeline.is_diagnosed and timeline.load <= Load.RESTORED
+    if is_known_state and (joint := locate_joint_failure(str(workload), surroundings.list_pods(workload))):
+        message = "pods of different ages lost readiness at the same moment, which suggests a cause outside them"
+        timeline = timeline.add_doubts([Doubt(str(workload), Trend.WORSE, message, start=joint.onset[0])])
+        pod_steps = iter([joint, *(step for step in pod_steps if step.trend is Trend.BETTER)])
     return timeline.find_owners(str(workload), [*steps, *pod_steps], now)
 
 

@@ -17,7 +17,7 @@ from incident_commander.evidence._symptoms.symptom import Symptom
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.health.crashing import FAILURE_GRACE_PERIOD
 from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.kube.pod_history import is_flapping
+from incident_commander.evidence.kube.pod_history import is_flapping, may_have_served
 from incident_commander.ports import Object
 from incident_commander.verification._service.harm import BASELINE, MAX_ONSET_DELAY
 
@@ -26,6 +26,8 @@ _BEGUN, _COMPLETE = 0.25, 0.75
 """Positions between the old and the new level."""
 _MAX_ABRUPT_SECONDS = 60
 _PLATEAU_SECONDS, _MAX_PLATEAU_RANGE = 60, 0.1
+_MAX_PROBE_SPREAD = timedelta(seconds=15)
+"""The probes of different pods are out of phase by up to one period."""
 _MAX_PROBE_DELAY = timedelta(minutes=1)
 """How long a pod's readiness and the poll that reads it may lag behind the pod's state."""
 _MAX_TURN_SECONDS = 120
@@ -138,6 +140,21 @@ def locate_breakdown(
     return (
         _build_pod_step(workload, Trend.WORSE, min(onsets), _MAX_PROBE_DELAY) if 2 * len(onsets) > len(live) else None
     )
+
+
+def locate_joint_failure(workload: str, members: Sequence[Object]) -> ServiceStep | None:
+    """Return a step if no pod is ready, and pods of different ages lost readiness together without exiting.
+
+    A defect in the pods themselves would show in each at the same age.
+    """
+    live = [pod for pod in members if not (pods.is_terminating(pod) or pods.is_finished(pod))]
+    if any(pods.is_ready(pod) or any(container.restarts for container in pods.containers(pod)) for pod in live):
+        return None
+    served = [pod for pod in live if may_have_served(pod)]
+    onsets, starts = ([at for pod in served if (at := read(pod))] for read in (readiness_changed_at, fields.created))
+    if not (onsets and starts) or not max(onsets) - min(onsets) <= _MAX_PROBE_SPREAD < (max(starts) - min(starts)) / 2:
+        return None
+    return _build_pod_step(workload, Trend.WORSE, max(onsets), _MAX_PROBE_DELAY)
 
 
 def locate_pod_steps(
