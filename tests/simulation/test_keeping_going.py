@@ -200,8 +200,8 @@ async def test_pods_that_lose_readiness_together_page_and_do_not_bring_a_bad_rel
     await shop.run(1500)
     shop.release("web", tag="2")
     await apply_first_fix(shop)
-    assert await shop.run(300, lambda: shop.status.verification.well_since), shop.status.message
-    await shop.run(10)
+    pods = shop.world.api.store
+    assert await shop.run(300, lambda: not any(map(_is_faulty, pods.scan(kinds.POD, "shop"))))
     vendor["is_up"] = False
     shop.edit(kinds.DEPLOYMENT, "web", {"spec": {"replicas": replicas}}, manager="kube-controller-manager")
     await await_page(shop, 345)
