@@ -50,7 +50,7 @@ def vote(plan: Plan, diagnosis: Diagnosis) -> Ballot:
     if planned is top or (
         planned.confidence >= CONFIDENCE_THRESHOLD and planned.confidence >= top.confidence - TIE_MARGIN
     ):
-        message = f"{planned.cause} ({planned.confidence}) is among the likely causes"
+        message = f"{planned.cause} ({planned.confidence}) is likely"
         return Ballot(Decision.APPROVE, VoteReason.ACTS_ON_TOP_CAUSE, message, tuple(planned.evidence))
     message = f"{planned.cause} ({planned.confidence}) ranks below {top.cause} ({top.confidence}): {top.summary}"
     return Ballot(Decision.REJECT, VoteReason.ACTS_ON_SYMPTOM, message, tuple(top.evidence))

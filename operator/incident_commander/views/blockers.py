@@ -24,11 +24,13 @@ def describe_blocker(incident: Incident, program: str = "kubectl incident") -> s
         return f"an emergency stop or the circuit breaker blocked the fix; to resume fixes: `{program} resume`"
     if get_user_undo(incident) is not None and (steps := incident.undo_attempts[-1].steps):
         return f"the undo blocks further fixes; to re-enable them: `{format_allow_command(steps[0].target)}`"
-    if undone := next((p for p in list_rejected_plans(incident) if p.reason == UNDONE_BY_PERSON and p.message), None):
-        return undone.message  # It ends with the command for the blocked object, which need not be the target.
     if UNDONE_BY_PERSON in reasons and ref is not None:
         subject = next((top.object for top in incident.status.hypotheses[:1] if top.object), ref)
-        return f"an earlier fix was reverted; to re-enable fixes: `{format_allow_command(subject)}`"
+        command = format_allow_command(subject)
+        # A revert can be blocked on another object, and then only the guard's message has the right command.
+        denials = (plan.message for plan in list_rejected_plans(incident) if plan.reason == UNDONE_BY_PERSON)
+        other = next((message for message in denials if "kubectl " in message and command not in message), "")
+        return other or f"an earlier fix was reverted; to re-enable fixes: `{command}`"
     if "NotOptedIn" in reasons and ref is not None:
         where = f" -n {ref.namespace}" if ref.namespace else ""
         label = f"kubectl label {ref.kind.lower()} {ref.name}{where} {LABEL_MANAGED}=true"
