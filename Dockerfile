@@ -2,8 +2,8 @@
 #
 #     docker build --tag incident-commander:dev .
 #
-# Requires Python 3.11 or later, with the same C library in both stages.
-ARG PYTHON_IMAGE=docker.io/library/python:3.11-slim-bookworm
+# Requires Python 3.15 or later, with the same C library in both stages.
+ARG PYTHON_IMAGE=docker.io/library/python:3.15-slim-bookworm
 
 FROM ${PYTHON_IMAGE} AS build
 ENV PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_CACHE_DIR=1 PIP_ONLY_BINARY=:all:

@@ -5,8 +5,8 @@ PYTHON ?= python3
 VENV := .venv
 BIN := $(VENV)/bin
 STAMP := $(VENV)/.installed
-REQUIRE_VERSION = import sys; sys.version_info >= (3, 11) or \
-	sys.exit("Python 3.11 or newer is needed, this is %d.%d. Select another with PYTHON=python3.11." % sys.version_info[:2])
+REQUIRE_VERSION = import sys; sys.version_info >= (3, 15) or \
+	sys.exit("Python 3.15 or newer is needed, this is %d.%d. Select another with PYTHON=python3.15." % sys.version_info[:2])
 REQUIRE_VENV = import importlib.util; importlib.util.find_spec("ensurepip") or \
 	sys.exit("Python cannot create a virtualenv. On Debian or Ubuntu, run `sudo apt install python3.%d-venv` and try again." % sys.version_info[1])
 WITH_NODE = PATH="$(CURDIR)/$(BIN):$$PATH"
@@ -153,17 +153,15 @@ picture: $(STAMP) ## regenerate docs/demo.svg for the README
 dashboards: $(STAMP) ## regenerate the chart's Grafana dashboards
 	@$(BIN)/python -m generators.dashboards
 
-# Later releases of google-re2 have no wheels for macOS 13 and 14.
-lock: COMPILE = $(BIN)/uv pip compile --quiet --generate-hashes --no-emit-index-url --no-header $(if $(UPGRADE),--upgrade) \
-	--upgrade-package 'google-re2<=1.1.20251105'
+lock: COMPILE = $(BIN)/uv pip compile --quiet --generate-hashes --no-emit-index-url --no-header $(if $(UPGRADE),--upgrade)
 lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selects the newest allowed versions)
-	@$(COMPILE) --universal --python-version 3.11 --extra aws --extra models --extra slack --extra postgresql --extra pdf --extra otel --extra memory --extra mcp pyproject.toml -o requirements/base.txt
-	@$(COMPILE) --universal --python-version 3.11 --all-extras pyproject.toml --group dev -o requirements/dev.txt
-	@$(COMPILE) --universal --python-version 3.11 --group pyproject.toml:image -o requirements/image.txt
+	@$(COMPILE) --universal --python-version 3.15 --extra aws --extra models --extra slack --extra postgresql --extra pdf --extra otel --extra memory --extra mcp pyproject.toml -o requirements/base.txt
+	@$(COMPILE) --universal --python-version 3.15 --all-extras pyproject.toml --group dev -o requirements/dev.txt
+	@$(COMPILE) --universal --python-version 3.15 --group pyproject.toml:image -o requirements/image.txt
 	@echo uv | $(COMPILE) - -o requirements/bootstrap.txt
-	@for platform in aarch64-apple-darwin {aarch64,x86_64}-manylinux_2_28; do for python in 3.11 3.14; do \
-	echo "==> wheels for Python $$python on $$platform"; MACOSX_DEPLOYMENT_TARGET=13.0 $(BIN)/uv pip install --quiet --dry-run --no-deps \
-	--only-binary :all: --target out/wheels --python-platform $$platform --python-version $$python -r requirements/dev.txt || exit; done; done
+	@for platform in aarch64-apple-darwin {aarch64,x86_64}-manylinux_2_28; do \
+	echo "==> wheels for $$platform"; MACOSX_DEPLOYMENT_TARGET=15.0 $(BIN)/uv pip install --quiet --dry-run --no-deps \
+	--only-binary :all: --target out/wheels --python-platform $$platform -r requirements/dev.txt || exit; done
 
 ##@ Web console
 

@@ -4,11 +4,6 @@
 : "${logs:?}" "${all_stages:?}"
 export CI=true
 
-# A distribution's Python is built with profile-guided optimisation. pyenv's, which may be first on PATH, is much slower.
-if /usr/bin/python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11))' 2> /dev/null; then
-    export PYTHON=${PYTHON:-/usr/bin/python3}
-fi
-
 # mypy validates its cache by content, so a new clone checks only the modules that a change affects.
 export MYPY_CACHE_DIR=${MYPY_CACHE_DIR:-${XDG_CACHE_HOME:-~/.cache}/incident-commander/mypy}
 # As in the Makefile: the scenarios, which run without it, start many Python processes.

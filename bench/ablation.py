@@ -31,7 +31,6 @@ from incident_agents.diagnosis.report.report import report_of
 from incident_commander.bundles.bundle import Bundle
 from incident_commander.bundles.pasted.paste import build_bundle
 from incident_commander.cli.diagnose.work import diagnose_bundle
-from release.archives import extract_tar
 
 _PACKAGE = "incident_agents.diagnosis."
 _MAX_LOST_CASES = 5
@@ -169,7 +168,7 @@ def main(arguments: Sequence[str]) -> int:
             with tempfile.TemporaryDirectory() as scratch:
                 if source.is_file() and tarfile.is_tarfile(source):
                     with tarfile.open(source) as archive:
-                        extract_tar(archive, scratch)
+                        archive.extractall(scratch, filter="data")
                 inputs, errors = cases_in(source if source.is_dir() else Path(scratch))
                 if not inputs:
                     parser.error(f"{source}: no cases found; expected a directory or tar archive of cases")

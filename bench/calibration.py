@@ -23,7 +23,6 @@ from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.report.report import report_of
 from incident_commander.bundles.bundle import Bundle
 from incident_commander.cli.diagnose.work import diagnose_bundle
-from release.archives import extract_tar
 
 _Array = npt.NDArray[np.float64]
 CURRENT_WEIGHTS = np.array([*(basis.value for basis in Basis), *WEIGHTS.values()])
@@ -61,7 +60,7 @@ def _predict(facts: _Array, weights: _Array) -> _Array:
 
 def _iter_samples(archive: Path) -> Iterator[Sample]:
     with tempfile.TemporaryDirectory() as scratch, tarfile.open(archive) as tar:
-        extract_tar(tar, scratch)
+        tar.extractall(scratch, filter="data")
         for path, expected in (case for case in cases_in(Path(scratch))[0] if case[0].is_dir()):
             workup = diagnose_bundle(Bundle(path), alerts=alerts_beside(path.parent))
             if (top := workup.findings[0]) and top.support and top.confidence >= CONFIDENCE_THRESHOLD:

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import argparse
 import json
-import multiprocessing
 import sys
 import tarfile
 import tempfile
@@ -36,7 +35,6 @@ from incident_commander.bundles.pasted.paste import build_bundle
 from incident_commander.cli.diagnose.terminal import find_log_quote
 from incident_commander.cli.diagnose.work import diagnose_bundle
 from incident_commander.errors import BundleError
-from release.archives import extract_tar
 
 _WORKERS = 2
 _CONFIDENCE_BANDS = ((90, 100), (80, 89), (70, 79), (50, 69))
@@ -67,7 +65,7 @@ def main(arguments: Sequence[str]) -> int:
         if folder.is_file():
             try:
                 with tarfile.open(folder) as archive:
-                    extract_tar(archive, scratch)
+                    archive.extractall(scratch, filter="data")
             except tarfile.TarError as error:
                 parser.error(f"{options.cases}: cannot read the archive ({error})")
             folder = Path(scratch)
@@ -175,7 +173,7 @@ def cases_in(folder: Path) -> tuple[list[tuple[Path, Expected]], list[str]]:
 def _diagnose_all(asked: Sequence[tuple[Path, Expected]], *, alerted: bool) -> list[Result]:
     """Diagnose all inputs. A crash is scored as a failure and its traceback goes to stderr."""
     results = []
-    with ProcessPoolExecutor(_WORKERS, mp_context=multiprocessing.get_context("fork")) as pool:
+    with ProcessPoolExecutor(_WORKERS) as pool:
         answers = [pool.submit(_alerted_answer if alerted else answer, given) for given, _ in asked]
         for (given, expected), future in zip(asked, answers, strict=True):
             error = future.exception()

@@ -28,7 +28,6 @@ from incident_agents.diagnosis.complaints.signs import FILE, extract_features
 from incident_commander.bundles.bundle import Bundle
 from incident_commander.bundles.pasted.paste import build_bundle
 from incident_commander.cli.diagnose.work import diagnose_bundle
-from release.archives import extract_tar
 
 _ROUNDS, _RATE, _L2_PENALTY = 400, 0.5, 0.02
 _HEALTHY_WEIGHT, _UNSTATED_WEIGHT = 3.0, 0.4
@@ -103,7 +102,7 @@ def _choices(place: Path) -> list[Choice]:
     with tempfile.TemporaryDirectory() as unpacked:
         if place.is_file():
             with tarfile.open(place) as archive:
-                extract_tar(archive, unpacked)
+                archive.extractall(unpacked, filter="data")
         cases, refused = cases_in(Path(unpacked) if place.is_file() else place)
         print(*refused, sep="\n", file=sys.stderr, end="\n" if refused else "")
         return [choice for given, expected in cases if (choice := _choice(given, expected)) is not None]

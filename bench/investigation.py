@@ -22,7 +22,6 @@ from incident_commander.evidence.graph import Relation, build_graph
 from incident_commander.runtime.investigating import load_investigation_models, run_investigation
 from incident_commander.runtime.language_models import Configuration
 from incident_commander.settings import Settings
-from release.archives import extract_tar
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -37,7 +36,7 @@ def main(arguments: Sequence[str]) -> int:
             config = load_investigation_models(Settings(language_models_file=options.models))
             if not options.cases.is_dir():
                 with tarfile.open(options.cases) as archive:
-                    extract_tar(archive, scratch)
+                    archive.extractall(scratch, filter="data")
             options.out.mkdir(parents=True, exist_ok=True)
         except (ConfigurationError, OSError, tarfile.TarError) as error:
             parser.error(str(error))

@@ -21,7 +21,6 @@ from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.bundles.replay import read_evidence
 from incident_commander.evidence.collect.log_reader import parse_log
 from incident_commander.ports import LogRef
-from release.archives import extract_tar
 
 _PREFIXED_LINE = re.compile(r"^\[pod/([^/]+)/([^\]]+)\] (.*)", re.MULTILINE)
 
@@ -44,7 +43,7 @@ def main() -> None:
     parser.add_argument("archive", type=Path)
     totals = Counter[str]()
     with tempfile.TemporaryDirectory() as scratch, tarfile.open(parser.parse_args().archive) as archive:
-        extract_tar(archive, scratch)
+        archive.extractall(scratch, filter="data")
         for bundle, expected in (case for case in cases_in(Path(scratch))[0] if case[0].is_dir()):
             outcome, detail = "no origin", ""
             for top in (s for s in _localise_bundle(bundle)[:1] if s.confidence >= CONFIDENCE_THRESHOLD):

@@ -172,13 +172,18 @@ def _forward_call(*args: Any, _handler: Callable[..., Any], **kwargs: Any) -> An
     return _handler(*args, **kwargs)
 
 
+def _forward_items(*args: Any, _handler: Callable[..., Any], **kwargs: Any) -> Iterator[Any]:
+    yield from _handler(*args, **kwargs)
+
+
 @contextmanager
 def _intercept(function: Callable[..., Any], handler: Callable[..., Any]) -> Iterator[None]:
     """Route calls to ``handler(original, ...)``. Replacing the code reaches every import and table of the function."""
     function = inspect.unwrap(function)
     original = FunctionType(function.__code__, function.__globals__, argdefs=function.__defaults__)
     original.__kwdefaults__ = function.__kwdefaults__
-    function.__code__, function.__kwdefaults__ = _forward_call.__code__, {"_handler": partial(handler, original)}
+    forward = _forward_items if inspect.isgeneratorfunction(function) else _forward_call
+    function.__code__, function.__kwdefaults__ = forward.__code__, {"_handler": partial(handler, original)}
     try:
         yield
     finally:

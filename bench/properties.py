@@ -46,7 +46,6 @@ from incident_commander.evidence.kube import fields, pods
 from incident_commander.evidence.logs._errors import is_served_request, parse_http_status
 from incident_commander.evidence.logs.transcript import IndexedLog
 from incident_commander.ports import Series
-from release.archives import extract_tar
 
 DATA = Path(__file__).with_name("data")
 REFERENCE = DATA / "reference-stack.tar.xz"
@@ -76,7 +75,7 @@ def iter_cases(archive: Path, select: Callable[[str], bool] = bool) -> Iterator[
     """Yield the name and evidence of each selected case in an archive."""
     with tempfile.TemporaryDirectory() as scratch, tarfile.open(archive) as tar:
         members = (member for member in tar if select(member.name.removeprefix("./").partition("/")[0]))
-        extract_tar(tar, scratch, members)
+        tar.extractall(scratch, members, filter="data")
         for path, _ in cases_in(Path(scratch))[0]:
             bundle = (
                 Bundle(path) if path.is_dir() else build_bundle([(path.name, path.read_bytes())], datetime.now(UTC))

@@ -54,7 +54,6 @@ from incident_commander.planning.runbooks import builtin_runbooks
 from incident_commander.ports import LanguageModel, Options, Similar
 from incident_commander.search.terms import MIN_TEXT_SIMILARITY, as_written, compute_idf, extract_terms
 from incident_commander.search.texts import Search, find_similar_texts
-from release.archives import extract_tar
 from tests import realmodel
 
 PATTERNS = 100_000
@@ -230,7 +229,7 @@ def questions() -> list[Question]:
         asked: list[tuple[Path, Expected]] = []
         for name in _ARCHIVES:
             with tarfile.open(_ROOT / "bench" / "data" / f"{name}.tar.xz") as archive:
-                extract_tar(archive, Path(place) / name)
+                archive.extractall(Path(place) / name, filter="data")
             asked += cases_in(Path(place) / name)[0]
         with ProcessPoolExecutor(2, mp_context=get_context("fork")) as pool:
             found = pool.map(_question, *zip(*asked, strict=True))

@@ -14,7 +14,6 @@ from pathlib import Path
 
 from incident_commander.cli.investigate.scopes import load_bundle, open_bundle_scope
 from incident_rehearsal.demo.investigation import RECORDING
-from release.archives import extract_tar
 from tests.unit.investigation.harness import ScriptedModel, cite, run
 
 _ARCHIVE = Path(__file__).parents[1] / "bench/data/reference-stack.tar.xz"
@@ -48,7 +47,7 @@ async def record(bundle: Path) -> str:
 @contextmanager
 def unpack_bundle(case: str = _CASE) -> Iterator[Path]:
     with tempfile.TemporaryDirectory() as folder, tarfile.open(_ARCHIVE) as archive:
-        extract_tar(archive, folder, [member for member in archive if case in member.name])
+        archive.extractall(folder, [member for member in archive if case in member.name], filter="data")
         yield Path(folder, case, "bundle")
 
 

@@ -64,7 +64,7 @@ def has_supported_node() -> bool:
         return False
     output = subprocess.run([node, "--version"], capture_output=True, text=True, check=False).stdout
     version = tuple(map(int, re.findall(r"\d+", output)))
-    return (20, 19) <= version < (21,) or version >= (22, 12)
+    return version[:1] == (24,) or version >= (26,)  # PyPI, from which the image takes Node.js, has only 24.
 
 
 def has_current_pages(root: Path) -> bool:
@@ -77,7 +77,7 @@ def build_pages(root: Path) -> None:
     if has_current_pages(root):
         return
     if not has_supported_node():
-        raise PagesError("no supported Node.js is on PATH; install Node.js 22.12 or later, with npm")
+        raise PagesError("no supported Node.js is on PATH; install Node.js 26 or later, with npm")
     with TemporaryDirectory(prefix="console-") as scratch:
         for source in _list_sources(root):
             Path(scratch, source).parent.mkdir(parents=True, exist_ok=True)

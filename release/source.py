@@ -12,8 +12,6 @@ from dataclasses import dataclass
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from release.archives import extract_tar
-
 ROOT = Path(__file__).resolve().parents[1]
 
 
@@ -50,5 +48,5 @@ def export_commit(revision: str = "HEAD", *, root: Path = ROOT) -> Iterator[Sour
     commit, seconds = git("log", "-1", "--format=%H %ct", revision, "--", root=root).decode().split()
     with TemporaryDirectory(prefix="release-") as folder:
         with tarfile.open(fileobj=io.BytesIO(git("archive", commit, root=root))) as files:
-            extract_tar(files, folder)
+            files.extractall(folder, filter="data")
         yield Source(Path(folder), commit, int(seconds))

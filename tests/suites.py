@@ -12,13 +12,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
-from typing import TypeVar
 
 import pytest
 
 SUITES = ("quick", "simulation", "integration")
 _UNIT, _SIMULATION = "tests/unit/", "tests/simulation/"
-_Value = TypeVar("_Value")
 
 
 @dataclass(frozen=True)
@@ -51,7 +49,7 @@ def load_selection(root: Path) -> Selection:
     return Selection(suites, {"tests/": False} | smoke)
 
 
-def _look_up(nodeid: str, rules: Mapping[str, _Value]) -> _Value:
+def _look_up[Value](nodeid: str, rules: Mapping[str, Value]) -> Value:
     """Return the most specific rule: that of the case, function, class, file or nearest directory."""
     entry = nodeid if nodeid in rules else nodeid.partition("[")[0]
     while entry not in rules:

@@ -83,8 +83,8 @@ class Units(LoadScopeScheduling):
             self.workqueue.setdefault(unit_of(nodeid), {})[nodeid] = False
         return pending[0] if pending else None
 
-    def add_node_collection(self, node: Any, collection: Sequence[str]) -> None:
-        super().add_node_collection(node, collection)
+    def add_node_collection(self, node: Any, collection: Sequence[str], group_names: Any = None) -> None:
+        super().add_node_collection(node, collection, group_names)
         if node not in self.registered_collections:
             raise pytest.UsageError(f"the replacement worker {node.gateway.id} collected different tests")
 

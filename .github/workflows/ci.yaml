@@ -1,5 +1,5 @@
-# Runs lint, the quick tests and the smoke tests on every Python version that the locked dependencies support, and the
-# scenarios on kind. nightly.yaml runs the other tests.
+# Runs lint, the quick tests and the smoke tests, and the scenarios on kind.
+# nightly.yaml runs the other tests.
 # Actions are pinned by commit, so moving a tag cannot change what runs.
 name: ci
 on:
@@ -11,18 +11,15 @@ concurrency:
   cancel-in-progress: true
 jobs:
   test:
-    strategy:
-      fail-fast: false
-      matrix: {python: ["3.11", "3.12", "3.13", "3.14", "3.15"]}
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     env: {CI: "true"}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - uses: actions/setup-python@6d4fd22b20465ccc0f7354476588e8df7c9ca0e0 # v7.1.0
-        with: {python-version: "${{ matrix.python }}"}
+        with: {python-version-file: .python-version}
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-        with: {go-version: "1.26", cache: false}
+        with: {go-version: "1.27", cache: false}
       - name: Cache the cluster binaries
         uses: actions/cache@55cc8345863c7cc4c66a329aec7e433d2d1c52a9 # v6.1.0
         with:
@@ -43,7 +40,7 @@ jobs:
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - uses: actions/setup-python@6d4fd22b20465ccc0f7354476588e8df7c9ca0e0 # v7.1.0
-        with: {python-version: "3.11"}
+        with: {python-version-file: .python-version}
       - run: make console-lint test-browser-smoke
   integrations:
     strategy:
@@ -55,9 +52,9 @@ jobs:
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - uses: actions/setup-python@6d4fd22b20465ccc0f7354476588e8df7c9ca0e0 # v7.1.0
-        with: {python-version: "3.11"}
+        with: {python-version-file: .python-version}
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-        with: {go-version: "1.26", cache: false}
+        with: {go-version: "1.27", cache: false}
       - name: Restore the cluster binaries
         uses: actions/cache/restore@55cc8345863c7cc4c66a329aec7e433d2d1c52a9 # v6.1.0
         with:
@@ -74,7 +71,7 @@ jobs:
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - uses: actions/setup-python@6d4fd22b20465ccc0f7354476588e8df7c9ca0e0 # v7.1.0
-        with: {python-version: "3.11"}
+        with: {python-version-file: .python-version}
       - run: make e2e-kind
       - run: out/try/bin/kind export logs out/e2e/kind --name incident-commander-trial
         if: failure()

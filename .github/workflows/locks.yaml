@@ -13,7 +13,7 @@ jobs:
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - uses: actions/setup-python@6d4fd22b20465ccc0f7354476588e8df7c9ca0e0 # v7.1.0
-        with: {python-version: "3.11"}
+        with: {python-version-file: .python-version}
       - run: make lock UPGRADE=1
       - run: make lint test ARGS=tests/unit
       - name: Open a pull request, or renew the one that is open

@@ -28,7 +28,7 @@ async def mark_ended_harm(
     alerted_at = min(alert.starts_at for alert in [a for a in alerts if a.status is AlertStatus.FIRING] or alerts)
     try:
         history = await read_service(cluster, metrics, target, alerted_at - LOOKBACK, now, with_callers=False)
-    except (Forbidden, MetricsUnavailable):
+    except Forbidden, MetricsUnavailable:
         return list(hypotheses)  # The alert's own series, which the diagnosis has just read, still shows the harm.
     if history is None or not have_requests_recovered(history, alerted_at):
         return list(hypotheses)

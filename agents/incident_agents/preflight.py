@@ -14,7 +14,7 @@ from collections.abc import Awaitable, Callable, Collection, Coroutine, Iterable
 from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 from weakref import WeakValueDictionary
 
 import structlog
@@ -79,7 +79,6 @@ _REMOTE_CALLS_TTL = timedelta(seconds=30)
 _MAX_CONCURRENT_VOTES = 8
 """The number of votes whose reads are cached, equal to an agent's worker count."""
 
-T = TypeVar("T")
 
 _log = structlog.get_logger("incident_agents.refusals")
 
@@ -117,7 +116,7 @@ class RulebookReader:
         self._locks: WeakValueDictionary[asyncio.AbstractEventLoop, asyncio.Lock] = WeakValueDictionary()
         self._reads: OrderedDict[int, dict[str, asyncio.Future[Any]]] = OrderedDict()
 
-    def _read_once(self, incident: Incident, key: str, read: Callable[[], Coroutine[Any, Any, T]]) -> Awaitable[T]:
+    def _read_once[T](self, incident: Incident, key: str, read: Callable[[], Coroutine[Any, Any, T]]) -> Awaitable[T]:
         """Share one API read per ``key`` between the agent's own check and its re-derivation of the plan."""
         if id(incident) not in self._reads:
             # Each reconcile parses its own Incident, so the reads are released when that reconcile ends.
@@ -363,7 +362,7 @@ class RulebookReader:
         return [*others, *list_recorded_attempts(incident)]
 
 
-async def _gather_existing(reads: Mapping[str, Awaitable[T | None]]) -> dict[str, T]:
+async def _gather_existing[T](reads: Mapping[str, Awaitable[T | None]]) -> dict[str, T]:
     """Await all reads and drop those that returned None."""
     results = await asyncio.gather(*reads.values())
     return {name: result for name, result in zip(reads, results, strict=True) if result is not None}

@@ -173,5 +173,7 @@ def _includes(live: Any, declared: Any) -> bool:
     if isinstance(declared, dict):
         return isinstance(live, dict) and all(_includes(live.get(key), value) for key, value in declared.items())
     if isinstance(declared, list):
-        return isinstance(live, list) and len(live) == len(declared) and all(map(_includes, live, declared))
+        return (
+            isinstance(live, list) and len(live) == len(declared) and all(map(_includes, live, declared, strict=False))
+        )
     return bool(live == declared)

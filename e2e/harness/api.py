@@ -155,5 +155,5 @@ def incidents(namespace: str) -> str:
 def _message(text: str) -> str:
     try:
         return str(json.loads(text).get("message", text))[:1000]
-    except (json.JSONDecodeError, AttributeError):
+    except json.JSONDecodeError, AttributeError:
         return text[:1000]

@@ -18,7 +18,7 @@ def run_suite(work: Awaitable[int], *, error_code: int = 1, name: str = "e2e") -
     except (Failure, ClusterError) as error:
         print(f"{name}: {error}", file=sys.stderr)
         return error_code
-    except (KeyboardInterrupt, asyncio.CancelledError):
+    except KeyboardInterrupt, asyncio.CancelledError:
         print(f"{name}: interrupted; clean-up finished", file=sys.stderr)
         return 130
 

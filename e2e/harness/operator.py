@@ -125,7 +125,7 @@ async def _readyz(session: aiohttp.ClientSession, address: str) -> str:
     try:
         async with session.get(f"http://{address}/readyz") as answer:
             return "" if answer.status == 200 else (await answer.text()).strip()[:60]
-    except (aiohttp.ClientError, TimeoutError):
+    except aiohttp.ClientError, TimeoutError:
         return "no response"
 
 

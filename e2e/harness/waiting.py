@@ -6,9 +6,6 @@ import asyncio
 import contextlib
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine
-from typing import TypeVar
-
-T = TypeVar("T")
 
 _TELL_EVERY_SECONDS = 5.0
 
@@ -49,7 +46,9 @@ class Teller:
         print(f"[{self.elapsed():6.1f} s] {who}{text}", flush=True)
 
 
-async def wait_for(what: str, ask: Callable[[], Awaitable[T]], *, seconds: float, say: Teller, every: float = 1.0) -> T:
+async def wait_for[T](
+    what: str, ask: Callable[[], Awaitable[T]], *, seconds: float, say: Teller, every: float = 1.0
+) -> T:
     """Poll ``ask`` until it stops raising ``NotYet`` and return its result, logging progress.
 
     Raises ``WaitTimeout`` after ``seconds``.

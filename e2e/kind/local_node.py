@@ -69,6 +69,7 @@ def build_node(arguments: list[str]) -> None:
                 shutil.copytree(_RECIPE, context, dirs_exist_ok=True)
                 _assemble(context / "root", kubernetes, context)
             images.build(context, None, name)
+    images.ensure_operator_base()  # Podman builds the operator's image from it.
     print(name)
 
 

@@ -8,7 +8,7 @@ import zlib
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Annotated, Literal, Self, TypeVar
+from typing import Annotated, Literal, Self
 
 import yaml
 from pydantic import BaseModel, ConfigDict, Field, ValidationError, model_validator
@@ -166,10 +166,7 @@ def load_cases(root: Path, names: Sequence[str] = (), faults: Path | None = None
     return cases
 
 
-_M = TypeVar("_M", bound=BaseModel)
-
-
-def load_model(path: Path, model: type[_M]) -> _M:
+def load_model[M: BaseModel](path: Path, model: type[M]) -> M:
     """Read and validate a YAML file. Raises ``Failure`` with the path and each problem."""
     try:
         return model.model_validate(yaml.safe_load(path.read_bytes()))

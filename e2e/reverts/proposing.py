@@ -190,7 +190,7 @@ class ScriptedProposer(Proposer):
 
     def score(self, fault: Fault, seen: Record) -> tuple[str, bool]:
         results = scores.score_script(fault, seen)
-        return ", ".join(results), all(map(scores.is_correct, fault.proposals, results))
+        return ", ".join(results), all(map(scores.is_correct, fault.proposals, results, strict=False))
 
     def format_report(self, trials: Sequence[tuple[Case, Record]]) -> str:
         return scores.format_script_report(trials)

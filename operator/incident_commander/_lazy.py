@@ -22,7 +22,7 @@ class _LazyPattern:
         return value
 
 
-def compile_lazily(pattern: AnyStr, flags: int = 0) -> re.Pattern[AnyStr]:
+def compile_lazily[AnyStr: (bytes, str)](pattern: AnyStr, flags: int = 0) -> re.Pattern[AnyStr]:
     """Return a pattern that is compiled on first use. Call its methods: the functions of ``re`` do not accept it."""
     return cast("re.Pattern[AnyStr]", _LazyPattern(pattern, flags))
 

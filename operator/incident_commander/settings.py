@@ -287,8 +287,9 @@ class Settings:
             setting.name: text(setting.name.upper()) for setting in fields(cls) if setting.default is None
         }
         paths = {name: Path(value) for name, value in optional.items() if value and name.endswith(("_file", "_dir"))}
+        optional |= paths
         return cls(
-            **optional | paths,
+            **optional,
             namespace=text("NAMESPACE") or OPERATOR_NAMESPACE,
             cluster_labels=_parse_pairs("CLUSTER_LABELS", text("CLUSTER_LABELS"), "cluster=east,region=eu"),
             prometheus_headers=_parse_pairs("PROMETHEUS_HEADERS", text("PROMETHEUS_HEADERS"), "X-Scope-OrgID=team-a"),

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
-from typing import TypeVar
 
 from incident_agents._run_recorder import DISCOVERY_SECONDS, Release, RunRecorder
 from incident_commander.api.kinds import POD
@@ -21,13 +20,11 @@ from incident_rehearsal.objects import dig
 from incident_rehearsal.store import WatchEvent
 from incident_rehearsal.world import World
 
-_T = TypeVar("_T")
-
 
 class InstantCluster(RehearsedCluster):
     """A client with RBAC, but without latency, faults or an audit log."""
 
-    def _send_request(self, call: Call, handle: Callable[[], _T]) -> _T:
+    def _send_request[T](self, call: Call, handle: Callable[[], T]) -> T:
         authorize(call)
         return handle()
 

@@ -6,7 +6,7 @@ import random
 from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 from incident_commander import errors
 from incident_commander.api.kinds import Kind
@@ -22,7 +22,6 @@ from incident_rehearsal.kubelet.kubelet import Kubelet
 from incident_rehearsal.managed_fields import changes_only_ownership
 from incident_rehearsal.objects import dig
 
-_T = TypeVar("_T")
 _MIN_LATENCY_SECONDS, _MAX_LATENCY_SECONDS = 0.002, 0.012
 
 
@@ -232,7 +231,7 @@ class RehearsedCluster:
         """See ``ports.Cluster``."""
         return self._api.offers(kind, subresource)
 
-    def _send_request(self, call: Call, handle: Callable[[], _T]) -> _T:
+    def _send_request[T](self, call: Call, handle: Callable[[], T]) -> T:
         """Run a request with latency, injected faults and RBAC, and record it in the audit log.
 
         A lost response raises its error after the request has taken effect.

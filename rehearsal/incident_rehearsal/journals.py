@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Coroutine, Sequence
 from contextlib import suppress
 from datetime import datetime
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from incident_commander.api.kinds import CONFIG_MAP, JOB, Kind
 from incident_commander.api.names import OPERATOR_NAMESPACE
@@ -26,7 +26,6 @@ from incident_rehearsal.prometheus.server import Prometheus
 from incident_rehearsal.store import Store as Etcd
 from incident_rehearsal.store import WatchEvent, WatchType
 
-_T = TypeVar("_T")
 _FLUSH_DELAY_SECONDS, _HEARTBEAT_SECONDS = 2.0, 300.0
 
 
@@ -133,12 +132,12 @@ def start_journals(
     return {writer: RehearsedJournal(etcd, clock, writer, prometheus) for writer in WRITERS}
 
 
-def run_synchronously(work: Coroutine[Any, Any, _T]) -> _T:
+def run_synchronously[T](work: Coroutine[Any, Any, T]) -> T:
     """Run a coroutine that never suspends."""
     try:
         work.send(None)
     except StopIteration as done:
-        return cast(_T, done.value)
+        return cast(T, done.value)
     raise RuntimeError("a request suspended, but the simulated store is synchronous")
 
 

@@ -15,7 +15,6 @@ from generators import chart_schema, chart_values, manifests
 from incident_commander.adapters.destinations import BY_FORMAT
 from incident_commander.api.plan import ActionName
 from incident_commander.cli.work.crds import load_shipped_crds
-from release.archives import extract_tar
 from tests.chart.conftest import Manifest
 
 VALUES = yaml.safe_load((CHART / "values.yaml").read_text())
@@ -82,7 +81,7 @@ def test_a_package_carries_the_projects_own_crds_and_runbooks(tmp_path: Path) ->
     helm("package", str(CHART), "--destination", str(tmp_path))
     (archive,) = tmp_path.glob("*.tgz")
     with tarfile.open(archive) as tar:
-        extract_tar(tar, tmp_path)
+        tar.extractall(tmp_path, filter="data")
     for folder, inside in (("crds", "crds"), ("runbooks", "files/runbooks")):
         ours = {file.name: file.read_bytes() for file in (ROOT / folder).glob("*.yaml")}
         packed = {f.name: f.read_bytes() for f in (tmp_path / "incident-commander" / inside).glob("*.yaml")}

@@ -49,7 +49,7 @@ class Release:
     def _behave(self, context: Any) -> Behaviour:
         return self.old if context.tag == self.service.tags[0] else self.new
 
-    async def start(self) -> "Release":
+    async def start(self) -> Release:
         self.service.deploy()
         await self.system.engine.run(seconds=720)
         self.service.roll_out(tag=self.service.tags[1])

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from functools import cached_property, wraps
-from typing import Any, Concatenate, ParamSpec, TypeVar, overload
+from typing import Any, Concatenate, overload
 
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -34,10 +34,6 @@ from incident_commander.intake.foreign import is_signal
 from incident_commander.intake.target import get_alert_candidates
 from incident_commander.ports import Object
 
-_T = TypeVar("_T")
-_K = TypeVar("_K")
-_P = ParamSpec("_P")
-
 FRESH = timedelta(hours=1)
 """Older events and terminations are history, not symptoms."""
 
@@ -48,9 +44,9 @@ _MAX_LINES_PER_PATTERN, _MAX_ERRORS_PER_LOG = 20, 400
 """Only the most recent lines are parsed for addresses."""
 
 
-def group_by(items: Iterable[_T], by: Callable[[_T], _K]) -> dict[_K, list[_T]]:
+def group_by[T, K](items: Iterable[T], by: Callable[[T], K]) -> dict[K, list[T]]:
     """Group items by key, in order of first appearance."""
-    groups: dict[_K, list[_T]] = {}
+    groups: dict[K, list[T]] = {}
     for item in items:
         groups.setdefault(by(item), []).append(item)
     return groups
@@ -62,11 +58,11 @@ def filter_problem_alerts(alerts: Sequence[Alert]) -> Sequence[Alert]:
 
 
 @overload
-def cached_per_case(
-    lookup: Callable[Concatenate[Case, _P], Iterator[_T]],
-) -> Callable[Concatenate[Case, _P], list[_T]]: ...
+def cached_per_case[**P, T](
+    lookup: Callable[Concatenate[Case, P], Iterator[T]],
+) -> Callable[Concatenate[Case, P], list[T]]: ...
 @overload
-def cached_per_case(lookup: Callable[Concatenate[Case, _P], _T]) -> Callable[Concatenate[Case, _P], _T]: ...
+def cached_per_case[**P, T](lookup: Callable[Concatenate[Case, P], T]) -> Callable[Concatenate[Case, P], T]: ...
 def cached_per_case(lookup: Callable[..., Any]) -> Callable[..., Any]:
     """Cache a lookup per case and arguments (workloads, objects or names). A generator's result becomes a list."""
 
@@ -126,11 +122,11 @@ class Case:
         """Return True if the alert began before the fix under verification, so it may only lag behind the recovery."""
         return self.evidence.since is not None and alert.starts_at < self.evidence.since
 
-    def memoize(self, key: object, make: Callable[[], _T]) -> _T:
+    def memoize[T](self, key: object, make: Callable[[], T]) -> T:
         """Return the result of ``make``, cached by key. For lookups defined in other modules."""
         if key not in self._cache:
             self._cache[key] = make()
-        result: _T = self._cache[key]
+        result: T = self._cache[key]
         return result
 
     @cached_property

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from typing import TypeVar
 
 from incident_commander.api import kinds
 from incident_commander.evidence.evidence import Evidence
@@ -21,8 +20,6 @@ from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.evidence.redaction.settings import HIDDEN_VALUE, find_opaque_tokens
 from incident_commander.evidence.redaction.tenancy import OTHER_NAMESPACE, SHARED_NAMESPACES
 from incident_commander.ports import Object
-
-T = TypeVar("T")
 
 _REDACTOR = Redactor()
 _TOKEN = re.compile(r"[A-Za-z0-9]{13,}")
@@ -54,7 +51,7 @@ class Scrubber:
         secrets |= {token for token in tokens if _TOKEN.fullmatch(token) and _OPAQUE.search(token)}
         self._secrets = sorted((s for s in secrets if s not in self._identifiers), key=len, reverse=True)
 
-    def scrub(self, value: T) -> T:
+    def scrub[T](self, value: T) -> T:
         """Redact every string in a text, list or model."""
         return hide_echoes(map_text(value, lambda text: self._hide(_REDACTOR.text(text))), self._evidence)
 

@@ -132,7 +132,7 @@ def _apply_step(step: Step, target: Object) -> Object | None:
     ]
     try:
         changed = jsonpatch.apply_patch(target, operations)
-    except (jsonpatch.JsonPatchException, jsonpointer.JsonPointerException):
+    except jsonpatch.JsonPatchException, jsonpointer.JsonPointerException:
         return None
     return fields.mapping(changed, "spec", "template") or changed
 

@@ -23,8 +23,9 @@ BUSYBOX, PYTHON = "docker.io/local/busybox:1", "docker.io/local/python:3.11"
 PAUSE = "registry.k8s.io/pause:3.10"
 COREDNS, KUBE_STATE_METRICS = "docker.io/local/coredns:1", "docker.io/local/kube-state-metrics:2"
 METRICS_SERVER = "docker.io/local/metrics-server:1"
-# The Dockerfile's base image. A locally built Debian takes this name, because there is no registry.
+# Locally built images take these names, because there is no registry. Test workloads use Debian's own Python packages.
 PYTHON_BASE = "docker.io/library/python:3.11-slim-bookworm"
+OPERATOR_BASE = "docker.io/library/python:3.15-slim-bookworm"
 
 _PAUSE_C, _BUSYBOX_SH = Path(__file__).with_name("pause.c"), Path(__file__).with_name("busybox.sh")
 _CERTIFICATES = Path("/etc/ssl/certs/ca-certificates.crt")
@@ -110,11 +111,30 @@ def build(context: Path, dockerfile: Path | None, name: str, arguments: Sequence
         archive = _python_archive()
         with step(f"base image {PYTHON_BASE}"):
             watch(["buildah", "pull", "--quiet", f"docker-archive:{archive}:{PYTHON_BASE}"])
+    if OPERATOR_BASE in recipe.read_text():
+        ensure_operator_base()
     with step(f"building {name}"):
         command = ["buildah", "build", "--isolation=chroot", "--layers", *list_build_flags(), f"--tag={name}"]
         command += [f"--build-arg={argument}" for argument in arguments]
         if subprocess.run([*command, f"--file={recipe}", str(context)], check=False, stdout=2).returncode:
             raise ClusterError(f"cannot build {name}; see buildah's output above")
+
+
+def ensure_operator_base() -> None:
+    """Build the operator's base image unless buildah has it: the minimal Debian, and conda-forge's Python."""
+    if shutil.which("buildah") and is_in_buildah(OPERATOR_BASE):
+        return
+    if (installer := shutil.which("micromamba")) is None:
+        raise ClusterError(f"building {OPERATOR_BASE} without a registry needs micromamba on PATH")
+    with tempfile.TemporaryDirectory() as scratch:
+        prefix = Path(scratch) / "prefix"
+        options = ["--yes", "--quiet", "--always-copy", "--override-channels", "--channel=conda-forge"]
+        with step("Python 3.15 from conda-forge"):
+            watch([installer, "create", f"--prefix={prefix}", "--relocate-prefix=/usr/local", *options, "python=3.15"])
+        (trusted := prefix / "ssl/cert.pem").unlink(missing_ok=True)
+        trusted.symlink_to(_CERTIFICATES)
+        Path(scratch, "Dockerfile").write_text(f"FROM {PYTHON_BASE}\nCOPY prefix /usr/local\n")
+        build(Path(scratch), None, OPERATOR_BASE)
 
 
 def list_build_flags() -> list[str]:

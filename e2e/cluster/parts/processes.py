@@ -120,6 +120,6 @@ def _start_time(pid: int) -> str | None:
     """Return the start time in clock ticks since boot, or None for a missing or zombie process."""
     try:
         fields = Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return None
     return None if fields[0] == "Z" else fields[19]

@@ -80,7 +80,7 @@ async def run_outages(stack: Stack, cases: Sequence[Case], timing: Timing, out: 
         (out / "report.txt").write_text(format_report(trials))
 
     async with run_fleet(stack, services, _SCRAPE_SECONDS):
-        await asyncio.gather(*map(run_trial, range(len(cases)), services, trials))
+        await asyncio.gather(*map(run_trial, range(len(cases)), services, trials, strict=False))
     return all(trial.has_passed for trial in trials)
 
 

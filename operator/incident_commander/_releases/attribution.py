@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from enum import Flag
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from incident_commander._releases.comparison import Comparison
 from incident_commander._releases.degradation import MIN_PERSISTENCE, Degradation
@@ -22,7 +22,6 @@ _PRECEDENT_SECONDS = 120
 _MIN_SURGE_FACTOR = 1.4
 _OVERRULING_LEVEL = 0.9
 """The error ratio at which a caller or probe outweighs the workload's own counters."""
-_Fact = TypeVar("_Fact", bound=Flag)
 
 
 class Doubt(NamedTuple):
@@ -98,7 +97,7 @@ class Controls:
             yield Doubt(Reach.MISFITS, Reason.INCONCLUSIVE, "the workload's own metrics do not confirm that")
 
 
-def _select(doubts: Sequence[Doubt], default: _Fact) -> _Fact:
+def _select[Fact: Flag](doubts: Sequence[Doubt], default: Fact) -> Fact:
     """Return the first doubt's value of one fact."""
     return next((doubt.fact for doubt in doubts if isinstance(doubt.fact, type(default))), default)
 

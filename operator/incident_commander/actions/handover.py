@@ -81,7 +81,7 @@ def prepare_recreation(manifest: Object, applier: str | None) -> Object:
     if applier is None:
         return manifest
     entry = {"manager": applier, "operation": "Apply", "apiVersion": manifest["apiVersion"], "fieldsType": "FieldsV1"}
-    entries = [entry | {"fieldsV1": {PENDING: {_RESTORES: {}}}}]
+    entries: list[Object] = [entry | {"fieldsV1": {PENDING: {_RESTORES: {}}}}]
     return manifest | {"metadata": manifest["metadata"] | {"managedFields": entries}}
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from decimal import Decimal
 from difflib import get_close_matches
-from typing import Any, TypeVar
+from typing import Any
 
 from incident_commander.actions._values import parse_count
 from incident_commander.actions.action import Parameters, Situation, StepRequest
@@ -19,9 +19,6 @@ from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.kube import fields
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.ports import Object
-
-_Value = TypeVar("_Value")
-_Amount = TypeVar("_Amount", int, Decimal)
 
 
 def check(request: StepRequest) -> Object:
@@ -70,7 +67,7 @@ def iter_parameter_refusals(
             yield Refusal("BadParameter", f"{action} takes either {total} or {increase}; remove one")
 
 
-def _parse(action: str, takes: Parameters, name: str, text: str, parser: Callable[[str], _Value]) -> _Value:
+def _parse[Value](action: str, takes: Parameters, name: str, text: str, parser: Callable[[str], Value]) -> Value:
     try:
         return parser(text)
     except ValueError as error:
@@ -91,7 +88,7 @@ def parse_whole_number(request: StepRequest, name: str) -> int:
     return _parse(request.action.name, request.action.takes, name, require_parameter(request, name), parse_count)
 
 
-def cap_increase(current: _Amount, requested: _Amount, maximum: _Amount) -> _Amount:
+def cap_increase[Amount: (int, Decimal)](current: Amount, requested: Amount, maximum: Amount) -> Amount:
     """Cap an increase to the policy's maximum. Without headroom, return ``requested`` for the caller to refuse."""
     return min(requested, maximum) if current < maximum else requested
 

@@ -7,7 +7,7 @@ from a Job's CronJob, from the change journals, or from the part of the target t
 from __future__ import annotations
 
 import hashlib
-from typing import Any, TypeVar
+from typing import Any
 
 import jsonpointer
 
@@ -22,7 +22,6 @@ from incident_commander.evidence.kube import fields
 from incident_commander.evidence.redaction.settings import find_opaque_tokens, has_secret_setting, mask_field
 from incident_commander.ports import Object
 
-_Field = TypeVar("_Field", FieldValue, Operation)
 _TEMPLATE = pointer("spec", "template")
 
 
@@ -74,7 +73,7 @@ def _list_fields(step: Step) -> list[FieldValue | Operation]:
     return [*step.operations, *step.pre_image]
 
 
-def _withhold(step: Step, field: _Field, opposite: dict[str, object]) -> _Field:
+def _withhold[Field: (FieldValue, Operation)](step: Step, field: Field, opposite: dict[str, object]) -> Field:
     """Return the field with possibly sensitive text replaced by digest references.
 
     ``opposite`` has, by path, the target's content at the time when this field would be written.

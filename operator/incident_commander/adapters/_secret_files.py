@@ -23,7 +23,7 @@ def read_secret_file(path: Path, *, allow_empty: bool = False, allow_lines: bool
         raise SecretFileError(path, f"cannot be read: {error.strerror}") from None
     except UnicodeDecodeError as error:
         raise SecretFileError(path, f"cannot be read: byte {error.start} is not {error.encoding} text") from None
-    except (ValueError, RuntimeError):  # a null character, or the home directory of an unknown user
+    except ValueError, RuntimeError:  # a null character, or the home directory of an unknown user
         raise SecretFileError(path, "cannot be read: the path is invalid") from None
     if not secret and not allow_empty:
         raise SecretFileError(path, "is empty")

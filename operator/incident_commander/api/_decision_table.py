@@ -5,23 +5,20 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import fields
 from enum import Flag
-from typing import TYPE_CHECKING, Generic, TypeVar
+from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from _typeshed import DataclassInstance
 
-_Rule = TypeVar("_Rule")
-_Decision = TypeVar("_Decision")
 
-
-class Row(Generic[_Rule, _Decision]):
+class Row[Rule, Decision]:
     """A row matches if each fact that it names has one of the named values."""
 
-    def __init__(self, rule: _Rule, decision: _Decision, *conditions: Flag) -> None:
+    def __init__(self, rule: Rule, decision: Decision, *conditions: Flag) -> None:
         self.rule, self.decision, self.conditions = rule, decision, conditions
 
 
-def find_row(table: Sequence[Row[_Rule, _Decision]], state: DataclassInstance) -> Row[_Rule, _Decision]:
+def find_row[Rule, Decision](table: Sequence[Row[Rule, Decision]], state: DataclassInstance) -> Row[Rule, Decision]:
     """Return the first row that matches. The last row of a table has no conditions.
 
     Each field of ``state`` is a fact with its own ``Flag`` type and exactly one value.

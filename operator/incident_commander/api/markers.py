@@ -6,9 +6,7 @@ Only the API server enforces them, so objects stored by other versions stay read
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Any, TypeVar
-
-_Class = TypeVar("_Class", bound=type)
+from typing import Any
 
 
 @dataclass(frozen=True, slots=True)
@@ -18,7 +16,7 @@ class Rule:
     expression: str
     message: str
 
-    def __call__(self, model: _Class) -> _Class:
+    def __call__[Class: type](self, model: Class) -> Class:
         """Attach the rule to the model class."""
         marked: Any = model
         marked.rules = (self, *marked.rules)

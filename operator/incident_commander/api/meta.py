@@ -36,7 +36,7 @@ def _parse_rfc3339(value: str) -> Any:
     """Parse an RFC 3339 time. Cached, because each read of an object repeats the same timestamps."""
     try:
         return _normalize_time(datetime.fromisoformat(value.replace("Z", "+00:00")))
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         raise ValueError(f"{value!r} is not an RFC 3339 time, e.g. 2026-01-31T12:00:00Z") from None
 
 

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import stat
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from datetime import UTC, datetime
 from functools import cached_property, partial
 from io import BytesIO
 from pathlib import Path
-from typing import BinaryIO, TypeVar
+from typing import BinaryIO
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Alert
@@ -53,8 +54,6 @@ _MAX_SERIES = 20_000
 _MAX_NOTE_BYTES = 256 * 1024
 _LOG_TAIL_BYTES = 8 * 1024
 
-_T = TypeVar("_T")
-
 
 class Bundle:
     """A lazily read bundle that reports unusable files as findings. Raises ``BundleError`` for other directories."""
@@ -80,12 +79,14 @@ class Bundle:
     @staticmethod
     def _open_folder(root: Path, bounds: Bounds | None) -> Folder:
         try:
-            if not root.is_dir():
-                raise BundleError(f"{root}: {'not a folder' if root.exists() else 'there is no such folder'}")
+            if not stat.S_ISDIR(root.stat().st_mode):  # ``is_dir`` would hide why the path cannot be read.
+                raise BundleError(f"{root}: not a folder")
             if not any((root / part).exists() for part in (MANIFEST, ALERTS, OBJECTS, LOGS, METRICS)):
                 raise BundleError(
                     f"{root}: not a bundle: found neither {MANIFEST} nor {OBJECTS}/{describe_nesting(root)}"
                 )
+        except (FileNotFoundError, NotADirectoryError, ValueError) as error:
+            raise BundleError(f"{root}: there is no such folder") from error
         except OSError as error:
             raise BundleError(f"{str(root)[:200]}: {error.strerror}") from error
         return Folder(root, bounds)
@@ -351,7 +352,7 @@ class Bundle:
                 self._findings.append(finding)
         return paths
 
-    def _read_or_report(self, read: Callable[[], _T]) -> _T | None:
+    def _read_or_report[T](self, read: Callable[[], T]) -> T | None:
         """Return the result of ``read``, or add its ``BundleFileError`` to ``findings`` and return None."""
         try:
             return read()

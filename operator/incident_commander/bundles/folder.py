@@ -98,14 +98,14 @@ class Folder:
         """Return True if the path is a regular file."""
         try:
             return stat.S_ISREG((self._root / path).lstat().st_mode)
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return False
 
     def modified(self, path: str) -> float | None:
         """Return a file's mtime in Unix seconds."""
         try:
             return (self._root / path).lstat().st_mtime
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return None
 
     def read(self, path: str) -> bytes:

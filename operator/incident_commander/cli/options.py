@@ -7,7 +7,7 @@ import inspect
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Annotated, Any, TypeVar
+from typing import Annotated, Any
 
 import typer
 
@@ -53,9 +53,6 @@ class Form(enum.StrEnum):
     MARKDOWN = "markdown"
 
 
-_Command = TypeVar("_Command", bound=Callable[..., Any])
-
-
 @dataclass(frozen=True, slots=True)
 class ConnectionOptions:
     """The cluster and namespace of a command. ``namespace`` defaults to that of the kubeconfig context."""
@@ -87,7 +84,9 @@ def group(help_: str | None = None) -> typer.Typer:
     return typer.Typer(help=help_, no_args_is_help=True, rich_markup_mode=None)
 
 
-def command(app: typer.Typer, *examples: str, name: str | None = None) -> Callable[[_Command], _Command]:
+def command[Command: Callable[..., Any]](
+    app: typer.Typer, *examples: str, name: str | None = None
+) -> Callable[[Command], Command]:
     """Register a command whose help ends with examples. The backspace marker stops Click from rewrapping them."""
     title = "Example:" if len(examples) == 1 else "Examples:"
     return app.command(name, epilog="\n".join(("\b", title, *(f"  {line}" for line in examples))))

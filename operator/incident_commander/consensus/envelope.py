@@ -120,7 +120,7 @@ def open_signed(text: str, agents: Sequence[Agent], *, limit: int = MAX_ENVELOPE
     agent, key = _find_key_owner(parts.key_id, agents)
     try:
         _verify(parts, key)
-    except (InvalidSignature, ValueError):
+    except InvalidSignature, ValueError:
         raise InvalidStatement(
             StatementReason.BAD_SIGNATURE,
             f"the signature under key {parts.key_id[:12]} of agent {agent.metadata.name} does not match the payload",
@@ -251,7 +251,7 @@ def _parse_statement(payload: bytes) -> Statement:
     value = _parse_json(text, StatementReason.NOT_CANONICAL)
     try:
         canonical = canonical_json(value) == payload
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         canonical = False
     if not canonical:
         raise InvalidStatement(StatementReason.NOT_CANONICAL, "the payload is not canonical JSON")
@@ -278,7 +278,7 @@ def _decode_base64(value: object, member: str) -> bytes:
         raise _malformed_error(f"{member} is not a string")
     try:
         return base64.b64decode(value, validate=True)
-    except (binascii.Error, ValueError):
+    except binascii.Error, ValueError:
         raise _malformed_error(f"{member} is not standard base64") from None
 
 

@@ -117,7 +117,7 @@ class ImpactRecorder:
         async with self._lock:
             try:
                 incident = Incident.model_validate(await self._cluster.get(kinds.INCIDENT, namespace, name))
-            except (NotFound, ValidationError):
+            except NotFound, ValidationError:
                 return None
             status, now = incident.status, self._clock.now()
             began, finished = began_at(incident), status.finished_at
@@ -231,5 +231,5 @@ class ImpactRecorder:
                 if steps
                 else None
             )
-        except (ClusterError, Refusal):
+        except ClusterError, Refusal:
             return None

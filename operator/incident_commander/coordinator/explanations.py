@@ -95,7 +95,7 @@ class Explanations:
             try:
                 body = await self._cluster.get(kinds.INCIDENT, namespace, name)
                 incident = Incident.model_validate(body)
-            except (NotFound, ValidationError):
+            except NotFound, ValidationError:
                 return None
             if self.interest(body) is None or not self._can_store:
                 return None

@@ -45,7 +45,7 @@ async def read_follow_up(cluster: Cluster, history: ChangeHistory, incident: Inc
             return build_unknown(findings[0])
         edits = list_edits(await history.since(namespace, since), since)
         aftermath = await _read_aftermath(cluster, plan, edits, namespace)
-    except (Forbidden, Refusal):
+    except Forbidden, Refusal:
         return build_unknown("the coordinator cannot read the change journal or the plan's objects")
     in_time = replace(aftermath, edits=[edit for edit in edits if edit.version.at <= recovered_at])
     follow_up = classify_follow_up(incident, plan, in_time)

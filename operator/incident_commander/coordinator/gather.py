@@ -314,7 +314,7 @@ async def _recheck_stuck_pods(cluster: Cluster, incident: Incident) -> str:
         return ""  # Deleting a pod resolves its alerts, and a new plan might fail the vote without one.
     try:
         workloads = [await read_situation(cluster, ref, with_callers=False) for ref in list_fixed_workloads(plan)]
-    except (Forbidden, NotFound):
+    except Forbidden, NotFound:
         return ""
     return describe_failing_successor(plan, [pod for w in workloads for pod in w.related.get(kinds.POD.resource, ())])
 
@@ -399,7 +399,7 @@ async def _check_undo(cluster: Cluster, incident: Incident) -> tuple[bool | None
                 return False, ""
             if attempts[-1].fix_proposal and step.target.kind == "ConfigMap":
                 blocker = await _describe_stale_readers(cluster, attempts[-1], step) or blocker
-        except (ClusterError, Refusal):
+        except ClusterError, Refusal:
             return None, ""
         if current is not None and any(
             operation.path.startswith("/spec/template") for operation in step.undo_operations

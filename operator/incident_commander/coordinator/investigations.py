@@ -90,7 +90,7 @@ class Investigations:
                 incident = Incident.model_validate(body)
                 if self._can_store and self.interest(body):
                     return await self._advance(incident)
-            except (NotFound, ValidationError):
+            except NotFound, ValidationError:
                 pass
             except (NotAnswered, ClusterError) as error:
                 _log.warning("Investigation failed", incident=f"{namespace}/{name}", error=str(error))

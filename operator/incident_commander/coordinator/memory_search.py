@@ -50,7 +50,7 @@ class MemorySearcher:
         try:
             body = await self._cluster.get(kinds.INCIDENT, namespace, name)
             incident = Incident.model_validate(body)
-        except (NotFound, ValidationError):
+        except NotFound, ValidationError:
             return None
         if self.interest(body) is None or (query := build_search_pattern(incident)) is None:
             return None

@@ -93,7 +93,7 @@ class ProblemMonitor:
             incident = Incident.model_validate(body)
             problem = await self._observe(incident)
             await self._store(incident, problem)
-        except (NotFound, ValidationError):
+        except NotFound, ValidationError:
             return None
         except Conflict:
             return 1.0

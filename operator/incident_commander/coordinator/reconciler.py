@@ -265,7 +265,7 @@ class Coordinator:
             )
         except Forbidden:
             return False
-        except (Conflict, NotFound):
+        except Conflict, NotFound:
             pass
         return True
 

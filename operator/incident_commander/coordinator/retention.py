@@ -182,7 +182,7 @@ class Retention:
             item = self._due.popleft()
             try:
                 await self._apply(item)
-            except (NotFound, Conflict, Invalid):
+            except NotFound, Conflict, Invalid:
                 continue  # Changed concurrently, or stored before the schema became stricter.
             except Forbidden as error:
                 if isinstance(item, Ended):

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Any, TypeVar
+from typing import Any
 
 from incident_commander.api.meta import Model
 from incident_commander.evidence.redaction.outbound import redact
 
-S = TypeVar("S", bound=Model)
 
-
-def status_patch(before: S, after: S) -> dict[str, Any] | None:
+def status_patch[S: Model](before: S, after: S) -> dict[str, Any] | None:
     """Return a merge patch of the changed status fields, or None if nothing changed.
 
     ``execution`` is never included, because the executor owns it.

@@ -6,7 +6,6 @@ import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
-from typing import TypeVar
 
 from pydantic import BaseModel
 
@@ -27,8 +26,6 @@ from incident_commander.forecasting.runway import Runway
 from incident_commander.planning.policy import get_mode
 from incident_commander.ports import Object
 from incident_commander.verification.observation import Observation
-
-B = TypeVar("B", bound=BaseModel)
 
 
 class TargetState(enum.StrEnum):
@@ -150,17 +147,17 @@ class View:
         """The mode of the effective policy."""
         return get_mode(self.policy)
 
-    def get_statement(self, role: Role, type_: type[B]) -> B | None:
+    def get_statement[B: BaseModel](self, role: Role, type_: type[B]) -> B | None:
         """Return the body of the latest verified statement with this role and type, or None."""
         latest = self._find_latest(role, type_)
         return latest.body if latest is not None and isinstance(latest.body, type_) else None
 
-    def get_statement_time(self, role: Role, type_: type[B]) -> datetime | None:
+    def get_statement_time[B: BaseModel](self, role: Role, type_: type[B]) -> datetime | None:
         """Return the issue time of the latest verified statement with this role and type, or None."""
         latest = self._find_latest(role, type_)
         return latest.issued_at if latest is not None else None
 
-    def _find_latest(self, role: Role, type_: type[B]) -> Statement | None:
+    def _find_latest[B: BaseModel](self, role: Role, type_: type[B]) -> Statement | None:
         matching = (s for s in self.statements.values() if s.role == role.value and isinstance(s.body, type_))
         return max(matching, key=lambda s: s.issued_at, default=None)
 

@@ -6,11 +6,10 @@ They are only warnings, because promql-parser rejects some MetricsQL and a polic
 from __future__ import annotations
 
 import re
+import warnings
 from collections.abc import Iterator
 from contextlib import suppress
 from itertools import pairwise
-
-import promql_parser
 
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.api.runbook import Runbook
@@ -20,6 +19,11 @@ from incident_commander.evidence._promql_tokens import tokenize
 from incident_commander.evidence._symptoms.tree import list_selectors
 from incident_commander.evidence.lookback import measure_lookback
 from incident_commander.planning.promql import find_syntax_error
+
+with warnings.catch_warnings():
+    # Python deprecates how this extension defines its types, and a program may treat warnings as errors.
+    warnings.filterwarnings("ignore", "type promql_parser", DeprecationWarning)
+    import promql_parser
 from incident_commander.planning.template import LABEL_REFERENCE
 
 _ALERT_TEMPLATE = re.compile(r"\{\{.*?\}\}|\$labels\.\w+")

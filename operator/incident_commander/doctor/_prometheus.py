@@ -6,7 +6,7 @@ import asyncio
 import json
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any, TypeVar
+from typing import Any
 from urllib.parse import quote
 
 from incident_commander.adapters.kubernetes.service_proxy import ServiceClient
@@ -19,7 +19,6 @@ from incident_commander.evidence.promql import inject_label_matchers
 from incident_commander.ports.metrics import Rule
 
 _TOKEN_FILE = "INCIDENT_COMMANDER_PROMETHEUS_TOKEN_FILE"
-_Result = TypeVar("_Result")
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,11 +39,11 @@ class PrometheusReader:
         """Return the alerting and recording rules."""
         return await self._read("rules?exclude_alerts=true", parse_rules)
 
-    async def _read(self, path: str, parse: Callable[[Any], _Result]) -> _Result:
+    async def _read[Result](self, path: str, parse: Callable[[Any], Result]) -> Result:
         response = await get_json(self.web, f"{self.url.rstrip('/')}/api/v1/{path}", self.access)
         try:
             result = parse(response["data"])
-        except (KeyError, TypeError, ValueError):
+        except KeyError, TypeError, ValueError:
             problem = fields.text(response, "error")[:200] or "unexpected response"
             raise IncidentCommanderError(f"{self.url}: {problem}") from None
         if gap := explain_partial_response(response):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from incident_commander.adapters.kubernetes.service_proxy import NO_SELECTOR
 from incident_commander.adapters.prometheus.access import PrometheusAccess
@@ -16,8 +16,6 @@ from incident_commander.doctor.facts import Facts, Unread
 from incident_commander.errors import ClusterError, IncidentCommanderError
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
-
-_Result = TypeVar("_Result")
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,7 +38,7 @@ class DoctorOptions:
     preset: Preset | None = None
 
 
-async def read(call: Callable[[], Awaitable[_Result]]) -> _Result | Unread:
+async def read[Result](call: Callable[[], Awaitable[Result]]) -> Result | Unread:
     """Return the call's result, or ``Unread`` with the error."""
     try:
         return await call()

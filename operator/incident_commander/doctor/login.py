@@ -88,6 +88,6 @@ async def read_mounted_secret(cluster: Cluster, pod: dict[str, Any], path: str, 
             data = "" if isinstance(secret, Unread) else fields.text(secret, "data", str(keys.get(file, file)))
             try:
                 return base64.b64decode(data).decode().strip()
-            except (binascii.Error, UnicodeDecodeError):
+            except binascii.Error, UnicodeDecodeError:
                 return ""
     return ""

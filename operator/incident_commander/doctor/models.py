@@ -185,7 +185,7 @@ async def _check_openai_server(name: str, options: Options, web: ServiceClient) 
         return skipped(_CHECK, f"{name}: the server requires the API key, which doctor does not read", _CHECK_ADVICE)
     try:
         available = [str(entry["id"]) for entry in json.loads(response.body)["data"]] if response.status == 200 else []
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         available = []
     if available and model not in available:
         return warn(

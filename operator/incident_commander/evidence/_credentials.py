@@ -21,7 +21,7 @@ def describe_certificate(pem: str) -> str:
 
     try:
         certificate = x509.load_pem_x509_certificate(pem.encode())
-    except (ValueError, x509.InvalidVersion):
+    except ValueError, x509.InvalidVersion:
         return "[REDACTED:certificate] malformed"
     start, end = certificate.not_valid_before_utc, certificate.not_valid_after_utc
     return f"[REDACTED:certificate] valid from {start:%Y-%m-%dT%H:%M:%SZ} to {end:%Y-%m-%dT%H:%M:%SZ}"

@@ -29,7 +29,7 @@ async def read_group_policies(cluster: Cluster) -> list[RemediationPolicy]:
     """Read the policies that declare groups. Raises ``ClusterError`` if the API server is unavailable."""
     try:
         return parse_group_policies(await cluster.list(kinds.REMEDIATION_POLICY))
-    except (Forbidden, NotFound, NotRecorded):
+    except Forbidden, NotFound, NotRecorded:
         return []
 
 

@@ -34,7 +34,7 @@ def _parse_explore_link(query: Mapping[str, str]) -> str:
     """Return the only expression in a link to Grafana Explore, unless it is LogQL."""
     try:
         panes = list(json.loads(query["panes"]).values()) if "panes" in query else [json.loads(query["left"])]
-    except (KeyError, ValueError, AttributeError, RecursionError):
+    except KeyError, ValueError, AttributeError, RecursionError:
         return ""
     entries = (entry for pane in panes for entry in (pane if isinstance(pane, list) else fields.items(pane, "queries")))
     expressions = {fields.text(e, "expr") for e in entries if fields.text(e, "datasource", "type") != "loki"} - {""}

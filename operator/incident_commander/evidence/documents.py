@@ -68,7 +68,7 @@ def _parse_yaml(text: str) -> Any:
         documents = [
             parsed for parsed in yaml.load_all(text, Loader=yaml.CSafeLoader) if isinstance(parsed, (dict, list))
         ]
-    except (yaml.YAMLError, ValueError, RecursionError):
+    except yaml.YAMLError, ValueError, RecursionError:
         return None
     return documents[0] if len(documents) == 1 else documents or None
 
@@ -76,7 +76,7 @@ def _parse_yaml(text: str) -> Any:
 def _parse_toml(text: str) -> Any:
     try:
         return tomllib.loads(text)
-    except (tomllib.TOMLDecodeError, RecursionError):
+    except tomllib.TOMLDecodeError, RecursionError:
         return None
 
 

@@ -46,7 +46,7 @@ def _parse_patterns(text: str) -> Iterator[tuple[int, str]]:
         return
     try:
         summary: Any = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return
     if not isinstance(summary, dict):
         return

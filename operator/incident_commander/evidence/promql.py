@@ -200,7 +200,7 @@ class _Parser:
             return inside
         try:
             return _ESCAPE.sub(_decode_escape, inside.encode()).decode()
-        except (KeyError, ValueError, OverflowError):
+        except KeyError, ValueError, OverflowError:
             raise self._syntax_error(token) from None
 
     def _take(self) -> Token:

@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import TypeVar
-
-_T = TypeVar("_T")
 
 
-def find_reachable(start: _T, get_neighbours: Callable[[_T], Iterable[_T]]) -> frozenset[_T]:
+def find_reachable[T](start: T, get_neighbours: Callable[[T], Iterable[T]]) -> frozenset[T]:
     """Return all graph nodes reachable from ``start``, excluding ``start``."""
     visited, todo = {start}, [start]
     while todo:

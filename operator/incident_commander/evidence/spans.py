@@ -41,7 +41,7 @@ def parse_otlp(document: Any) -> tuple[list[Span], int]:
         for entry in (entry for scope in fields.items(batch, "scopeSpans") for entry in fields.items(scope, "spans")):
             try:
                 spans.append(_parse_span(entry, resource))
-            except (KeyError, TypeError, ValueError, OverflowError):
+            except KeyError, TypeError, ValueError, OverflowError:
                 invalid += 1
     return spans, invalid
 

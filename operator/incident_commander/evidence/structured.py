@@ -120,7 +120,7 @@ def _split_json(line: str) -> tuple[str, dict[str, Any] | None]:
         return "", None
     try:
         record = json.loads(line[prefix.end() :], strict=False)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return "", None
     return prefix[0], record if isinstance(record, dict) else None
 

@@ -6,7 +6,6 @@ import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from datetime import timedelta
 from itertools import takewhile
-from typing import TypeVar
 
 from incident_commander.actions._deployers.leftovers import describe_step_leftovers
 from incident_commander.actions.catalogue import CATALOGUE
@@ -41,9 +40,6 @@ MAX_READ_AGE = timedelta(seconds=2)
 
 _MAX_CONCURRENT_READS = 4
 """Each read holds all pods of a namespace, so this bounds memory."""
-
-R = TypeVar("R")
-T = TypeVar("T")
 
 
 class Clearance:
@@ -198,7 +194,7 @@ class Clearance:
             return measure_state(situation.target, situation.related, self._clock.now())
         return await read_state(snapshot, workload, self._clock.now()) if workload is not None else None
 
-    async def _decide_under_lock(self, read: Callable[[], Awaitable[R]], decide: Callable[[R], T]) -> T:
+    async def _decide_under_lock[T, R](self, read: Callable[[], Awaitable[R]], decide: Callable[[R], T]) -> T:
         """Call ``read``, then ``decide`` while holding the lock. Read again if the inputs went stale meanwhile."""
         while True:
             async with self._read_slots:

@@ -150,7 +150,7 @@ async def _is_withdrawn(cluster: Cluster, incident: Incident, attempt: Attempt, 
         return False
     try:
         proposal = FixProposal.model_validate(await cluster.get(FIX_PROPOSAL, incident.metadata.namespace, ref.name))
-    except (NotFound, Forbidden):
+    except NotFound, Forbidden:
         return False
     return (
         proposal.metadata.uid == ref.uid and proposal.spec.withdrawn and now - attempt.started_at <= _WITHDRAWAL_PERIOD
@@ -352,7 +352,7 @@ async def _undo_step(
                     field_manager=FIELD_MANAGER_EXECUTOR,
                     history=history,
                 )
-            except (Conflict, NotFound, AlreadyExists):
+            except Conflict, NotFound, AlreadyExists:
                 continue
     except Refusal as refusal:
         is_advised = refusal.reason == Reason.CHANGED_SINCE and (is_requested or not is_revert(step))

@@ -84,4 +84,5 @@ def _parse_resource(name: str, entry: dict[str, Any]) -> Resource:
     restart = _RestartRule(**entry["restart"]) if "restart" in entry else None
     if entry.pop("pushable", False):
         entry |= {key: include_pushed_series(entry[key], entry["labels"]) for key in ("usage", "limit") if key in entry}
-    return Resource(name, **entry | {"labels": tuple(entry["labels"]), "restart": restart})
+    arguments: dict[str, Any] = entry | {"labels": tuple(entry["labels"]), "restart": restart}
+    return Resource(name, **arguments)

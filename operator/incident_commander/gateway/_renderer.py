@@ -28,7 +28,7 @@ def build_renderer_app(renderer: Renderer) -> web.Application:
             started = time.monotonic()
             try:
                 body = RenderInput.model_validate_json(await asyncio.wait_for(request.read(), _READ_SECONDS))
-            except (ValidationError, TimeoutError):
+            except ValidationError, TimeoutError:
                 return web.Response(status=400, text="the body is not a render request")
             try:
                 output = RenderOutput(objects=await renderer.render(body.files, body.request))

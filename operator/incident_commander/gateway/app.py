@@ -8,7 +8,7 @@ import random
 from collections.abc import Awaitable, Callable, Mapping
 from datetime import timedelta
 from types import MappingProxyType
-from typing import Any, TypeVar
+from typing import Any
 
 from fastapi import FastAPI
 from prometheus_client import CONTENT_TYPE_LATEST, CollectorRegistry, generate_latest
@@ -41,7 +41,6 @@ _MAX_TOKEN_LENGTH = 16384
 _MAX_PREDICTION_BYTES = 32768
 _MAX_PATH_LENGTH = 128
 _RETRY_DELAY_SECONDS = (0.5, 1.5)
-_T = TypeVar("_T")
 _LARGE_BODY_BYTES = 256 * 1024
 """Bodies of at least this size are parsed in a thread."""
 
@@ -173,7 +172,7 @@ class Gateway:
         # Parsing thousands of alerts would block other requests.
         return await asyncio.to_thread(parse_notification, body.data, now, alerts=body.alerts)
 
-    async def _call_with_retry(self, call: Callable[[], Awaitable[_T]]) -> _T:
+    async def _call_with_retry[T](self, call: Callable[[], Awaitable[T]]) -> T:
         """Retry an idempotent call for up to ``patience_seconds`` while the API server is unavailable or
         throttling.
         """
@@ -181,7 +180,7 @@ class Gateway:
         while True:
             try:
                 return await call()
-            except (errors.Unavailable, errors.Throttled):
+            except errors.Unavailable, errors.Throttled:
                 if self._clock.now() >= deadline:
                     raise
             await self._clock.sleep(random.uniform(*_RETRY_DELAY_SECONDS))

@@ -65,7 +65,7 @@ class BoundedConnection(HttpToolsProtocol):
         if not self.transport.is_closing() and self.cycle.response_complete:
             self.silent[self] = None
 
-    def data_received(self, data: bytes) -> None:
+    def data_received(self, data: bytes | memoryview) -> None:
         """Parse incoming bytes, counting them against the header limit until the headers are complete."""
         if self._refused:
             return

@@ -234,7 +234,7 @@ class Rendering:
         files[join_path(chart, "templates/effective-values.yaml")] = _VALUES_TEMPLATE
         try:
             objects = await self.runner.run(files, replace(request, post_renderers=(), skip_schema_validation=True))
-        except (InvalidSource, NotRenderable):
+        except InvalidSource, NotRenderable:
             return declared
         dumps = (fields.mapping(obj, "values", *section) for obj in objects if obj.get("kind") == "EffectiveValues")
         return next(dumps, declared)

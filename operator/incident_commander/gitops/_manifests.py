@@ -104,7 +104,7 @@ class Manifests:
             parent = await self._attach_parents(parent, tree, is_applied, depth + 1)
             applied = await tree.checkout(parent.revision) if is_applied and parent.revision else tree
             declared = (await self._render(parent, applied, key.namespace)).find(key)
-        except (NotRenderable, InvalidSource):
+        except NotRenderable, InvalidSource:
             if source.is_pinned or (source.parent and self.tools.renderer is None):
                 raise
             declared = {}

@@ -12,7 +12,7 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import reduce
 from itertools import pairwise
-from typing import Any, TypeVar
+from typing import Any
 
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.errors import Refusal
@@ -32,7 +32,6 @@ from incident_commander.gitops.tree import Tree
 from incident_commander.ports import Object
 from incident_commander.ports._renderer import HelmRequest
 
-_T = TypeVar("_T")
 _QUANTITY = r"\d[\d.]{0,19}(?:e\d{1,2}|[mkMGT]|[KMGT]i)?"
 _MAX_CANDIDATES = 512
 
@@ -142,9 +141,9 @@ class _Search:
         for edited in defaults:
             yield edited
 
-    async def _bisect(
-        self, candidates: Sequence[_T], render: Callable[[Sequence[_T]], Awaitable[Rendering | None]]
-    ) -> AsyncIterator[_T]:
+    async def _bisect[T](
+        self, candidates: Sequence[T], render: Callable[[Sequence[T]], Awaitable[Rendering | None]]
+    ) -> AsyncIterator[T]:
         """Yield each candidate that meets the goal alone. One render rules out a whole group without an effect."""
         if not candidates:
             return

@@ -69,7 +69,7 @@ def merge_yaml(text: str, keys: Keys, value: Any) -> str | None:
     editor = _Editor("\r\n" if "\r\n" in text else "\n", indents[0][1] if indents else "  ")
     try:
         return editor.merge_documents(text, nest(keys, value))
-    except (yaml.YAMLError, ValueError, LookupError, RecursionError):
+    except yaml.YAMLError, ValueError, LookupError, RecursionError:
         return None
 
 

@@ -88,7 +88,7 @@ def _load(text: str, file: str) -> list[Any]:
     try:
         _check_size(text)
         return list(yaml.load_all(text, _Loader))
-    except (yaml.YAMLError, ValueError, KeyError):
+    except yaml.YAMLError, ValueError, KeyError:
         # The parser's message quotes the file, which may hold secrets.
         raise Refusal("SourceUnreadable", f"{file or 'an inline value'} is invalid or oversized YAML") from None
 
@@ -168,5 +168,5 @@ def _is_plain(value: str) -> bool:
         return False
     try:
         return bool(yaml.safe_load(f"a: {value}\nb: [{value}]") == {"a": value, "b": [value]})
-    except (yaml.YAMLError, ValueError):
+    except yaml.YAMLError, ValueError:
         return False

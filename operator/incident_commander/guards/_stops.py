@@ -84,7 +84,7 @@ def _format_later_stops(stops: Sequence[StopRecord]) -> str:
 def _parse_later_stops(data: Mapping[str, str]) -> tuple[StopRecord, ...]:
     try:
         entries = json.loads(data.get(LATER_STOPS) or "[]")
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         entries = None
     if not isinstance(entries, list):
         return (StopRecord("an unknown user", None, f"{LATER_STOPS} in the breaker's ConfigMap is not a JSON list"),)

@@ -227,5 +227,5 @@ def _parse_line(line: str) -> PastAttempt | None:
             record["uid"], record["incident"], bool(record["ended"]), attempt, by, before, revision, rejected_by
         )
         return replace(past, was_overwritten="overwritten" in record, is_escalated="escalated" in record)
-    except (ValueError, TypeError, AttributeError, KeyError):
+    except ValueError, TypeError, AttributeError, KeyError:
         return None

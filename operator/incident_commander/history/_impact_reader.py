@@ -36,7 +36,7 @@ async def read_serving_workload(cluster: Cluster, incident: Incident) -> TargetR
         return ref
     try:
         scaled = fields.mapping(await cluster.get(autoscaler, ref.namespace, ref.name), "spec", "scaleTargetRef")
-    except (NotFound, Forbidden):
+    except NotFound, Forbidden:
         return ref
     return ref.model_copy(update={"kind": fields.text(scaled, "kind"), "name": fields.text(scaled, "name")})
 
@@ -49,7 +49,7 @@ async def read_service_profile(cluster: Cluster, incident: Incident) -> ServiceP
         return None
     try:
         stored = await cluster.list(kinds.SERVICE_PROFILE, ref.namespace)
-    except (NotFound, Forbidden):
+    except NotFound, Forbidden:
         return None
     profiles = []
     for obj in stored:
@@ -65,6 +65,6 @@ async def read_service_profile(cluster: Cluster, incident: Incident) -> ServiceP
         return None
     try:
         labels = fields.strings(await cluster.get(kind, ref.namespace, ref.name), "metadata", "labels")
-    except (NotFound, Forbidden):
+    except NotFound, Forbidden:
         labels = {}
     return select_profile(ref, labels, profiles)

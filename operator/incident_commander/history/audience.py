@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from datetime import timedelta
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from incident_commander.api.incident import Incident
 from incident_commander.api.names import OPERATOR_NAMESPACE
@@ -18,13 +18,12 @@ from incident_commander.evidence.redaction.tenancy import OTHER_NAMESPACE, SHARE
 if TYPE_CHECKING:
     from incident_commander.evidence.edited import ObjectChange
 
-T = TypeVar("T")
 
 _MAX_ALERT_SPREAD = timedelta(minutes=20)
 _OBJECT_REF = re.compile(r"(?<![\w/.-])[A-Z][a-z][A-Za-z]*/([a-z0-9-]+)/([a-z0-9.-]*[a-z0-9])")
 
 
-def redact_for_audience(output: T, incident: Incident) -> T:
+def redact_for_audience[T](output: T, incident: Incident) -> T:
     """Redact a message or report about the Incident, and hide the names of other namespaces' objects in it."""
     allowed = {incident.metadata.namespace, OPERATOR_NAMESPACE, *SHARED_NAMESPACES}
     objects = _list_involved_objects(incident)

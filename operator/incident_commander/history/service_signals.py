@@ -94,7 +94,7 @@ def _has_rejected_nearly_all(rejected: Sequence[Series], rate: Sequence[Series])
             by_time[at] = ResponseRates(rates.rejected + ratio * requests[at], rates.other + (1 - ratio) * requests[at])
     ordered = [by_time[at] for at in sorted(by_time)]
     usual = accumulate(ordered, partial(max, key=attrgetter("other")))
-    return any(map(has_begun_rejecting, usual, ordered))
+    return any(map(has_begun_rejecting, usual, ordered, strict=False))
 
 
 def _is_served_by(labels: Mapping[str, str], target: TargetRef) -> bool:

@@ -50,7 +50,7 @@ def parse_early_warning(alert: Alert, namespace: str) -> PredictedSeries | None:
     match = _TREND.search(expression) or _EXPIRY.match(expression)
     try:
         return _build_series(match, alert, namespace) if match else None
-    except (QueryRefused, ValueError):
+    except QueryRefused, ValueError:
         return None
 
 

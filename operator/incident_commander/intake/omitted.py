@@ -60,7 +60,7 @@ class Omitted:
             value = json.loads(text)
             packed = base64.b64decode(value.get("firings", ""), validate=True)
             truncated = {str(group): int(count) for group, count in value.get("truncated", {}).items()}
-        except (ValueError, TypeError, AttributeError, binascii.Error):
+        except ValueError, TypeError, AttributeError, binascii.Error:
             return cls(total)
         keys = (packed[at : at + KEY_BYTES] for at in range(0, len(packed) - KEY_BYTES + 1, KEY_BYTES))
         return cls(total, frozenset(keys), truncated)

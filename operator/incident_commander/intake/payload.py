@@ -98,7 +98,7 @@ def _parse_json(body: bytes, *, truncated: bool) -> object:
     try:
         # Retry leniently: the body may use another encoding or contain a split character.
         return json.loads(body.decode(json.detect_encoding(body), "replace"))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise InvalidPayload("", f"the body is not valid JSON: {reason}") from None
 
 
@@ -162,7 +162,7 @@ def _parse_count(value: object) -> int:
     """Parse ``truncatedAlerts`` to a bounded, non-negative number. An invalid value is 0."""
     try:
         count = int(value) if isinstance(value, (int, float, str)) else 0
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return 0
     return min(max(count, 0), _MAX_TRUNCATED)
 

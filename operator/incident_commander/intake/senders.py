@@ -50,7 +50,7 @@ def _unwrap_sns(document: Mapping[str, Any]) -> object:
         raise InvalidPayload("SubscribeURL", f"is ignored: the gateway never confirms SNS subscriptions. {_SNS_ADVICE}")
     try:
         return json.loads(str(document.get("Message", "")))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise InvalidPayload("Message", f"is text, not JSON. {_SNS_ADVICE}") from None
 
 

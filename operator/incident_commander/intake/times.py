@@ -61,7 +61,7 @@ def _parse_text(text: str) -> datetime | None:
         if go := _GO.fullmatch(text):
             return datetime.fromisoformat(go[1] + go[2])
         return parsedate_to_datetime(text)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return None
 
 
@@ -73,5 +73,5 @@ def _parse_unix_time(number: float) -> datetime | None:
             break
     try:
         return UNKNOWN_START + timedelta(seconds=number)
-    except (OverflowError, ValueError):
+    except OverflowError, ValueError:
         return None

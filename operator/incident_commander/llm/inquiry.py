@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Generic
+from typing import Any
 
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.pattern import Pattern
 from incident_commander.api.reasons import Reason
-from incident_commander.llm.task import Answer, Task
+from incident_commander.llm.task import Shape, Task
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +45,7 @@ class ValidatedResponse:
 
 
 @dataclass(frozen=True, slots=True)
-class Inquiry(Generic[Answer]):
+class Inquiry[Answer: Shape]:
     """A task and the functions that apply it to an Incident."""
 
     task: Task[Answer]

@@ -7,7 +7,7 @@ import json
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from pydantic import ValidationError
 
@@ -26,7 +26,7 @@ from incident_commander.llm.health import Health
 from incident_commander.llm.ledger import Ledger
 from incident_commander.llm.record import format_dollars
 from incident_commander.llm.screening import Screening
-from incident_commander.llm.task import Answer, Task
+from incident_commander.llm.task import Answer, Shape, Task
 from incident_commander.ports import Guardrail, LanguageModel, NullTelemetry, Reply, Telemetry
 from incident_commander.ports.language_model import ToolSpec, Turn
 
@@ -39,7 +39,6 @@ _RETRY_DELAYS_SECONDS = (1, 2, 4, 8, 16, 32)
 _MAX_OUTPUT_FACTOR = 4
 """After a cut-off, the output limit is doubled up to this multiple."""
 _NO_MODEL = "none"
-_Parsed = TypeVar("_Parsed")
 
 _HARDEST = "explain"
 _TYPICAL_TOKENS = 2000, 200
@@ -57,7 +56,7 @@ class Result(enum.StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Answered(Generic[Answer]):
+class Answered[Answer: Shape]:
     """A response that matches the schema but whose content is not yet validated."""
 
     response: Answer
@@ -142,9 +141,9 @@ class Models:
             uses_cache=last.cached_tokens > 0 or len(turns) == 1,
         )
 
-    async def _try_models(
-        self, request: _Request, parse: Callable[[str], _Parsed]
-    ) -> tuple[_Parsed, Reply, str, list[Unanswered]]:
+    async def _try_models[Parsed](
+        self, request: _Request, parse: Callable[[str], Parsed]
+    ) -> tuple[Parsed, Reply, str, list[Unanswered]]:
         """Return the first response that parses, with its reply, its model's name and the failures before it.
 
         Another model is preferred to waiting, so transient failures are retried only after all models have failed.
@@ -187,9 +186,9 @@ class Models:
         await self._sleep(shortest)
         return [name for name, delay in delays.items() if delay == shortest]
 
-    async def _try_output_limits(
-        self, request: _Request, name: str, parse: Callable[[str], _Parsed], began: datetime
-    ) -> tuple[_Parsed | None, _Attempt]:
+    async def _try_output_limits[Parsed](
+        self, request: _Request, name: str, parse: Callable[[str], Parsed], began: datetime
+    ) -> tuple[Parsed | None, _Attempt]:
         """Query one model, and repeat the request with a higher output limit while the response is cut off."""
         task = request.task
         factor = self._output_factors.get(name, 1) if task.uses_tools else 1
@@ -208,9 +207,9 @@ class Models:
                 self._output_factors[name] = factor
         return answer, attempt
 
-    async def _try_and_parse(
-        self, request: _Request, name: str, parse: Callable[[str], _Parsed], output_factor: int
-    ) -> tuple[_Parsed | None, _Attempt]:
+    async def _try_and_parse[Parsed](
+        self, request: _Request, name: str, parse: Callable[[str], Parsed], output_factor: int
+    ) -> tuple[Parsed | None, _Attempt]:
         """Send one request, parse its response and record the outcome."""
         attempt, answer = await self._try_model(self._models[name], request, output_factor), None
         if attempt.reply is not None:

@@ -6,7 +6,7 @@ import json
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any, Generic, TypeVar
+from typing import Any, TypeVar
 
 from pydantic import BaseModel, ConfigDict
 
@@ -28,7 +28,7 @@ _ESCAPED = "\\u003c"
 
 
 @dataclass(frozen=True, slots=True)
-class Task(Generic[Answer]):
+class Task[Answer: Shape]:
     """A prompt and response schema. Increase ``version`` on any change, so that records identify the prompt."""
 
     name: str

@@ -8,7 +8,6 @@ from contextlib import AbstractAsyncContextManager, nullcontext
 from dataclasses import dataclass, replace
 from datetime import datetime
 from types import MappingProxyType
-from typing import TypeVar
 
 import structlog
 
@@ -39,7 +38,6 @@ _NOT_READY_SECONDS = 1.0
 _MAX_CONCURRENCY = 8
 """The number of Incidents read or written concurrently for one digest."""
 
-_Any = TypeVar("_Any")
 
 _log = structlog.get_logger("incident_commander.notifier")
 
@@ -325,5 +323,5 @@ class Delivery:
         return stored
 
 
-def _split_batches(items: Sequence[_Any]) -> Iterator[Sequence[_Any]]:
+def _split_batches[T, Any](items: Sequence[T]) -> Iterator[Sequence[T]]:
     return (items[start : start + _MAX_CONCURRENCY] for start in range(0, len(items), _MAX_CONCURRENCY))

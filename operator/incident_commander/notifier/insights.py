@@ -105,7 +105,7 @@ class InsightDelivery:
         try:
             body = await self._cluster.get(kinds.INCIDENT, namespace, name)
             incident = Incident.model_validate(body)
-        except (NotFound, ValidationError):
+        except NotFound, ValidationError:
             return None
         now = self._clock.now()
         routes = self._list_routes(incident, now)

@@ -34,7 +34,7 @@ async def last_changes(history: ChangeHistory, incident: Incident) -> tuple[str,
     try:
         async with asyncio.timeout(_TIMEOUT_SECONDS):
             edits = await read_preceding_changes(history, incident)
-    except (ClusterError, TimeoutError):
+    except ClusterError, TimeoutError:
         return ()
     return tuple(describe_last_edits(select_related_edits(edits, incident), str(incident.spec.target_ref), began))
 

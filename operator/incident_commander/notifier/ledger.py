@@ -39,7 +39,7 @@ class Ledger:
         """Read an Incident and persist its pending cursor; return None if it is gone. Raises ``ClusterError``."""
         try:
             incident = Incident.model_validate(await self._cluster.get(kinds.INCIDENT, namespace, name))
-        except (NotFound, ValidationError):
+        except NotFound, ValidationError:
             self._unstored.pop(f"{namespace}/{name}", None)
             return None
         return await self.store(incident)

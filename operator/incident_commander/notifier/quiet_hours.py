@@ -32,7 +32,7 @@ def find_zone(window: QuietHours) -> tzinfo | None:
     """Return the window's time zone, or None if it is unknown."""
     try:
         return UTC if window.timezone == "UTC" else ZoneInfo(window.timezone)
-    except (ZoneInfoNotFoundError, ValueError, OSError):
+    except ZoneInfoNotFoundError, ValueError, OSError:
         return None
 
 

@@ -64,7 +64,7 @@ class Reporting:
             return _NOT_READY_SECONDS
         try:
             incident = Incident.model_validate(await self._cluster.get(kinds.INCIDENT, namespace, name))
-        except (NotFound, ValidationError):
+        except NotFound, ValidationError:
             return None
         if not is_report_due(rules, incident, self._name, now):
             return None

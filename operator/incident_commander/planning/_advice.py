@@ -102,7 +102,7 @@ def _describe_near_match(hypothesis: Hypothesis) -> dict[str, str]:
         if citation.has_field(CitedField.LABELS):
             try:
                 pairs = sorted(json.loads(citation.value).items())
-            except (ValueError, AttributeError):
+            except ValueError, AttributeError:
                 continue
             labels = ",".join(f"{key}={value}" for key, value in pairs if key != "pod-template-hash")
             return {"facts.near": f"{citation.source.kind} {citation.source.name} has {labels}"}

@@ -122,7 +122,7 @@ def _mask_amounts(text: str) -> str:
 def _can_parse(parse: Callable[[str], object], text: str) -> bool:
     try:
         parse(text)
-    except (ValueError, RecursionError, yaml.YAMLError):
+    except ValueError, RecursionError, yaml.YAMLError:
         return False
     return True
 

@@ -5,24 +5,22 @@ from __future__ import annotations
 from collections import OrderedDict
 from collections.abc import Callable, Mapping
 from functools import wraps
-from typing import TypeVar
 
 from incident_commander.evidence.kube import fields
 
-_V = TypeVar("_V")
 _MAX_CACHE_ENTRIES = 1024
 """Maximum number of cached resources per parser."""
 
 
-def parsed_once(parse: Callable[[Mapping[str, object]], _V]) -> Callable[[Mapping[str, object]], _V]:
+def parsed_once[V](parse: Callable[[Mapping[str, object]], V]) -> Callable[[Mapping[str, object]], V]:
     """Cache the latest result of ``parse`` for each resource name. Exceptions are not cached.
 
     The full content is compared, because resourceVersions can collide between clusters or rehearsals.
     """
-    cache: OrderedDict[str, tuple[Mapping[str, object], _V]] = OrderedDict()
+    cache: OrderedDict[str, tuple[Mapping[str, object], V]] = OrderedDict()
 
     @wraps(parse)
-    def parse_cached(stored: Mapping[str, object]) -> _V:
+    def parse_cached(stored: Mapping[str, object]) -> V:
         name = fields.name(stored)
         entry = cache.get(name)
         if entry is not None and entry[0] == stored:

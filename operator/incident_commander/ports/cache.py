@@ -9,17 +9,14 @@ from collections import OrderedDict
 from collections.abc import Awaitable, Callable, Hashable
 from contextvars import Context
 from datetime import datetime, timedelta
-from typing import Generic, TypeVar
 
 from incident_commander.errors import ClusterError
 from incident_commander.ports import Clock
 
-_K = TypeVar("_K", bound=Hashable)
-_V = TypeVar("_V")
 _MIN_SWEEP_SECONDS = 1.0
 
 
-class TTLCache(Generic[_K, _V]):
+class TTLCache[K: Hashable, V]:
     """An LRU cache of at most ``size`` values that releases each value when it expires, even while unused.
 
     Only ``now`` decides expiry. The event loop's timer just triggers a sweep, so simulated time stays deterministic.
@@ -28,23 +25,23 @@ class TTLCache(Generic[_K, _V]):
     def __init__(self, now: Callable[[], datetime], size: int) -> None:
         self._now = now
         self._size = size
-        self._entries: OrderedDict[_K, tuple[datetime, _V]] = OrderedDict()
+        self._entries: OrderedDict[K, tuple[datetime, V]] = OrderedDict()
         self._timer: asyncio.TimerHandle | None = None
 
-    def __contains__(self, key: _K) -> bool:
+    def __contains__(self, key: K) -> bool:
         entry = self._entries.get(key)
         return entry is not None and self._now() < entry[0]
 
-    def __getitem__(self, key: _K) -> _V:
+    def __getitem__(self, key: K) -> V:
         """Return the value of a key that was just tested with ``in``, and mark it as recently used."""
         self._entries.move_to_end(key)
         return self._entries[key][1]
 
-    def get(self, key: _K) -> _V | None:
+    def get(self, key: K) -> V | None:
         """Return the value, or None if it is missing or expired."""
-        return self[key] if key in self else None  # noqa: SIM401 this is get()
+        return self[key] if key in self else None
 
-    def put(self, key: _K, value: _V, expires_at: datetime) -> None:
+    def put(self, key: K, value: V, expires_at: datetime) -> None:
         """Store a value until ``expires_at``. Requires a running event loop."""
         self.discard(key)
         if expires_at <= self._now():
@@ -54,7 +51,7 @@ class TTLCache(Generic[_K, _V]):
             self._entries.popitem(last=False)
         self._schedule_sweep(expires_at)
 
-    def discard(self, key: _K) -> None:
+    def discard(self, key: K) -> None:
         """Remove the key if it is present."""
         self._entries.pop(key, None)
 
@@ -88,27 +85,27 @@ def _call_if_alive(reference: weakref.WeakMethod[Callable[[], None]]) -> None:
         method()
 
 
-class LoadingCache(Generic[_K, _V]):
+class LoadingCache[K: Hashable, V]:
     """An LRU cache of up to ``size`` values that merges concurrent loads of the same key.
 
     ``seconds`` returns a value's TTL. With 0, only concurrent callers share the value.
     """
 
-    def __init__(self, clock: Clock, size: int, seconds: Callable[[_V], float]) -> None:
+    def __init__(self, clock: Clock, size: int, seconds: Callable[[V], float]) -> None:
         self._clock = clock
         self._seconds = seconds
-        self._values: TTLCache[_K, _V] = TTLCache(clock.now, size)
-        self._loading: dict[_K, asyncio.Task[_V]] = {}
+        self._values: TTLCache[K, V] = TTLCache(clock.now, size)
+        self._loading: dict[K, asyncio.Task[V]] = {}
 
-    def knows(self, key: _K) -> bool:
+    def knows(self, key: K) -> bool:
         """Return True if the key is cached or being loaded."""
         return key in self._loading or key in self._values
 
-    def peek(self, key: _K) -> _V | None:
+    def peek(self, key: K) -> V | None:
         """Return the cached value, or None, without loading it."""
         return self._values.get(key)
 
-    async def get(self, key: _K, ask: Callable[[], Awaitable[_V]]) -> _V:
+    async def get(self, key: K, ask: Callable[[], Awaitable[V]]) -> V:
         """Return the cached value, or load it with ``ask``. Errors reach all waiters and are not cached."""
         if key in self._values:
             return self._values[key]
@@ -119,17 +116,17 @@ class LoadingCache(Generic[_K, _V]):
             task.add_done_callback(consume_exception)
         return await await_shared(asyncio.shield(task))
 
-    def forget(self, key: _K) -> None:
+    def forget(self, key: K) -> None:
         """Invalidate the key."""
         self._values.discard(key)
 
-    def put(self, key: _K, value: _V) -> None:
+    def put(self, key: K, value: V) -> None:
         """Cache a value that was loaded elsewhere."""
         seconds = self._seconds(value)
         if seconds > 0:
             self._values.put(key, value, self._clock.now() + timedelta(seconds=seconds))
 
-    async def _load(self, key: _K, load: Callable[[], Awaitable[_V]]) -> _V:
+    async def _load(self, key: K, load: Callable[[], Awaitable[V]]) -> V:
         try:
             value = await load()
         finally:
@@ -138,13 +135,13 @@ class LoadingCache(Generic[_K, _V]):
         return value
 
 
-def consume_exception(task: asyncio.Future[_V]) -> None:
+def consume_exception[V](task: asyncio.Future[V]) -> None:
     """Retrieve the task's exception, so that asyncio does not warn if all waiters were cancelled."""
     if not task.cancelled():
         task.exception()
 
 
-async def await_shared(request: Awaitable[_V]) -> _V:
+async def await_shared[V](request: Awaitable[V]) -> V:
     """Await a cached request, and raise a copy of its API error.
 
     The request stores the original. Its traceback would form a cycle with the callers' frames and retain their data.

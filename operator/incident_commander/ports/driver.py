@@ -4,15 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from typing import Generic, TypeVar
 
-Port = TypeVar("Port", covariant=True)
 Options = Mapping[str, str]
 """A product's settings, by the names that its driver declares. Unset ones are omitted."""
 
 
 @dataclass(frozen=True, slots=True)
-class Driver(Generic[Port]):
+class Driver[Port]:
     """One product's implementation of a port. Each file in ``adapters/<port>/`` exports one as ``DRIVER``."""
 
     name: str

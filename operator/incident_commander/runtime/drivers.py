@@ -5,19 +5,18 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from incident_commander.api.names import DNS_LABEL
 from incident_commander.errors import ConfigurationError
 from incident_commander.evidence._manifests.loader import OPTIONS_FILE, DocumentError, load_document
 from incident_commander.ports import Driver, Options
 
-Port = TypeVar("Port")
 _NAME = re.compile(DNS_LABEL)
 
 
 @dataclass(frozen=True, slots=True)
-class Configured(Generic[Port]):
+class Configured[Port]:
     """A driver and its options."""
 
     driver: Driver[Port]
@@ -37,7 +36,7 @@ def read_yaml(text: str) -> Any:
         raise ConfigurationError(f"invalid YAML: {error}") from error
 
 
-def parse_entries(
+def parse_entries[Port](
     config: object, drivers: Mapping[str, Driver[Port]], noun: str, example: str
 ) -> dict[str, Configured[Port]]:
     """Parse the mapping ``config`` into configured drivers by name, or raise ``ConfigurationError``.
@@ -54,7 +53,7 @@ def is_valid_name(name: str) -> bool:
     return _NAME.fullmatch(name) is not None
 
 
-def _parse_entry(
+def _parse_entry[Port](
     name: str, entry: object, drivers: Mapping[str, Driver[Port]], noun: str, example: str
 ) -> Configured[Port]:
     if not is_valid_name(name):

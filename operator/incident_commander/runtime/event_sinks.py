@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import TypeVar
 
 from incident_commander.adapters.event_sinks import DRIVERS
 from incident_commander.bundles._encoding import read_text_file
@@ -13,7 +12,6 @@ from incident_commander.ports import EventSink
 from incident_commander.runtime.drivers import Configured, parse_entries, read_yaml
 from incident_commander.settings import PREFIX
 
-Found = TypeVar("Found")
 CONFIG_MAP, FILE = "audit-sinks", "sinks.yaml"
 """The chart's ConfigMap and key for the file."""
 MAX_SINKS = 4
@@ -68,7 +66,7 @@ def _parse_entries(document: object) -> dict[str, Configured[EventSink]]:
     return sinks
 
 
-def _read_sinks_file(file: Path, read: Callable[[str], Found]) -> Found:
+def _read_sinks_file[Found](file: Path, read: Callable[[str], Found]) -> Found:
     """Parse the audit sinks file with ``read``, adding the setting and path to any ``ConfigurationError``."""
     try:
         return read(read_text_file(file))

@@ -13,7 +13,6 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta
 from functools import partial
 from http import HTTPStatus
-from typing import TypeVar
 
 import structlog
 
@@ -49,13 +48,12 @@ _SLOW_BACKOFF = Backoff(first=1.0, cap=600.0)
 _MIN_STABLE_WATCH = timedelta(minutes=1)
 """A watch that lasted this long resets its backoff."""
 
-_Result = TypeVar("_Result")
 _packing_thread = ThreadPoolExecutor(1, "journal")
 """glibc retains the compressor's memory for each thread that has used it, and the default pool has up to 32."""
 _log = structlog.get_logger("incident_commander.agents.changes")
 
 
-async def _run_in_packing_thread(work: Callable[[], _Result]) -> _Result:
+async def _run_in_packing_thread[Result](work: Callable[[], Result]) -> Result:
     return await asyncio.get_running_loop().run_in_executor(_packing_thread, work)
 
 

@@ -7,7 +7,6 @@ import contextlib
 from collections.abc import Awaitable, Callable, Sequence
 from datetime import datetime, timedelta
 from functools import partial
-from typing import TypeVar
 
 import structlog
 
@@ -27,7 +26,6 @@ from incident_commander.runtime.lease import is_lease_active
 
 POLL_SECONDS = 30.0
 _MAX_CLOCK_SKEW = timedelta(seconds=30)
-_Seen = TypeVar("_Seen")
 _agents_log = structlog.get_logger("incident_commander.operators.roster")
 _breaker_log = structlog.get_logger("incident_commander.operators.breaker")
 
@@ -61,9 +59,9 @@ async def watch_breaker(cluster: Cluster, gauge: BreakerGauge, namespace: str, s
     await _poll(read, show, partial(_breaker_log.warning, "Cannot read the circuit breaker"), stop)
 
 
-async def _poll(
-    read: Callable[[], Awaitable[_Seen]],
-    show: Callable[[_Seen | None], None],
+async def _poll[Seen](
+    read: Callable[[], Awaitable[Seen]],
+    show: Callable[[Seen | None], None],
     warn: Callable[..., None],
     stop: asyncio.Event,
 ) -> None:

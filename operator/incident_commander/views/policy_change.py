@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from fnmatch import fnmatchcase
 from itertools import chain, count
-from typing import TypeVar
 
 import yaml
 
@@ -16,8 +15,6 @@ from incident_commander.api.policy import FreezeWindow, Mode, PolicyMatch, Remed
 from incident_commander.api.statement import Severity
 from incident_commander.planning.policy import select_policy
 from incident_commander.views.base import View
-
-_Named = TypeVar("_Named", FreezeWindow, PromQLCheck)
 
 
 class PolicyChange(View):
@@ -81,9 +78,9 @@ def _allows(spec: RemediationPolicySpec, actions: Collection[ActionName]) -> boo
     return spec.mode is Mode.AUTO and set(actions) <= set(spec.actions)
 
 
-def _deduplicate_names(items: Sequence[_Named]) -> list[_Named]:
+def _deduplicate_names[Named: (FreezeWindow, PromQLCheck)](items: Sequence[Named]) -> list[Named]:
     """Rename items from different policies that share a name, which the API server would reject."""
-    unique: list[_Named] = []
+    unique: list[Named] = []
     for item in items:
         unique.append(item.model_copy(update={"name": _choose_name(item.name, {other.name for other in unique})}))
     return unique

@@ -5,7 +5,6 @@ from __future__ import annotations
 import random
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import TypeVar
 
 from incident_commander.api.policy import GitOps, Mode
 from incident_commander.ports import Object
@@ -24,7 +23,6 @@ _AXES: dict[int, tuple[Sequence[Family], Sequence[str]]] = {
     8: (UNWEIGHTED, ("",)),
 }
 """The families and events, by the last digit of the seed. An empty name stands for no event."""
-_T = TypeVar("_T")
 _FIRST_FAULTS = {
     "crashing-release": 9,
     "missing-image": 1,
@@ -121,7 +119,7 @@ def _generate_events(rng: random.Random, trial: Trial) -> Iterator[SecondEvent]:
         yield SecondEvent(third, fault.service, phase, delay + rng.randint(60, 600))
 
 
-def _draw(rng: random.Random, weights: Mapping[_T, float]) -> _T:
+def _draw[T](rng: random.Random, weights: Mapping[T, float]) -> T:
     return rng.choices(list(weights), list(weights.values()))[0]
 
 

@@ -59,7 +59,7 @@ class TrialPool:
 
     def run_trials(
         self, trials: Iterable[Trial], is_cancelled: Callable[[], bool] = lambda: False
-    ) -> Generator[TrialResult, None, None]:
+    ) -> Generator[TrialResult]:
         """Yield results as they finish, taking a trial only when a worker is free. Cancelling drops running trials."""
         pending = iter(trials)
         busy: dict[_Worker, tuple[Trial, float]] = {}
@@ -78,7 +78,7 @@ class TrialPool:
                         del busy[worker]
                         if not is_cancelled():
                             yield result
-        except (EOFError, OSError):
+        except EOFError, OSError:
             # A signal to the whole process group also ends a fork server that is starting a worker.
             if not is_cancelled():
                 raise
@@ -102,7 +102,7 @@ class TrialPool:
             return _build_failure(trial, TRIAL_TIMED_OUT, message)
         try:
             result: TrialResult = worker.connection.recv()
-        except (EOFError, OSError):
+        except EOFError, OSError:
             return _build_failure(trial, TRIAL_CRASHED, f"the worker process exited with code {worker.stop()}")
         if worker.trial_count < MAX_TRIALS_PER_WORKER:
             self._idle.append(worker)

@@ -144,7 +144,7 @@ def _can_execute(spec: RemediationPolicySpec, workload: Workload, fault: Fault, 
     try:
         at = workload.world.clock.started + timedelta(seconds=fault.at_seconds)
         freeze = any(is_frozen(window, at) for window in spec.freeze_windows)
-    except (ValueError, TypeError, KeyError):
+    except ValueError, TypeError, KeyError:
         return False
     modes = (spec.mode, spec.prevention) if FAMILIES[fault.family].preventive else (spec.mode,)
     is_approved = all(mode is Mode.AUTO or (mode is Mode.APPROVE and "approve" in activities) for mode in modes)

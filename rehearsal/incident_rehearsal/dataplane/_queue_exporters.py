@@ -7,14 +7,13 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from functools import partial
 from statistics import fmean
-from typing import NamedTuple, Protocol, TypeVar
+from typing import NamedTuple, Protocol
 
 from incident_rehearsal.prometheus.tsdb import Scraped
 from incident_rehearsal.world import World
 
 _MINUTE = 60
 _STATISTICS: Mapping[str, Callable[[list[int]], float]] = {"average": fmean, "maximum": max, "sum": sum}
-_Item = TypeVar("_Item")
 
 
 class QueueTotals(NamedTuple):
@@ -144,11 +143,11 @@ CLOUDWATCH_EXPORTER = CloudWatchExporter("queue_name", 60, 600, refresh_seconds=
 YACE = CloudWatchExporter("dimension_QueueName", 300, 0, refresh_seconds=300, keeps_timestamps=False)
 
 
-def _cache(world: World, seconds: float, collect: Callable[[], Iterable[_Item]]) -> Callable[[], Iterable[_Item]]:
+def _cache[Item](world: World, seconds: float, collect: Callable[[], Iterable[Item]]) -> Callable[[], Iterable[Item]]:
     """Return a function that repeats the result of the last timed call. The calls begin at a random moment."""
     if not seconds:
         return collect
-    items: list[_Item] = []
+    items: list[Item] = []
 
     def refresh() -> None:
         items[:] = collect()

@@ -6,7 +6,6 @@ import random
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from typing import TypeVar
 
 from starlette.requests import HTTPConnection
 
@@ -26,7 +25,6 @@ from incident_rehearsal.world import World
 
 VISITOR = "visitor@example.com"
 READ_ONLY_NAMESPACE = "payments"
-_T = TypeVar("_T")
 
 
 class VisitorCluster(RehearsedCluster):
@@ -35,7 +33,7 @@ class VisitorCluster(RehearsedCluster):
     def __init__(self, world: World) -> None:
         super().__init__(world.api, world.kubelet, world.audit, world.faults, random.Random(0), VISITOR)
 
-    def _send_request(self, call: Call, handle: Callable[[], _T]) -> _T:
+    def _send_request[T](self, call: Call, handle: Callable[[], T]) -> T:
         """Enforce the demo user's permissions and run the request without latency, faults or auditing."""
         is_stop = (call.resource, call.name) == (CONFIG_MAP.resource, BREAKER_CONFIG_MAP)
         if (

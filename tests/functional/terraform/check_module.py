@@ -137,7 +137,7 @@ async def test_adapters_work_and_need_exactly_the_granted_permissions(
     granted = {
         (action, rule["Resource"]) for rule in policy["PolicyDocument"]["Statement"] for action in rule["Action"]
     }
-    used = {call: grant for call in required for grant in granted if all(map(fnmatchcase, call, grant))}
+    used = {call: grant for call in required for grant in granted if all(map(fnmatchcase, call, grant, strict=False))}
     assert required == used.keys()
     # AWS calls KMS on the role's behalf, and Prometheus requests do not use an SDK client.
     assert {action for action, _ in granted - set(used.values())} == {

@@ -35,7 +35,7 @@ done_id = f"1-{PLAN.digest[7:23]}"
 
 
 @pytest.fixture
-def files(tmp_path: Path) -> "Files":
+def files(tmp_path: Path) -> Files:
     return Files(tmp_path)
 
 

@@ -64,7 +64,7 @@ def test_no_flipped_byte_of_anything_that_counts_is_verified(position: int, bit:
     text = TEXT[:position] + chr(ord(TEXT[position]) ^ bit) + TEXT[position + 1 :]
     try:
         changed = Incident.model_validate(json.loads(text))
-    except (ValueError, ValidationError):
+    except ValueError, ValidationError:
         return
     if verified(changed):
         assert what_counts(changed) == what_counts(GOOD)

@@ -2,7 +2,6 @@
 
 import itertools
 import json
-from typing import TypeVar
 
 from pydantic import ValidationError
 
@@ -32,13 +31,10 @@ def flipped(text: str, position: int, bit: int) -> str:
     return text[:position] + chr(ord(text[position]) ^ bit) + text[position + 1 :]
 
 
-Read = TypeVar("Read", Plan, Certificate)
-
-
-def read(model: type[Read], text: str) -> Read | None:
+def read[Read: (Plan, Certificate)](model: type[Read], text: str) -> Read | None:
     try:
         return model.model_validate(json.loads(text))
-    except (ValueError, ValidationError):
+    except ValueError, ValidationError:
         return None
 
 

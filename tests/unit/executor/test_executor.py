@@ -19,7 +19,7 @@ async def carry_out(stage: Stage) -> None:
         try:
             if await stage.executor().reconcile(stage.home, "inc") is None:
                 return
-        except (Crash, Unavailable):
+        except Crash, Unavailable:
             pass
         await stage.settle(1)
 

@@ -33,9 +33,10 @@ def test_a_workflow_says_which_rights_it_needs(workflow: Path) -> None:
 
 
 def test_the_oldest_python_that_is_tested_is_the_oldest_that_is_supported() -> None:
-    matrix = yaml.safe_load((ROOT / ".github/workflows/ci.yaml").read_text())["jobs"]["test"]["strategy"]["matrix"]
+    steps = yaml.safe_load((ROOT / ".github/workflows/ci.yaml").read_text())["jobs"]["test"]["steps"]
+    (file,) = (step["with"]["python-version-file"] for step in steps if "setup-python" in step.get("uses", ""))
     project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
-    assert project["requires-python"] == f">={matrix['python'][0]}"
+    assert project["requires-python"] == f">={(ROOT / file).read_text().strip()}"
 
 
 @pytest.mark.parametrize("form", FORMS, ids=lambda file: file.stem)

@@ -10,7 +10,6 @@ import pytest
 from hatchling.builders.sdist import SdistBuilder
 from hatchling.builders.wheel import WheelBuilder
 
-from release.archives import extract_tar
 from release.npm_sbom import add_npm_packages
 from release.pages import PAGES, REQUIRE_PAGES
 from release.source import ROOT
@@ -61,7 +60,7 @@ def test_wheel_has_current_pages_and_development_packages_survive(project: Path)
 def test_sdist_installs_without_node(project: Path, tmp_path: Path) -> None:
     (sdist,) = SdistBuilder(str(project)).build()
     with tarfile.open(sdist) as archive:
-        extract_tar(archive, tmp_path / "sdist")
+        archive.extractall(tmp_path / "sdist", filter="data")
     (extracted,) = (tmp_path / "sdist").iterdir()
     project.with_name("node").unlink()
     assert not (extracted / "console/node_modules").exists()
@@ -86,7 +85,7 @@ def test_editable_install_builds_no_pages(project: Path) -> None:
     assert not (project / PAGES).exists()
 
 
-@pytest.mark.parametrize(("version", "needed"), [("20.18.3", 1), ("20.19.0", 0), ("22.11.0", 1), ("24.0.0", 0)])
+@pytest.mark.parametrize(("version", "needed"), [("22.12.0", 1), ("24.0.0", 0), ("25.1.0", 1), ("26.0.0", 0)])
 def test_node_is_requested_only_if_unsupported(project: Path, version: str, needed: int) -> None:
     write_program(project, "node", f"echo v{version}")
     assert len(WheelBuilder(str(project)).config.dependencies) == needed

@@ -5,9 +5,6 @@ from __future__ import annotations
 import asyncio
 import selectors
 from collections.abc import Coroutine
-from typing import TypeVar
-
-T = TypeVar("T")
 
 
 class VirtualLoop(asyncio.SelectorEventLoop):
@@ -36,7 +33,7 @@ class _Jumping(selectors.DefaultSelector):
         return super().select(0)
 
 
-def run(main: Coroutine[object, object, T]) -> T:
+def run[T](main: Coroutine[object, object, T]) -> T:
     """``asyncio.run`` with virtual time."""
     with asyncio.Runner(loop_factory=VirtualLoop) as runner:
         return runner.run(main)

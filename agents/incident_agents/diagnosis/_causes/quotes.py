@@ -54,7 +54,7 @@ def _iter_excerpts(text: str, line: Citation) -> Iterator[range]:
         opening = message if rest.startswith(message) else rest[:_MIN_EXCERPT_LENGTH]
         source = next((form for form in (message, line.value) if opening in form), "")
         if opening and source and colon.start() >= end:
-            length = sum(takewhile(bool, map(str.__eq__, rest, source[source.index(opening) :])))
+            length = sum(takewhile(bool, map(str.__eq__, rest, source[source.index(opening) :], strict=False)))
             end = f"{text}; ".index("; ", colon.end() + length)
             yield range(colon.start(), end)
 

@@ -113,7 +113,7 @@ def _group_variants(lines: Mapping[str, str]) -> list[list[str]]:
         words = re.findall(r"[\w-]+", mask_variables(extract_message(line)))
         groups = by_length.setdefault(len(words), [])
         for example, keys in groups[-_MAX_COMPARED:]:
-            if sum(map(operator.eq, words, example)) >= _MIN_SHARED_WORDS * len(words):
+            if sum(map(operator.eq, words, example, strict=False)) >= _MIN_SHARED_WORDS * len(words):
                 keys.append(key)
                 break
         else:

@@ -11,7 +11,6 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
-from typing import TypeVar
 
 from incident_agents.diagnosis._summary import Summary
 from incident_agents.diagnosis.remedy import Remedy
@@ -32,11 +31,10 @@ class Failure:
     remedy: str = ""
 
 
-_F = TypeVar("_F", bound=Failure)
 _STEPS = tomllib.loads(Path(__file__).with_suffix(".toml").read_text(encoding="utf-8"))
 
 
-def load_failures(step: str, build: Callable[..., _F]) -> tuple[_F, ...]:
+def load_failures[F: Failure](step: str, build: Callable[..., F]) -> tuple[F, ...]:
     """Return the failure modes of a step in ``platform_failures.toml``, in order of precedence."""
     failures = []
     for reason, entry in _STEPS[step].items():
@@ -48,7 +46,7 @@ def load_failures(step: str, build: Callable[..., _F]) -> tuple[_F, ...]:
     return tuple(failures)
 
 
-def match_failure_mode(message: str, failures: Iterable[_F]) -> tuple[_F, dict[str, str]] | None:
+def match_failure_mode[F: Failure](message: str, failures: Iterable[F]) -> tuple[F, dict[str, str]] | None:
     """Return the first failure mode that matches the message, with the captured values, such as a driver name."""
     for failure in failures:
         if (match := _get_patterns(failure.reason).search(message)) is not None:

@@ -6,7 +6,7 @@ import asyncio
 import inspect
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Annotated, Any, Generic, TypeVar, get_args
+from typing import Annotated, Any, get_args
 
 from pydantic import ConfigDict, Field, ValidationError, create_model
 
@@ -24,7 +24,6 @@ _MAX_ROWS = 100
 _MAX_TEXT_LENGTH = 800
 _TIMEOUT_SECONDS = 30
 
-Row = TypeVar("Row", bound=Model)
 Name = Annotated[str, Field(max_length=320, description="A name or its prefix. Empty selects all.")]
 Search = Annotated[str, Field(max_length=200, description="Literal text to look for, ignoring case.")]
 Moment = Annotated[str | None, Field(max_length=40, description="An RFC 3339 time, or an age such as 10m.")]
@@ -32,7 +31,7 @@ _OFFSET = inspect.Parameter("offset", inspect.Parameter.KEYWORD_ONLY, default=0,
 
 
 @dataclass(frozen=True, slots=True)
-class Rows(Generic[Row]):
+class Rows[Row: Model]:
     """A tool's findings, most important first. ``gaps`` describes the data that it could not read."""
 
     rows: Sequence[Row]
@@ -50,7 +49,7 @@ class Rows(Generic[Row]):
     """How many of the last rows can be left out without making the result Truncated."""
 
 
-class ToolResult(Model, Generic[Row]):
+class ToolResult[Row: Model](Model):
     """A redacted, bounded result. Claims cite it by ``id``."""
 
     id: str
@@ -132,7 +131,7 @@ def has_name(ref: str, name: str) -> bool:
     return ref.rpartition("/")[2].startswith(name.rpartition("/")[2])
 
 
-def _bound(scope: Scope, result: Rows[Row], offset: int) -> tuple[ToolStatus, str, list[Row]]:
+def _bound[Row: Model](scope: Scope, result: Rows[Row], offset: int) -> tuple[ToolStatus, str, list[Row]]:
     """Redact the rows and keep those that fit. Redaction comes first, because half a secret is not recognised."""
     direction = -1 if result.keep_last else 1
     if offset and offset >= len(result.rows):

@@ -1,6 +1,6 @@
 module incident-commander.dev/e2e/cluster/helm
 
-go 1.26.0
+go 1.27.0
 
 require (
 	dario.cat/mergo v1.0.1 // indirect

@@ -1,6 +1,6 @@
 module incident-commander.dev/e2e/cluster/kubernetes
 
-go 1.25.0
+go 1.27.0
 
 require (
 	cel.dev/expr v0.24.0 // indirect

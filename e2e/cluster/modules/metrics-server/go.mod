@@ -1,6 +1,6 @@
 module incident-commander.dev/e2e/cluster/metrics-server
 
-go 1.26.4
+go 1.27.0
 
 require (
 	cel.dev/expr v0.25.2 // indirect

@@ -1,6 +1,6 @@
 module incident-commander.dev/e2e/cluster/prometheus-operator
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/KimMachineGun/automemlimit v0.7.5 // indirect

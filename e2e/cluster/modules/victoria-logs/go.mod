@@ -1,6 +1,6 @@
 module incident-commander.dev/e2e/cluster/victoria-logs
 
-go 1.26.5
+go 1.27.0
 
 tool github.com/VictoriaMetrics/VictoriaLogs/app/victoria-logs
 

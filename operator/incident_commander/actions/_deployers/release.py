@@ -26,7 +26,7 @@ async def hand_over_fields(cluster: Cluster, at: Address, written: Object, *, re
             return ""
         try:
             await send(cluster, Write(Verb.PATCH, at, patch), dry_run=False, field_manager=FIELD_MANAGER_HANDOVER)
-        except (Conflict, NotFound):
+        except Conflict, NotFound:
             current = await fetch_object(cluster, at) or {}
             if fields.text(current, "metadata", "uid") == uid:
                 continue

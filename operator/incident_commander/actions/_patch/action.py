@@ -81,7 +81,7 @@ def get_replay_parameters(step: Step, target: Object) -> Mapping[str, str]:
         result = jsonpatch.apply_patch(target, withheld.resolve(json_patch(write, target), target))
     except Refusal as refusal:
         raise Refusal(Reason.PLAN_STALE, str(refusal)) from refusal
-    except (jsonpatch.JsonPatchException, jsonpatch.JsonPointerException, TypeError, ValueError):
+    except jsonpatch.JsonPatchException, jsonpatch.JsonPointerException, TypeError, ValueError:
         raise Refusal(Reason.PLAN_STALE, f"{step.target} no longer has the fields that the patch changes") from None
     if fields.text(result, "kind") != target["kind"]:
         raise Refusal(Reason.OUTSIDE_CATALOGUE, f"a patch cannot change the kind of {step.target}")

@@ -94,7 +94,7 @@ def _apply_operations(live: Object, operations: list[Any]) -> Object:
             _require_no_credential(path if verb == "test" else source, result)
         try:
             jsonpatch.apply_patch(result, [operation], in_place=True)
-        except (jsonpatch.JsonPatchException, jsonpointer.JsonPointerException, TypeError, LookupError, ValueError):
+        except jsonpatch.JsonPatchException, jsonpointer.JsonPointerException, TypeError, LookupError, ValueError:
             # The library's messages quote the object.
             raise refuse_patch(
                 f"operation {number} ({verb[:16]} {path[:200]}) is malformed or does not match {reference(live)}"
@@ -149,7 +149,7 @@ def _refuse_stale(live: Object) -> Refusal:
 
 def _apply_manifest(live: Object, manifest: Object) -> Object:
     """Treat an exported manifest like ``kubectl replace``, and any other like ``kubectl apply``."""
-    manifest = omit_placeholders(manifest)
+    manifest = dict(omit_placeholders(manifest))
     meta, root = fields.mapping(manifest, "metadata"), f"/{live['kind']}"
     if unknown := sorted(set(meta) - {*live["metadata"], "labels", "annotations", "creationTimestamp"}):
         raise Refusal("FieldNotAllowed", f"a patch may not change {unknown[0]} of {reference(live)}")
@@ -163,7 +163,7 @@ def _apply_manifest(live: Object, manifest: Object) -> Object:
     try:
         applied = get_content(PATCHABLE_KINDS[live["kind"]], json.loads(_get_annotations(live)[LAST_APPLIED]))
         applied = adopt_adjusted_resources(omit_placeholders(applied), live)
-    except (KeyError, ValueError, AttributeError):
+    except KeyError, ValueError, AttributeError:
         applied = {}
     manifest = adopt_adjusted_resources(manifest, live)
     # Deployment tools add their own labels and annotations, which a manifest in a repository lacks.

@@ -37,7 +37,7 @@ def adopt_adjusted_resources(manifest: Object, live: Object) -> Object:
     """Replace each container's resources with the live ones, if GKE Autopilot recorded that as its adjustment."""
     try:
         adjustment = json.loads(fields.text(live, "metadata", "annotations", _AUTOPILOT_ADJUSTMENT))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return manifest
     manifest = copy.deepcopy(manifest)
     for key in ("containers", "initContainers"):

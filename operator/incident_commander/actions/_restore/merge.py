@@ -111,7 +111,7 @@ def _are_mergeable_maps(path: str, sides: Sequence[Any]) -> bool:
 
 def _index_items(sides: Sequence[Any]) -> list[dict[str, Any]] | None:
     """Return each list as a map, if one field identifies the items of all of them."""
-    lists = [[] if side is None else side for side in sides]
+    lists: list[Any] = [[] if side is None else side for side in sides]
     if not all(isinstance(items, list) and all(isinstance(item, dict) for item in items) for items in lists):
         return None
     for key in _ITEM_KEYS:

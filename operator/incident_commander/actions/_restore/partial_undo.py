@@ -150,5 +150,5 @@ def _replace_fields(live: Object, values: Mapping[str, object]) -> Object:
 def _are_coupled(*paths: str) -> bool:
     words = [match[1].lower() for path in paths if (match := _SETTING.search(path))]
     return len(set(words)) < len(words) or any(
-        all(map(re.search, patterns, order)) for patterns in _COUPLED for order in (paths, paths[::-1])
+        all(map(re.search, patterns, order, strict=False)) for patterns in _COUPLED for order in (paths, paths[::-1])
     )

@@ -73,7 +73,7 @@ def unpack_archive(archive: bytes) -> dict[str, bytes]:
                 if member.isfile() and not member.issparse() and "/" in member.name:
                     start = member.offset_data
                     files[member.name.partition("/")[2]] = content[start : start + member.size]
-    except (OSError, EOFError, zlib.error, tarfile.TarError):
+    except OSError, EOFError, zlib.error, tarfile.TarError:
         raise RenderRefusal(RenderFailure.NOT_FETCHABLE, "a downloaded chart or base is not a tar.gz archive") from None
     return files
 

@@ -113,5 +113,5 @@ def parse_retry_after(retry_after: str) -> float:
         return float(retry_after)
     try:
         return max(0.0, (parsedate_to_datetime(retry_after) - datetime.now(UTC)).total_seconds())
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return 0.0

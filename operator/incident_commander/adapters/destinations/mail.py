@@ -205,7 +205,7 @@ def _parse_addresses(options: Options, name: str) -> list[Address]:
     separated = re.sub(r'("(?:\\.|[^"\\])*")|;', lambda match: match[1] or ",", text).rstrip(", ")
     try:
         addresses = [Address(display_name, addr_spec=address) for display_name, address in getaddresses([separated])]
-    except (ValueError, IndexError, MessageError):  # Python 3.11 raises IndexError for some malformed input.
+    except ValueError, IndexError, MessageError:  # The parser raises IndexError for some malformed input.
         addresses = []
     if not addresses or not all(entry.username and entry.domain for entry in addresses):
         raise ConfigurationError(f"{name}: {text!r} is not a list of e-mail addresses")

@@ -79,7 +79,7 @@ def _decode_event(attribute: Mapping[str, Any]) -> str:
     """Return the event text in an attribute, or an empty string if it is corrupt."""
     try:
         return str(attribute["S"]) if "S" in attribute else gzip.decompress(attribute["B"]).decode()
-    except (KeyError, OSError, EOFError, ValueError):
+    except KeyError, OSError, EOFError, ValueError:
         return ""
 
 

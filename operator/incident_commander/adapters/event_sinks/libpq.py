@@ -96,5 +96,5 @@ def _has_default_root() -> bool:
     """Return True if libpq's default root CA certificate file exists."""
     try:
         return (Path.home() / ".postgresql/root.crt").is_file()
-    except (RuntimeError, OSError):  # a container's user may have no home directory
+    except RuntimeError, OSError:  # a container's user may have no home directory
         return False

@@ -122,7 +122,7 @@ class GitHub(RestForge):
             key = RSAKey.import_key(self._client.read_credential("privateKey"))
             # Backdated to allow for clock skew. GitHub accepts a lifetime of at most ten minutes.
             assertion = jwt.encode({"alg": "RS256"}, {"iss": app, "iat": now - 60, "exp": now + 480}, key)
-        except (JoseError, ValueError, TypeError):
+        except JoseError, ValueError, TypeError:
             raise ForgeRefused("ForgeRefused", f"the privateKey of GitHub App {app} is not a PEM RSA key") from None
         url = URL(self._api) / "app/installations" / self._client.read_credential("installationId") / "access_tokens"
         scope = {

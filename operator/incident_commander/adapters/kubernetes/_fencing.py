@@ -4,16 +4,13 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from typing import TypeVar
 
 from incident_commander.errors import Unavailable
 
-_Result = TypeVar("_Result")
 
-
-async def write_while_leader(
-    request: str, write: Callable[[], Awaitable[_Result]], seconds_left: Callable[[], float]
-) -> _Result:
+async def write_while_leader[Result](
+    request: str, write: Callable[[], Awaitable[Result]], seconds_left: Callable[[], float]
+) -> Result:
     """Run a write for as long as the Lease is renewed. Raises ``Unavailable`` if it is not held, or expires."""
     if seconds_left() <= 0:
         raise Unavailable(f"{request}: not sent, because this process does not hold its Lease", reason="NotInCharge")

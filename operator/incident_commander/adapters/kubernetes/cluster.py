@@ -385,7 +385,7 @@ class KubernetesCluster:
         """Return the API server's version, such as ``v1.34.3``. Empty if access to it is denied."""
         try:
             response = decode("GET /version", await self._transport.read(self._identity, "/version"))
-        except (errors.Forbidden, errors.NotFound):
+        except errors.Forbidden, errors.NotFound:
             return ""
         return str(response.get("gitVersion", ""))
 

@@ -83,5 +83,5 @@ def _retry_after(headers: Mapping[str, str], api_status: Mapping[str, Any]) -> f
     value = headers.get("Retry-After") or (details.get("retryAfterSeconds") if isinstance(details, dict) else None)
     try:
         return max(0.0, float(value)) if value is not None else _DEFAULT_RETRY_SECONDS
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return _DEFAULT_RETRY_SECONDS

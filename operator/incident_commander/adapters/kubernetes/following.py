@@ -97,7 +97,7 @@ async def follow(
                         )
             except Conflict as error:
                 since = "" if error.status == _GONE else since
-            except (Throttled, Unavailable):
+            except Throttled, Unavailable:
                 pass
             await asyncio.sleep(backoff)
             backoff = min(2 * backoff, _MAX_BACKOFF_SECONDS)

@@ -62,7 +62,7 @@ class ComparingModel(PricedModel):
             first, *others = _unit_vectors(embeddings.vectors, len(inputs))
         except ValueError as error:
             raise NotAnswered(f"{self.model}: {error}", charged=True) from error
-        likenesses = (round(sum(map(mul, first, other)), _DIGITS) for other in others)
+        likenesses = (round(sum(map(mul, first, other, strict=False)), _DIGITS) for other in others)
         scores = [next(likenesses) if text else None for text in texts[1:]]
         return ProviderResponse(json.dumps({"likenesses": scores}), embeddings.tokens, 0)
 

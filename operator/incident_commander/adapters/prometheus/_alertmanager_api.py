@@ -41,7 +41,7 @@ class Response:
         """Return the JSON of a complete, successful response, otherwise None."""
         try:
             return json.loads(self.body) if self.status == 200 and len(self.body) <= MAX_RESPONSE_BYTES else None
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             return None
 
     def parse_list(self) -> list[Any]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import platform
 from collections.abc import Callable, Sequence
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram
 
@@ -14,7 +14,6 @@ from incident_commander.adapters.telemetry.instruments.catalogue import list_ins
 from incident_commander.adapters.telemetry.instruments.instrument import Instrument, Source
 from incident_commander.ports import Telemetry
 
-_Metric = TypeVar("_Metric", Counter, Gauge, Histogram)
 _EVENT_METRICS = tuple(
     metric
     for chapter in (incidents, consensus, models)
@@ -107,9 +106,9 @@ class PrometheusTelemetry(Telemetry):
         process.PROMETHEUS_LATENCY.begin(self.get_collector(process.PROMETHEUS_LATENCY))
         self.get_collector(process.ASYNCIO_TASKS).set_function(_count_tasks)
 
-    def get_collector(self, instrument: Instrument[_Metric]) -> _Metric:
+    def get_collector[Metric: (Counter, Gauge, Histogram)](self, instrument: Instrument[Metric]) -> Metric:
         """Return the collector for an instrument."""
-        collector: _Metric = self._collectors[instrument.name]
+        collector: Metric = self._collectors[instrument.name]
         return collector
 
     def export_build_info(self, version: str) -> None:

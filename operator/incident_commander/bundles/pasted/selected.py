@@ -136,6 +136,6 @@ def _parse_value(text: str) -> Any:
 def _parse_json_or_text(text: str) -> Any:
     try:
         value = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return text
     return text if isinstance(value, float) else value

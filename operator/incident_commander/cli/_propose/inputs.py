@@ -68,7 +68,7 @@ def _build_kustomization(directory: Path) -> str:
     try:
         # Kustomize prints its own errors and warnings.
         return subprocess.run(command, stdout=subprocess.PIPE, check=True, encoding="utf-8").stdout  # noqa: S603
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         raise _refuse(directory, "`kubectl kustomize` failed", "correct it, or pipe the manifests to -f -") from None
 
 

@@ -114,7 +114,7 @@ def _parse_time(cell: str, *, day_first: bool) -> float | None:
                 plain, default=datetime(2000, 1, 1, tzinfo=UTC), dayfirst=day_first, tzinfos=lambda _, o: o or 0
             )
         return at.replace(tzinfo=at.tzinfo or UTC).timestamp()
-    except (ValueError, ArithmeticError):
+    except ValueError, ArithmeticError:
         return None
 
 

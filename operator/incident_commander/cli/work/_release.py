@@ -111,7 +111,7 @@ class _Status:
             try:
                 release, analysis = await poll_release(self._metrics, *await self._read(), release)
                 polled_at = now()
-            except (MetricsUnavailable, Throttled, Unavailable):
+            except MetricsUnavailable, Throttled, Unavailable:
                 if now() >= min(deadline, polled_at + _MAX_OUTAGE):
                     raise
         return release, analysis

@@ -32,7 +32,7 @@ async def explain_approval_obstacle(ctx: CommandContext, incident: Incident) -> 
         return ""
     try:
         agents = await ctx.agents()
-    except (CommandError, ClusterError):
+    except CommandError, ClusterError:
         return ""  # Optional data: show the page without it.
     voters = len(list_members(agents, ctx.now()))
     if voters < MIN_MEMBERS:

@@ -11,7 +11,7 @@ from copy import copy
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Literal, TypeVar
+from typing import TYPE_CHECKING, Any, Literal
 
 import typer
 from pydantic import ValidationError
@@ -35,7 +35,6 @@ if TYPE_CHECKING:
 
 FIELD_MANAGER = "kubectl-incident"
 _POD_NAMESPACE_FILE = Path("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
-_Resource = TypeVar("_Resource", "Incident", "Agent", "NotificationPolicy")
 
 
 @dataclass(frozen=True, slots=True)
@@ -233,7 +232,9 @@ def create_console(*, stderr: bool = False) -> Console:
     return kind(file=file, markup=False, highlight=False, emoji=False, color_system=colours)
 
 
-def read_as(model: type[_Resource], stored: Object, operation: str) -> _Resource:
+def read_as[Resource: ("Incident", "Agent", "NotificationPolicy")](
+    model: type[Resource], stored: Object, operation: str
+) -> Resource:
     """Parse an object, or raise ``CommandError`` naming the first invalid field."""
     try:
         return model.model_validate(stored)

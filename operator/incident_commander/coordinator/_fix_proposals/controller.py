@@ -205,14 +205,14 @@ class FixProposalController:
     async def _read_proposal(self, namespace: str, name: str) -> FixProposal | None:
         try:
             proposal = FixProposal.model_validate(await self._cluster.get(FIX_PROPOSAL, namespace, name))
-        except (NotFound, ValidationError):
+        except NotFound, ValidationError:
             return None
         return None if proposal.spec.preview_key or proposal.metadata.deletion_timestamp else proposal
 
     async def _read_incident(self, namespace: str | None, name: str) -> Incident | None:
         try:
             return Incident.model_validate(await self._cluster.get(kinds.INCIDENT, namespace, name))
-        except (NotFound, ValidationError):
+        except NotFound, ValidationError:
             return None
 
     def _build_view(self, incident: Incident) -> View:

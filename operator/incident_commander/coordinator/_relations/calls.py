@@ -63,7 +63,7 @@ class PeerCalls:
             return None
         try:
             obj = await self._cluster.get(kind, namespace, name)
-        except (NotFound, Forbidden):
+        except NotFound, Forbidden:
             return None
         metadata = {"name": name, "namespace": namespace, "labels": fields.strings(obj, "metadata", "labels")}
         return kind.body(metadata=metadata, spec={"template": fields.mapping(obj, "spec", "template")})

@@ -6,11 +6,9 @@ import asyncio
 import copy
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Hashable
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from incident_commander.errors import Forbidden, NotFound
-
-_T = TypeVar("_T")
 
 
 class Responses:
@@ -20,7 +18,7 @@ class Responses:
         self._locks: defaultdict[Hashable, asyncio.Lock] = defaultdict(asyncio.Lock)
         self._responses: dict[Hashable, Any] = {}
 
-    async def read(self, key: Hashable, request: Callable[[], Awaitable[_T]]) -> _T:
+    async def read[T](self, key: Hashable, request: Callable[[], Awaitable[T]]) -> T:
         """Return the response to ``request``, which is sent only for the first caller with this key."""
         async with self._locks[key]:
             if key not in self._responses:
@@ -30,4 +28,4 @@ class Responses:
                     self._responses[key] = copy.copy(error)  # Its traceback would retain the caller's frames.
         if isinstance(response := self._responses[key], Forbidden | NotFound):
             raise copy.copy(response)
-        return cast(_T, response)
+        return cast(T, response)

@@ -107,7 +107,7 @@ async def preview_fix(cluster: Cluster, namespace: str, spec: FixProposalSpec, *
 def _decode_preview(response: str, key: X25519PrivateKey) -> FixPreview:
     try:
         return FixPreview.model_validate_json(zlib.decompress(decrypt(response, key)))
-    except (ValueError, zlib.error):
+    except ValueError, zlib.error:
         advice = "use the client version that matches the operator"
         raise FixProposalsUnavailable("the preview cannot be decoded", advice, "") from None
 

@@ -194,7 +194,7 @@ class FixTools:
         """Return the components or checks that a fix waits for and the time left, if its Incident can be read."""
         try:
             incident = Incident.model_validate(await self.cluster.get(kinds.INCIDENT, namespace, fix.incident))
-        except (ClusterError, ValidationError):
+        except ClusterError, ValidationError:
             return {}
         if fix.phase is not FixPhase.VERIFYING:
             awaited, now = describe_wait(incident), self.clock.now()

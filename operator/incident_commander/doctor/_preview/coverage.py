@@ -91,7 +91,7 @@ async def read_coverage(prometheus: PrometheusReader, subjects: Subjects) -> Cov
             query = _build_query(rule, rules, subjects.namespace)
             async with asyncio.timeout_at(deadline), slots:
                 results = await prometheus.list_series(query) if query else []
-        except (IncidentCommanderError, PromQLError, RecursionError, TimeoutError):
+        except IncidentCommanderError, PromQLError, RecursionError, TimeoutError:
             coverage.unevaluated.add(rule.name)
             return
         for labels in results:

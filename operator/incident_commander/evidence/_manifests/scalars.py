@@ -44,7 +44,7 @@ def resolve_stored_scalar(text: str) -> Scalar:
 
     This project's exports, and stored patches, rely on that.
     """
-    tag = _YAML_1_1.resolve(yaml.ScalarNode, text, (True, False))  # type: ignore[no-untyped-call]
+    tag = _YAML_1_1.resolve(yaml.ScalarNode, text, (True, False))
     return text if tag == _YAML_1_1.DEFAULT_SCALAR_TAG else resolve_scalar(text)
 
 

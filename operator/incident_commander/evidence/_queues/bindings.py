@@ -8,7 +8,6 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from typing import TypeVar
 
 from pydantic import ValidationError
 
@@ -42,7 +41,6 @@ BINDING_KINDS = (kinds.SERVICE, kinds.CONFIG_MAP, kinds.HORIZONTAL_POD_AUTOSCALE
 """The kinds that bindings are derived from, besides the workloads."""
 WORKLOAD_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.ROLLOUT)
 
-_Key = TypeVar("_Key")
 _READS = compile_lazily(r"\b(consum\w*|subscri\w*|listen\w*|read|input|in|inbound|incoming|source|from)\b")
 _WRITES = compile_lazily(
     r"\b(produc(e|es|er)|publish\w*|write|output|out|outbound|outgoing|sink|target|dest\w*|to|next|reply|results?"
@@ -315,7 +313,7 @@ def list_bindings(workload: Object, objects: Iterable[Object]) -> list[Binding]:
     return Bindings(objects).list_for(workload)
 
 
-def select_consumers(claims: Iterable[tuple[_Key, Binding]]) -> list[_Key]:
+def select_consumers[Key](claims: Iterable[tuple[Key, Binding]]) -> list[Key]:
     """Return the workloads with the strongest claim to consume one queue. Several mean that it is ambiguous."""
     consuming = [(key, binding.strength) for key, binding in claims if binding.role is Role.CONSUMES]
     best = max((strength for _, strength in consuming), default=None)

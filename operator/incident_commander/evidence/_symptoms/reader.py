@@ -164,7 +164,7 @@ class SymptomReader:
         if (node, at) not in self._responses:
             try:
                 self._responses[node, at] = await self._send(Query(SYMPTOM_QUERY, tree.format_node(node)), at)
-            except (QueryRefused, PromQLError):
+            except QueryRefused, PromQLError:
                 self._responses[node, at] = []
         return self._responses[node, at]
 

@@ -259,7 +259,7 @@ class ObjectReader:
             )
         except NotFound:
             return []  # a resource that is not installed has no objects
-        except (Unavailable, Throttled):
+        except Unavailable, Throttled:
             self.unanswered.append(listing.kind)
             raise
         except NotRecorded:

@@ -6,15 +6,11 @@ import asyncio
 import re
 from collections.abc import Awaitable, Callable
 from datetime import datetime, timedelta
-from typing import TypeVar
 
 from incident_commander.errors import ClusterError, Forbidden, LogsUnavailable, MetricsUnavailable, TracesUnavailable
 from incident_commander.evidence.collect.gaps import Gaps
 from incident_commander.evidence.collect.scope import Limits
 from incident_commander.ports import Clock
-
-_T = TypeVar("_T")
-
 
 _REQUEST = re.compile(r"^(?:GET|POST) /\S*: (?:\d{3} )?")
 _USER = re.compile(r'[Uu]ser "(?P<user>[^"]+)" cannot (?P<verb>[a-z]+)')
@@ -44,7 +40,7 @@ class RequestBudget:
         self.late = False
         """Whether a request was abandoned at the deadline, so a retry may collect more."""
 
-    async def run(self, source: str, call: Callable[[], Awaitable[_T]]) -> _T | None:
+    async def run[T](self, source: str, call: Callable[[], Awaitable[T]]) -> T | None:
         """Run a request within the budget. On failure, record a gap for ``source`` and return None."""
         async with self._slots:
             if self._request_count >= self._limits.calls:

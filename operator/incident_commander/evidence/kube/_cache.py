@@ -8,13 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from functools import wraps
-from typing import Any, TypeVar
+from typing import Any
 from weakref import WeakValueDictionary
 
 from incident_commander.evidence.kube import fields
 from incident_commander.ports import Object
 
-_T = TypeVar("_T")
 _UNKNOWN: Any = object()
 
 
@@ -55,17 +54,17 @@ class VersionCache:
         return cached
 
 
-def cached_per_version(derive: Callable[[Object], _T]) -> Callable[[Object], _T]:
+def cached_per_version[T](derive: Callable[[Object], T]) -> Callable[[Object], T]:
     """Cache a function of one object alone, which rules out the time and other objects as inputs.
 
     Callers must not modify the result. It must not refer to the object itself, which would delay freeing both.
     """
 
     @wraps(derive)
-    def get_fact(obj: Object) -> _T:
+    def get_fact(obj: Object) -> T:
         if type(obj) is not CachedObject:
             return derive(obj)
-        fact: _T = obj.facts.get(derive, _UNKNOWN)
+        fact: T = obj.facts.get(derive, _UNKNOWN)
         if fact is _UNKNOWN:
             fact = obj.facts[derive] = derive(obj)
         return fact

@@ -77,7 +77,7 @@ def parse_moment(written: str) -> datetime | None:
     try:
         parsed = datetime.fromisoformat(written.replace("Z", "+00:00"))
         return parsed.astimezone(UTC) if parsed.tzinfo is not None else None
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return None
 
 
@@ -108,7 +108,7 @@ def _read_metadata(obj: Any, key: str) -> str:
     """Return a metadata string. This hot path is several times faster than ``text``."""
     try:
         raw = obj["metadata"][key]
-    except (KeyError, TypeError, IndexError):
+    except KeyError, TypeError, IndexError:
         return ""
     return raw if isinstance(raw, str) else ""
 

@@ -146,7 +146,7 @@ def _parse_json(text: bytes, unwrap: bool) -> Head | None:
     """Parse a JSON log record. Return None if the text is not a JSON object."""
     try:
         record = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     if not isinstance(record, dict):
         return None

@@ -124,7 +124,7 @@ def _most_similar(leaf: Sequence[Shape], tokens: Sequence[bytes]) -> tuple[Shape
     """Return the log template that matches the most tokens, and the fraction of tokens that match."""
     best, best_score = None, -1
     for shape in leaf:
-        same = sum(map(eq, shape.tokens, tokens))
+        same = sum(map(eq, shape.tokens, tokens, strict=False))
         if same > best_score:
             best, best_score = shape, same
             if same == len(tokens):

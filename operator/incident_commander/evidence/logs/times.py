@@ -66,7 +66,7 @@ def _parse_timestamp(match: re.Match[str]) -> datetime | None:
     clock = (int(part["h"]), int(part["m"]), int(part["s"]), micro)
     try:
         return datetime(int(part["Y"]), month, int(part["D"]), *clock, tzinfo=_parse_zone(part["z"])).astimezone(UTC)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return None
 
 

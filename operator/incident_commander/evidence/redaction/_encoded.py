@@ -30,7 +30,7 @@ def decode_text(run: str) -> str:
     """Return the readable parts of a base64 run, which may have a prefix or be cut off."""
     digits = _IGNORED.sub("", run)
     aligned = (digits[offset:] for offset in range(4))
-    decoded = (b64decode(part[: -1 if len(part) % 4 == 1 else None] + "==", b"-_") for part in aligned)
+    decoded = (_decode_unpadded(part[: -1 if len(part) % 4 == 1 else None]) for part in aligned)
     return max((b"\n".join(_TEXT.findall(data)) for data in decoded), key=len).decode()
 
 
@@ -57,3 +57,8 @@ class WrappedRunScanner:
         if not _FIRST_LINE.search(line):
             self._window.clear()
         return span
+
+
+def _decode_unpadded(text: str) -> bytes:
+    """Decode base64 in the standard or the URL-safe alphabet."""
+    return b64decode(text.replace("-", "+").replace("_", "/"), padded=False)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
-from typing import TypeVar
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Alert
@@ -15,8 +14,6 @@ from incident_commander.evidence.redaction.outbound import map_text
 from incident_commander.evidence.redaction.settings import HIDDEN_VALUE, find_opaque_tokens
 from incident_commander.ports import Object
 
-T = TypeVar("T")
-
 MIN_ECHO_LENGTH = 8
 """Shorter values match too much ordinary text."""
 _TOKEN = re.compile(r"[A-Za-z0-9]{10,}")
@@ -25,7 +22,7 @@ _CLASS_NAME = re.compile(
 )
 
 
-def hide_echoes(value: T, evidence: Evidence, alerts: Iterable[Alert] = ()) -> T:
+def hide_echoes[T](value: T, evidence: Evidence, alerts: Iterable[Alert] = ()) -> T:
     """Hide the pods' secret env values, and tokens that look generated, wherever ``value`` quotes them."""
     secrets: set[str] = set()
     public = {alert.name for alert in (*alerts, *evidence.alerts)} | {symptom.metric for symptom in evidence.symptoms}

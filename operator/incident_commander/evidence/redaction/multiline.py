@@ -8,7 +8,6 @@ from incident_commander._lazy import compile_lazily
 from incident_commander.evidence.redaction.named import NO_VALUE
 from incident_commander.evidence.redaction.names import holds_secret, looks_random
 
-# Groups are atomic rather than possessive: early Python 3.11 releases mismatch possessive groups.
 _NAME = compile_lazily(
     r"(?P<before> {0,200}+(?>(?:- {1,8}+){0,3}))[\"']?(?:name[\"']?: {0,3}[\"']?(?P<variable>[\w.-]{1,128}+)[\"']?,?"
     r"|<name>(?P<property>[\w.-]{1,128}+)</name>"

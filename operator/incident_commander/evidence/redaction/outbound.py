@@ -6,15 +6,13 @@ import dataclasses
 import enum
 from collections.abc import Callable
 from functools import lru_cache
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from pydantic import BaseModel
 
 from incident_commander.api.names import GROUP
 from incident_commander.evidence.redaction.names import holds_secret
 from incident_commander.evidence.redaction.redactor import Redactor, redact_document
-
-T = TypeVar("T")
 
 _REDACTOR = Redactor(keep_emails=True)
 """Approvers and claimants are often identified by e-mail address."""
@@ -29,12 +27,12 @@ _MIN_SECRET_TEXT_LENGTH = 6
 _MAX_CACHED_LENGTH = 1024
 
 
-def redact(value: T) -> T:
+def redact[T](value: T) -> T:
     """Return text, JSON, a model or a dataclass without recognisable credentials. Idempotent."""
     return map_text(value, _redact_text)
 
 
-def map_text(value: T, rewrite: Callable[[str], str]) -> T:
+def map_text[T](value: T, rewrite: Callable[[str], str]) -> T:
     """Rewrite every string outside signed structures, and hide labels and annotations that are named like secrets."""
     return cast(T, _map("", value, rewrite))
 
@@ -67,7 +65,7 @@ def _is_envelope(key: object, text: str) -> bool:
     return GROUP in str(key) and '"payloadType"' in text
 
 
-def hide_by_name(name: str, value: T) -> T | str:
+def hide_by_name[T](name: str, value: T) -> T | str:
     """Hide a label or annotation that is named like a secret, except ``secret``, which holds a Secret's name."""
     exempt = name == "secret" or GROUP in name
     return (

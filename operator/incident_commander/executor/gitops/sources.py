@@ -107,7 +107,7 @@ class SourceReader:
         try:
             target, source = await self._git.resolve(ref)
             forge = self._git.connect(incident.metadata.namespace, source.url)
-        except (Refusal, Forbidden):
+        except Refusal, Forbidden:
             return None
         healthy, commits = self.healthy.get(source.reconciler), []
         names = [name for kind, name in get_sources(target) if kind is kinds.CONFIG_MAP][:_MAX_CONFIG_MAPS]

@@ -77,6 +77,6 @@ def _read_unverified_claims(token: str) -> dict[str, Any] | None:
     try:
         registry = jws.JWSRegistry(strict_check_header=False)
         claims = json.loads(jws.extract_compact(token.encode(), registry=registry).payload)
-    except (JoseError, ValueError, TypeError, RecursionError):
+    except JoseError, ValueError, TypeError, RecursionError:
         return None
     return claims if isinstance(claims, dict) else None

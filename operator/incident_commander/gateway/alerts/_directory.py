@@ -125,7 +125,7 @@ class Directory:
         try:
             async with self._slots:
                 return list(map(_summarise_pod, await self._cluster.list(kinds.POD, fields=selector)))
-        except (errors.Forbidden, errors.Invalid):
+        except errors.Forbidden, errors.Invalid:
             return None
 
     async def _read_recorded(self) -> Mapping[_Firing, tuple[Lane, str]]:

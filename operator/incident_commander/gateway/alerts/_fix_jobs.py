@@ -30,7 +30,7 @@ async def find_job_incident(cluster: Cluster, lane: Lane) -> StoredIncident | No
         return None
     try:
         job = await cluster.get(JOB, lane.namespace, lane.target.name)
-    except (errors.NotFound, errors.Forbidden):
+    except errors.NotFound, errors.Forbidden:
         return None
     if MANAGED_BY.items() <= fields.strings(job, "metadata", "labels").items():
         async for page in iter_pages(cluster, INCIDENT, namespace=lane.namespace):

@@ -63,7 +63,7 @@ class BackendFinder:
             if not selector:
                 return None
             workloads = await self._workloads.get(namespace, partial(self._list_workloads, namespace))
-        except (errors.NotFound, errors.Forbidden):
+        except errors.NotFound, errors.Forbidden:
             return None
         selector = {"matchLabels": selector} if kind is kinds.SERVICE else selector
         selected = [workload for workload in workloads if matches_selector(workload.pod_labels, selector)]

@@ -232,7 +232,7 @@ class TargetFinder:
             obj = await self._cluster.get(kind, ref.namespace, ref.name)
         except errors.NotFound:
             return None
-        except (errors.Forbidden, errors.Invalid):
+        except errors.Forbidden, errors.Invalid:
             return _Lookup(ref, None, self._clock.now())
         uid = (obj.get("metadata") or {}).get("uid")
         # The UID distinguishes this object from a later one of the same name.

@@ -44,7 +44,7 @@ class EncryptedCookie:
         text = "".join(connection.cookies.get(name, "") for name in self._get_names(connection))
         try:
             expires_at, value = json.loads(unpack(self._cipher.decrypt(text + "=" * (-len(text) % 4))))
-        except (InvalidToken, ValueError):
+        except InvalidToken, ValueError:
             return None
         return value if self._now().timestamp() < expires_at else None
 

@@ -161,7 +161,7 @@ def _parse_list(name: str, text: str) -> tuple[str, ...]:
         return tuple(part.strip() for part in text.split(",") if part.strip())
     try:
         return tuple(filter(None, map(str.strip, json.loads(text))))
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         raise build_setting_error(name, "is not a valid JSON array of strings") from None
 
 

@@ -40,7 +40,7 @@ def build_server(app: ASGIApp, certificate: Certificate | None = None) -> uvicor
         silent: OrderedDict[BoundedConnection, None] = OrderedDict()
         refusals = RefusalLog(SystemClock())
 
-        def data_received(self, data: bytes) -> None:
+        def data_received(self, data: bytes | memoryview) -> None:
             super().data_received(data)
             if self.transport.get_protocol() is not self:  # Upgraded to a WebSocket.
                 self._stop_awaiting_headers()

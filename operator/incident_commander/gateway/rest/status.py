@@ -153,7 +153,7 @@ async def _is_orphaned(caller: Caller, hold: Hold) -> bool:
         return is_orphaned(hold, Incident.model_validate(await caller.cluster.get(kinds.INCIDENT, namespace, name)))
     except NotFound:
         return True
-    except (Forbidden, ValidationError):
+    except Forbidden, ValidationError:
         return False
 
 

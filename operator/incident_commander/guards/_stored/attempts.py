@@ -17,5 +17,5 @@ async def read_stored_attempts(cluster: Cluster, namespace: str) -> list[PastAtt
     try:
         data = (await cluster.get(kinds.CONFIG_MAP, namespace, ATTEMPTS_CONFIG_MAP)).get("data") or {}
         return from_text(data["attempts"])
-    except (NotFound, Forbidden, ValueError, KeyError):
+    except NotFound, Forbidden, ValueError, KeyError:
         return None

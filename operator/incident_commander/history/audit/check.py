@@ -210,7 +210,7 @@ def read(text: str) -> Mapping[str, Any]:
     """Parse an event; return an empty mapping for invalid input."""
     try:
         event = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return {}
     return event if isinstance(event, dict) else {}
 
@@ -225,7 +225,7 @@ def get_identity(event: Mapping[str, Any]) -> tuple[str, int]:
 def _has_valid_digest(event: Mapping[str, Any]) -> bool:
     try:
         return compute_digest(event) == event.get("digest")
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return False
 
 

@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from functools import partial
 from itertools import zip_longest
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from incident_commander.api.kinds import CONFIG_MAP
 from incident_commander.api.meta import format_time
@@ -50,7 +50,6 @@ _RESERVED_SERIALS = 100
 UNTIL, COMPLETE_SINCE = f"{GROUP}/changes-until", f"{GROUP}/changes-complete-since"
 _UNWATCHED = f"{GROUP}/changes-unwatched"
 """Lists each resource whose watch has failed, as ``RESOURCE=TIME``, separated by commas."""
-_Result = TypeVar("_Result")
 
 
 @dataclass(slots=True)
@@ -74,7 +73,7 @@ class Part:
         for number, encoded in fields.mapping(obj, "binaryData").items():
             try:
                 decoded[number] = base64.b64decode(encoded, validate=True)
-            except (binascii.Error, TypeError, ValueError):
+            except binascii.Error, TypeError, ValueError:
                 continue
         return cls(
             dict(sorted(decoded.items())),
@@ -97,10 +96,10 @@ class Part:
 
 
 class _Runner(Protocol):
-    def __call__(self, work: Callable[[], _Result], /) -> Awaitable[_Result]: ...
+    def __call__[Result](self, work: Callable[[], Result], /) -> Awaitable[Result]: ...
 
 
-async def _run_inline(work: Callable[[], _Result]) -> _Result:
+async def _run_inline[Result](work: Callable[[], Result]) -> Result:
     return work()
 
 

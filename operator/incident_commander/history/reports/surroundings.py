@@ -154,7 +154,7 @@ async def _read_regression_query(
         source = await restore_source(metrics, name, target, objects, at)
         if source and not any("namespace" in matcher.label for matcher in source.scope):
             await cluster.list(kinds.NAMESPACE)  # Without this permission, a proxy's name may be another tenant's.
-    except (ClusterError, MetricsUnavailable):
+    except ClusterError, MetricsUnavailable:
         return None
     if source is None:
         return None

@@ -182,7 +182,7 @@ def _diff_values(path: str, old: _Json, new: _Json) -> Iterator[Change]:
 
 def _index_lists(old: _Json, new: _Json) -> tuple[dict[str, _Json], dict[str, _Json]] | None:
     """Index both lists by a key that identifies their entries, or return None. A missing list is treated as empty."""
-    lists = [[] if isinstance(side, _Absent) else side for side in (old, new)]
+    lists: list[Any] = [[] if isinstance(side, _Absent) else side for side in (old, new)]
     if not any(lists) or not all(isinstance(side, list) for side in lists):
         return None
     for key in _KEYS:

@@ -79,7 +79,7 @@ class Decisions:
         try:
             stored = await self._cluster.get(kinds.INCIDENT, press.namespace, press.name)
             incident: Incident | None = Incident.model_validate(stored)
-        except (NotFound, ValidationError):
+        except NotFound, ValidationError:
             incident = None
         if incident is None or press.uid not in ("", incident.metadata.uid):
             return _explain_missing(press) if user is not None else _UNKNOWN_USER_REPLY.format(press.person)

@@ -55,7 +55,7 @@ def predict_workload(steps: Sequence[Step], target: Object) -> Object:
     ]
     try:
         return dict(jsonpatch.apply_patch(target, patch)) if patch else target
-    except (jsonpatch.JsonPatchException, jsonpatch.JsonPointerException, ValueError):
+    except jsonpatch.JsonPatchException, jsonpatch.JsonPointerException, ValueError:
         return target  # The step is already written, or is refused as stale.
 
 

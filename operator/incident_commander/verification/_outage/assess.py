@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from typing import TypeVar
 
 from incident_commander.api._effect import WorkloadState
 from incident_commander.api.incident import CheckResult, StepRecord
@@ -32,7 +31,6 @@ MIN_HEALTHY_TIME = timedelta(seconds=90)
 """A workload that stays healthy this long after a change is considered to have been helped by it."""
 _MAX_METRICS_DELAY = timedelta(minutes=30)
 """Extra time for a queue exporter that reports late. It ends as soon as the samples arrive or stop."""
-_Value = TypeVar("_Value")
 
 # In each list, the first entry whose signals are all present gives the fact.
 _SERVICE = (
@@ -154,7 +152,7 @@ def get_crash_soak(before: WorkloadState | None) -> timedelta:
     return timedelta(seconds=seconds) + MIN_HEALTHY_TIME if seconds else timedelta()
 
 
-def _select(entries: Sequence[tuple[Signal, _Value]], signals: Signal) -> _Value:
+def _select[Value](entries: Sequence[tuple[Signal, Value]], signals: Signal) -> Value:
     return next(value for required, value in entries if required in signals)
 
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
-from typing import TypeVar
 
 from incident_commander.api._effect import ServiceMeasure, WorkloadService, WorkloadState
 from incident_commander.api.incident import Alert, Attempt, StepOutcome
@@ -18,7 +17,6 @@ from incident_commander.verification._service.harm import BASELINE, LOOKBACK
 _UNDO_SETTLE_TIME = timedelta(minutes=3)
 """How long an undo takes to roll out and to leave the series."""
 _MAX_AGE = timedelta(hours=2)
-_Sample = TypeVar("_Sample")
 
 
 def measure_usual(history: ServiceHistory, end: datetime) -> ServiceMeasure:
@@ -82,7 +80,7 @@ class UndonePeriods:
         ]
         return replace(workload, series=series)
 
-    def _cut(self, samples: Iterable[tuple[float, _Sample]]) -> Iterator[tuple[float, _Sample]]:
+    def _cut[Sample](self, samples: Iterable[tuple[float, Sample]]) -> Iterator[tuple[float, Sample]]:
         for at, sample in samples:
             if not any(start < at <= end for start, end in self.periods):
                 yield at + sum(end - start for start, end in self.periods if at <= start), sample

@@ -101,7 +101,7 @@ def _construct_integer(loader: _Loader, node: yaml.ScalarNode) -> int | str:
     """Parse an integer, but keep malformed ones and YAML 1.1 base-60 numbers such as ``12:30`` as strings."""
     try:
         return str(node.value) if ":" in node.value else int(loader.construct_yaml_int(node))
-    except (ValueError, IndexError):
+    except ValueError, IndexError:
         return str(node.value)
 
 

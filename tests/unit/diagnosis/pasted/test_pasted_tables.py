@@ -24,7 +24,7 @@ def format_table(command: str, *rows: str) -> str:
     """Align rows whose cells are separated by a bar."""
     cells = [row.split("|") for row in rows]
     widths = [max(map(len, column)) + 3 for column in zip(*cells, strict=True)]
-    lines = ("".join(map(str.ljust, row, widths)).rstrip() for row in cells)
+    lines = ("".join(map(str.ljust, row, widths, strict=False)).rstrip() for row in cells)
     return "\n".join((f"$ {command}", *lines, ""))
 
 

@@ -140,7 +140,7 @@ def _read_response(response: ModelResponse) -> ProviderResponse:
 def _read_call(call: ToolCallPart) -> ToolCall:
     try:
         return ToolCall(call.tool_call_id, call.tool_name, call.args_as_dict(raise_if_invalid=True))
-    except (ValueError, AssertionError):
+    except ValueError, AssertionError:
         return ToolCall(call.tool_call_id, call.tool_name, None)
 
 

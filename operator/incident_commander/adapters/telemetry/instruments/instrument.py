@@ -9,7 +9,7 @@ import enum
 import itertools
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram
 
@@ -48,17 +48,14 @@ class Source(enum.StrEnum):
     ALL = "all"
 
 
-_Metric = TypeVar("_Metric", Counter, Gauge, Histogram)
-
-
 @dataclass(frozen=True, slots=True)
-class Instrument(Generic[_Metric]):
+class Instrument[Metric: (Counter, Gauge, Histogram)]:
     """A metric declaration, independent of a registry.
 
     ``name`` excludes histogram suffixes such as ``_bucket``. ``buckets`` are upper bounds.
     """
 
-    metric_type: type[_Metric]
+    metric_type: type[Metric]
     name: str
     source: Source
     text: str
@@ -75,12 +72,12 @@ class Instrument(Generic[_Metric]):
         """The names that a scrape shows."""
         return tuple(f"{self.name}{end}" for end in (("_bucket", "_sum", "_count") if self.buckets else ("",)))
 
-    def make(self, registry: CollectorRegistry) -> _Metric:
+    def make(self, registry: CollectorRegistry) -> Metric:
         """Create and register the collector."""
         more: dict[str, Any] = {"buckets": self.buckets} if self.buckets else {}
         return self.metric_type(self.name, self.text, tuple(self.labels), registry=registry, **more)
 
-    def begin(self, metric: _Metric) -> None:
+    def begin(self, metric: Metric) -> None:
         """Initialise every series to 0 so that increase() sees the first event.
 
         Does nothing unless all label values are known in advance.

@@ -64,7 +64,7 @@ class UserHistory(Memory):
                 try:
                     since = self._now() - WINDOW
                     self._responses = await _query(self._cluster, self._subject, since, self._clock.sleep)
-                except (Forbidden, NotFound):
+                except Forbidden, NotFound:
                     raise refusal from None
         return [self._responses[writer]] if writer in self._responses else []
 

@@ -52,7 +52,7 @@ class MailServer(Product):
             talks.add(task)
             try:
                 await self._talk(reader, writer)
-            except (ConnectionError, asyncio.CancelledError, asyncio.IncompleteReadError):
+            except ConnectionError, asyncio.CancelledError, asyncio.IncompleteReadError:
                 pass
             finally:
                 writer.close()

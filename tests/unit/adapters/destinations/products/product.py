@@ -8,14 +8,12 @@ from abc import ABC, abstractmethod
 from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from aiohttp import web
 from pydantic import BaseModel, ConfigDict, ValidationError
 
 from incident_commander.ports import Driver
-
-Port = TypeVar("Port")
 
 
 class Schema(BaseModel):
@@ -50,7 +48,9 @@ class Product(ABC):
     def options(self, folder: Path, key: str) -> dict[str, str]:
         """How to reach it, with a key that it may know or not."""
 
-    def reached(self, drivers: Mapping[str, Driver[Port]], folder: Path, key: str | None = None, **more: str) -> Port:
+    def reached[Port](
+        self, drivers: Mapping[str, Driver[Port]], folder: Path, key: str | None = None, **more: str
+    ) -> Port:
         """What its driver makes of these options, which it knows and finds nothing wrong with."""
         options = self.options(folder, key or self.key) | more
         driver = drivers[self.type]
