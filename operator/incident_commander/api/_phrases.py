@@ -1,8 +1,9 @@
-"""Conversion of identifiers to the words that sentences use. Pure."""
+"""Conversion of identifiers to the words that sentences use, and the comparison of names. Pure."""
 
 from __future__ import annotations
 
 import re
+from itertools import takewhile
 
 
 def split_camel_case(name: str) -> str:
@@ -14,3 +15,9 @@ def split_camel_case(name: str) -> str:
 def strip_namespace(text: str, namespace: str) -> str:
     """Shorten each ``Kind/namespace/name`` of that namespace to ``Kind/name``, as kubectl writes it."""
     return re.sub(rf"\b([A-Z][a-z][A-Za-z]*)/{re.escape(namespace)}/", r"\1/", text)
+
+
+def find_common_prefix(*texts: str) -> str:
+    """Return the longest start that all texts share."""
+    columns = zip(*texts, strict=False)
+    return "".join(column[0] for column in takewhile(lambda column: len(set(column)) == 1, columns))

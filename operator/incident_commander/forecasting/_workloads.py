@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
-from itertools import takewhile
 
+from incident_commander.api._phrases import find_common_prefix
 from incident_commander.forecasting.catalogue import Resource
 
 _GENERATED = "[bcdfghjklmnpqrstvwxz2456789]"
@@ -68,5 +68,5 @@ def build_pattern(values: Iterable[str]) -> str:
     """Build a regex for any of the values. Punctuation becomes a wildcard, so filter the results exactly afterwards."""
     names = [re.sub(r"[^A-Za-z0-9_-]", ".", value) for value in sorted(set(values))]
     # A query repeats the pattern in every selector, so it names a shared prefix once.
-    prefix = "".join(column[0] for column in takewhile(lambda column: len(set(column)) == 1, zip(*names, strict=False)))
+    prefix = find_common_prefix(*names)
     return min("|".join(names), f"{prefix}({'|'.join(name.removeprefix(prefix) for name in names)})", key=len)

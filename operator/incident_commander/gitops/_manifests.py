@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import posixpath
 import re
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Any
 
 from incident_commander.api import kinds
+from incident_commander.api._phrases import find_common_prefix
 from incident_commander.api.kinds import Kind
 from incident_commander.errors import Forbidden, NotFound, Refusal
 from incident_commander.evidence.kube import fields
@@ -143,7 +143,7 @@ class Manifests:
         first, second = self.base.objects.keys(), again.objects.keys()
         self._stable_names = first & second
         for key in first - second:
-            prefixes = (posixpath.commonprefix([key.name, other.name]) for other in second - first)
+            prefixes = (find_common_prefix(key.name, other.name) for other in second - first)
             self._random_names.add(key._replace(name=max(prefixes, key=len, default="").rpartition("-")[0]))
         self._random_fields |= self._subtract(self.base, again).keys()
 

@@ -14,6 +14,7 @@ from functools import reduce
 from itertools import pairwise
 from typing import Any
 
+from incident_commander.api._phrases import find_common_prefix
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.errors import Refusal
 from incident_commander.gitops._build import Rendering
@@ -216,7 +217,7 @@ def _list_spellings(change: FieldChange) -> list[tuple[Any, Any]]:
     if pairs and change.keys[-1] == "image":
         parts = zip(split_image(change.old), split_image(change.new), strict=True)
         for old, new in ((old, new) for old, new in parts if old and new and old != new):
-            cut = len(re.sub(r"[^/:]*$", "", posixpath.commonprefix([old, new])))
+            cut = len(re.sub(r"[^/:]*$", "", find_common_prefix(old, new)))
             pairs += [(old, new), (old[cut:], new[cut:]), (old.removeprefix("v"), new.removeprefix("v"))]
     elif pairs and "resources" in change.keys:
         for unit in ("1m",) if change.keys[-1] == "cpu" else ("1Mi", "1Gi"):

@@ -179,10 +179,12 @@ class TestABundle:
         assert "add -n NAMESPACE" in refused.stderr
 
     def test_a_folder_that_may_not_be_read_is_forbidden(self, broken: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-        def refuse(_: Path) -> bool:
-            raise PermissionError(13, "Permission denied")
+        def refuse(path: Path, read=Path.stat, **options):
+            if path == broken:
+                raise PermissionError(13, "Permission denied")
+            return read(path, **options)
 
-        monkeypatch.setattr(Path, "is_dir", refuse)
+        monkeypatch.setattr(Path, "stat", refuse)
         done = run("bundle", str(broken), width=200)
         assert (done.exit_code, done.stdout) == (4, "")
         assert "Permission denied" in done.stderr
