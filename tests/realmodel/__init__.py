@@ -126,5 +126,8 @@ def _well(address: str) -> bool:
     try:
         with urllib.request.urlopen(f"{address}/health", timeout=5) as answer:
             return bool(answer.status == 200)
-    except urllib.error.URLError, OSError:
+    except urllib.error.HTTPError as error:
+        error.close()  # It holds the response of a server that is still loading.
+        return False
+    except OSError:
         return False

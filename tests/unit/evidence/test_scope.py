@@ -21,8 +21,9 @@ REASONING = ("changes", "dependencies", "graph", "kube/owners", "kube/revisions"
 
 TARGET = TargetRef(api_version="apps/v1", kind="Deployment", namespace=NS, name="web")
 
-ONLY_RECORDED = {kinds.SECRET, kinds.CLUSTER_ROLE, kinds.CLUSTER_ROLE_BINDING}
+ONLY_RECORDED = {kinds.SECRET, kinds.HELM_CLI_RELEASE, kinds.CLUSTER_ROLE, kinds.CLUSTER_ROLE_BINDING}
 """No identity of ours reads Secrets. That one, or a key of it, is missing is told by the kubelet's messages.
+Helm stores its releases in Secrets, so they come only from pasted output.
 
 Every cluster has a hundred ClusterRoles, and few diagnoses need one: live, the missing right alone is named.
 """

@@ -36,6 +36,6 @@ def detect_log_format(lines: Sequence[str]) -> str:
     The end is the last two records, which may follow an entrypoint's output, or half of the last twenty.
     """
     records = [line[:_MAX_PREFIX_LENGTH] for line in lines[-_SAMPLE_LINES:] if line[:1].strip()]
-    kinds = [(match and match.lastgroup) or "" for match in map(_LINE.match, records)]
-    kind = next(filter(None, reversed(kinds)), "")
-    return kind if kinds[-2:] == [kind, kind] or 2 * kinds.count(kind) >= len(kinds) else ""
+    products = [(match and match.lastgroup) or "" for match in map(_LINE.match, records)]
+    kind = next(filter(None, reversed(products)), "")
+    return kind if products[-2:] == [kind, kind] or 2 * products.count(kind) >= len(products) else ""
