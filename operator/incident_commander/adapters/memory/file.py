@@ -28,13 +28,15 @@ class PatternFile:
 
     def __init__(self, path: Path) -> None:
         self._path = path
-        with self._wrap_errors("opened"):
+        with self._wrap_errors("opened"), contextlib.ExitStack() as on_failure:
             path.parent.mkdir(parents=True, exist_ok=True)
             self._db = sqlite3.connect(path, timeout=_BUSY_TIMEOUT_SECONDS, isolation_level=None)
+            on_failure.callback(self._db.close)
             # Overwrite deleted content, and make commits survive a power loss.
             self._db.executescript("PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA secure_delete=ON;")
             path.chmod(0o600)
             self._prepare()
+            on_failure.pop_all()
 
     def close(self) -> None:
         """Close the database."""
