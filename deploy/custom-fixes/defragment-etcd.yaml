@@ -33,7 +33,7 @@ spec:
           securityContext: {runAsNonRoot: true, runAsUser: 65534, seccompProfile: {type: RuntimeDefault}}
           containers:
             - name: fix
-              image: docker.io/library/python:3.11-slim-bookworm
+              image: docker.io/library/python:3.15-slim-bookworm
               securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
               resources: {requests: {cpu: 10m, memory: 32Mi}, limits: {memory: 64Mi}}
               volumeMounts: [{name: tls, mountPath: /tls, readOnly: true}]
@@ -49,6 +49,7 @@ spec:
                     endpoint, tls = os.environ["ENDPOINT"], None
                     if endpoint.startswith("https:"):
                         tls = ssl.create_default_context(cafile="ca.crt")
+                        tls.verify_flags &= ~ssl.VERIFY_X509_STRICT  # Many private CAs omit the key identifiers.
                         tls.load_cert_chain("tls.crt", "tls.key")
 
                     def call(url, path, timeout=15, **body):

@@ -36,7 +36,7 @@ spec:
           securityContext: {runAsNonRoot: true, runAsUser: 65534, seccompProfile: {type: RuntimeDefault}}
           containers:
             - name: fix
-              image: docker.io/library/python:3.11-slim-bookworm
+              image: docker.io/library/python:3.15-slim-bookworm
               securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
               resources: {requests: {cpu: 10m, memory: 32Mi}, limits: {memory: 64Mi}}
               command: [python, -uc, $(SCRIPT), disable]

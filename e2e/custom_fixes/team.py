@@ -41,7 +41,7 @@ class Team:
         account, template, runbook, _ = read_example(self.example).values()
         account["metadata"]["namespace"] = template["metadata"]["namespace"] = namespace
         runbook["metadata"]["labels"] = MARK
-        # The local cluster has no registry. This image has Debian's builds of the same psql and Python versions.
+        # The local cluster has no registry. This image has Debian's psql and Python.
         (container,) = template["spec"]["jobTemplate"]["spec"]["template"]["spec"]["containers"]
         container["image"] = "docker.io/local/reference-web:1"
         if parameters:
