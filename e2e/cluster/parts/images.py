@@ -16,6 +16,7 @@ from pathlib import Path
 
 from e2e.cluster.parts.layout import CONTAINERD_SOCKET, ClusterError, cache_folder, module_bin, run
 from e2e.cluster.parts.progress import step, watch
+from tests import conda
 from tests.controlplane import debian
 
 BUSYBOX, PYTHON = "docker.io/local/busybox:1", "docker.io/local/python:3.11"
@@ -124,16 +125,16 @@ def ensure_operator_base() -> None:
     """Build the operator's base image unless buildah has it: the minimal Debian, and conda-forge's Python."""
     if shutil.which("buildah") and is_in_buildah(OPERATOR_BASE):
         return
-    if (installer := shutil.which("micromamba")) is None:
-        raise ClusterError(f"building {OPERATOR_BASE} without a registry needs micromamba on PATH")
-    with tempfile.TemporaryDirectory() as scratch:
-        prefix = Path(scratch) / "prefix"
-        options = ["--yes", "--quiet", "--always-copy", "--override-channels", "--channel=conda-forge"]
+    try:
         with step("Python 3.15 from conda-forge"):
-            watch([installer, "create", f"--prefix={prefix}", "--relocate-prefix=/usr/local", *options, "python=3.15"])
-        (trusted := prefix / "ssl/cert.pem").unlink(missing_ok=True)
-        trusted.symlink_to(_CERTIFICATES)
-        Path(scratch, "Dockerfile").write_text(f"FROM {PYTHON_BASE}\nCOPY prefix /usr/local\n")
+            prefix = conda.install_packages("python=3.15")
+    except FileNotFoundError as error:
+        raise ClusterError(str(error)) from error
+    with tempfile.TemporaryDirectory() as scratch:
+        shutil.copytree(prefix, Path(scratch, "prefix"), symlinks=True)
+        # Its OpenSSL would look for certificates in the original prefix.
+        recipe = f"FROM {PYTHON_BASE}\nCOPY prefix /usr/local\nENV SSL_CERT_FILE={_CERTIFICATES}\n"
+        Path(scratch, "Dockerfile").write_text(recipe)
         build(Path(scratch), None, OPERATOR_BASE)
 
 
