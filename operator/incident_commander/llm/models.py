@@ -26,7 +26,7 @@ from incident_commander.llm.health import Health
 from incident_commander.llm.ledger import Ledger
 from incident_commander.llm.record import format_dollars
 from incident_commander.llm.screening import Screening
-from incident_commander.llm.task import Answer, Shape, Task
+from incident_commander.llm.task import Shape, Task
 from incident_commander.ports import Guardrail, LanguageModel, NullTelemetry, Reply, Telemetry
 from incident_commander.ports.language_model import ToolSpec, Turn
 
@@ -101,7 +101,7 @@ class Models:
         self._telemetry = telemetry or NullTelemetry()
         self._health = Health()
 
-    async def query(
+    async def query[Answer: Shape](
         self, task: Task[Answer], evidence: str, *, critical: bool, namespace: str | None = None
     ) -> Answered[Answer]:
         """Try the task's models in turn until one succeeds. Raises ``AllModelsFailed`` or ``ClusterError``."""

@@ -6,7 +6,7 @@ import json
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from typing import Any
 
 from pydantic import BaseModel, ConfigDict
 
@@ -21,7 +21,6 @@ class Shape(BaseModel):
     model_config = ConfigDict(extra="forbid", frozen=True)
 
 
-Answer = TypeVar("Answer", bound=Shape)
 _JSON_STRING = re.compile(r'"(?>(?:[^"\\]|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4})*)"')
 _ESCAPED = "\\u003c"
 """The JSON escape for ``<``, which prevents evidence from closing the evidence tag."""

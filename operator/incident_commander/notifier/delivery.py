@@ -323,5 +323,5 @@ class Delivery:
         return stored
 
 
-def _split_batches[T, Any](items: Sequence[T]) -> Iterator[Sequence[T]]:
+def _split_batches[T](items: Sequence[T]) -> Iterator[Sequence[T]]:
     return (items[start : start + _MAX_CONCURRENCY] for start in range(0, len(items), _MAX_CONCURRENCY))

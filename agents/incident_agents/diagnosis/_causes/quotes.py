@@ -5,13 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from dataclasses import replace
-from itertools import takewhile
 
 from incident_agents.diagnosis._failure.errors import choose_error
 from incident_agents.diagnosis._failure.fit import predates_failure
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.complaints.lead import quote_message
 from incident_agents.diagnosis.finding import Finding
+from incident_commander.api._phrases import find_common_prefix
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.evidence.logs.gist import extract_message
@@ -54,7 +54,7 @@ def _iter_excerpts(text: str, line: Citation) -> Iterator[range]:
         opening = message if rest.startswith(message) else rest[:_MIN_EXCERPT_LENGTH]
         source = next((form for form in (message, line.value) if opening in form), "")
         if opening and source and colon.start() >= end:
-            length = sum(takewhile(bool, map(str.__eq__, rest, source[source.index(opening) :], strict=False)))
+            length = len(find_common_prefix(rest, source[source.index(opening) :]))
             end = f"{text}; ".index("; ", colon.end() + length)
             yield range(colon.start(), end)
 
