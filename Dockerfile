@@ -31,7 +31,7 @@ RUN INCIDENT_COMMANDER_REQUIRE_PAGES=1 /tools/bin/python -m pip wheel --quiet --
     && find /app -type d -name tests -prune -exec rm -r {} + \
     && /tools/bin/python -m release.prune /app/lib/python3*/site-packages \
     && /app/bin/python -m compileall -q -x '/(kubernetes/client/models|pygments/lexers|numpy/(f2py|distutils)|dateparser/data|reportlab/graphics)/[_a-z][a-z0-9]' /app/lib \
-    && /app/bin/python -c 'import incident_agents.diagnosis.symptoms.known_errors' \
+    && /app/bin/python -c 'import incident_agents._diagnosis.symptoms.known_errors' \
     && /tools/bin/cyclonedx-py environment --pyproject pyproject.toml --output-reproducible --output-file /app/sbom.cdx.json /app/bin/python \
     && /tools/bin/python -m release.npm_sbom /app/sbom.cdx.json console/package-lock.json \
     && { [ "${RENDER_TOOLS}" = false ] || /tools/bin/python -m release.render_tools sbom /app/sbom.cdx.json; }

@@ -130,7 +130,7 @@ format: $(STAMP) ## run ruff --fix and ruff format
 
 generate: $(STAMP) dashboards ## regenerate CRDs, escalation Runbooks, the chart's copies of both, reference docs, dashboards and diagnosis tables
 	@$(BIN)/python -m generators.crds
-	@$(BIN)/python -m incident_agents.diagnosis.contents
+	@$(BIN)/python -m incident_agents._diagnosis.contents
 	@$(BIN)/python -m generators.runbooks
 	@$(BIN)/python -m generators.chart_files
 	@$(BIN)/python -m generators.patch_policy
@@ -326,6 +326,7 @@ bench-scale: $(STAMP) ## measure CPU, latency, start-up and memory at scale (BAS
 	@$(BIN)/python -m bench.scale $(if $(BASE),--base $(BASE)) $(ARGS)
 
 bench-soak: $(STAMP) ## replay a month of changes and Incidents, and report what grows (ARGS="--scale 0.1" for a tenth)
+	@e2e/cluster/binaries helm > /dev/null
 	@$(BIN)/python -m bench.soak $(ARGS)
 
 bench-diagnosis: $(STAMP) ## diagnose the bundles in BUNDLES=DIR and write OUT=FILE (WITHOUT=extra,events omits evidence)

@@ -8,13 +8,13 @@ from dataclasses import replace
 from datetime import timedelta
 from operator import itemgetter
 
-from incident_agents.diagnosis.workload import Workload
+from incident_agents._diagnosis.workload import Workload
+from incident_commander._core.ports import Object, Series, Span
+from incident_commander._facts.kube import fields
+from incident_commander._facts.logs.transcript import IndexedLog
+from incident_commander._facts.promql.trace_queries import SERVICE_GRAPH_GAP
+from incident_commander._facts.snapshot.evidence import Evidence, Log
 from incident_commander.api import kinds
-from incident_commander.evidence.evidence import Evidence, Log
-from incident_commander.evidence.kube import fields
-from incident_commander.evidence.logs.transcript import IndexedLog
-from incident_commander.evidence.trace_queries import SERVICE_GRAPH_GAP
-from incident_commander.ports import Object, Series, Span
 
 IDLE_SERVICES = 30
 _HISTORY_SECONDS, _STEP_SECONDS = 3600, 60

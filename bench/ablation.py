@@ -23,16 +23,16 @@ from unittest.mock import patch
 
 from bench.cases import alerts_beside, cases_in, summarise_report
 from bench.expected import Expected, judged
-from incident_agents.diagnosis import engine
-from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.engine import Workup, run_analysers
-from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.report.report import report_of
-from incident_commander.bundles.bundle import Bundle
-from incident_commander.bundles.pasted.paste import build_bundle
-from incident_commander.cli.diagnose.work import diagnose_bundle
+from incident_agents._diagnosis import engine
+from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.engine import Workup, run_analysers
+from incident_agents._diagnosis.finding import Finding
+from incident_agents._diagnosis.report.report import report_of
+from incident_commander._cli.diagnose.work import diagnose_bundle
+from incident_commander._facts.bundles.bundle import Bundle
+from incident_commander._facts.bundles.pasted.paste import build_bundle
 
-_PACKAGE = "incident_agents.diagnosis."
+_PACKAGE = "incident_agents._diagnosis."
 _MAX_LOST_CASES = 5
 """A step that decides this many causes is clearly needed, and is not disabled again."""
 _ENGINE = ""

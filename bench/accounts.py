@@ -8,8 +8,8 @@ from datetime import datetime
 from typing import Any
 
 from bench.flood import STARTS_AT
-from incident_commander.intake.fingerprint import firing_key
-from incident_commander.intake.known import summarise_incident
+from incident_commander._facts.intake.fingerprint import firing_key
+from incident_commander._facts.intake.known import summarise_incident
 
 
 @dataclass(frozen=True, slots=True)

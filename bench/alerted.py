@@ -5,24 +5,24 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from incident_agents.diagnosis.case import filter_problem_alerts
-from incident_agents.diagnosis.engine import Workup, run_diagnosis
+from incident_agents._diagnosis.case import filter_problem_alerts
+from incident_agents._diagnosis.engine import Workup, run_diagnosis
+from incident_commander._core.ports import Object
+from incident_commander._facts.bundles.bundle import Bundle
+from incident_commander._facts.bundles.replay import read_evidence
+from incident_commander._facts.collect.log_selection import find_called_pods, select_logs
+from incident_commander._facts.collect.scope import DEFAULT_LIMITS
+from incident_commander._facts.intake.target import get_candidates
+from incident_commander._facts.kube import fields
+from incident_commander._facts.kube.listing import SYSTEM
+from incident_commander._facts.kube.owners import list_pods
+from incident_commander._facts.logs import ingress_controllers
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._facts.workloads.topology import Topology
 from incident_commander.api import kinds
 from incident_commander.api.incident import Alert, Incident, IncidentSpec
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.bundles.bundle import Bundle
-from incident_commander.bundles.replay import read_evidence
-from incident_commander.evidence.collect import ingress_controllers
-from incident_commander.evidence.collect.listing import SYSTEM
-from incident_commander.evidence.collect.log_selection import find_called_pods, select_logs
-from incident_commander.evidence.collect.scope import DEFAULT_LIMITS
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.kube import fields
-from incident_commander.evidence.kube.owners import list_pods
-from incident_commander.evidence.kube.topology import Topology
-from incident_commander.intake.target import get_candidates
-from incident_commander.ports import Object
 
 
 def as_alerted(bundle: Bundle, beside: Sequence[Alert]) -> Workup | None:

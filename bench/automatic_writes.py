@@ -5,6 +5,9 @@ that Python imports, so set PYTHONPATH to the operator, agents and rehearsal dir
 that one. ``compare`` exits with 1 if a write became automatic, or if the two records are not of the same trials.
 """
 
+# This program imports released paths, which every checkout has and which mypy cannot follow.
+# mypy: disable-error-code="import-untyped, import-not-found"
+
 from __future__ import annotations
 
 import argparse
@@ -21,14 +24,14 @@ from pathlib import Path
 from typing import Any
 
 import structlog
-
-import incident_commander
-from incident_commander.api import kinds
 from incident_commander.ports import Object
 from incident_rehearsal.campaign.generate import generate_trial
 from incident_rehearsal.campaign.model import Inputs
 from incident_rehearsal.campaign.observer import Write
 from incident_rehearsal.campaign.run import Simulation
+
+import incident_commander
+from incident_commander.api import kinds
 
 Record = dict[str, Any]
 

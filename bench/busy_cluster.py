@@ -20,12 +20,12 @@ import structlog
 
 from incident_commander.api import kinds
 from incident_commander.api.policy import Mode
-from incident_rehearsal.behaviour import Behaviour, Context, Exit
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour, Context, Exit
+from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 BASELINE_SECONDS, OUTAGE_SECONDS, RELEASE_INTERVAL_SECONDS, HOUR = 660, 300, 240, 3600
 HEALTHY = Behaviour(delay_seconds=0.03)

@@ -18,11 +18,11 @@ import numpy.typing as npt
 
 from bench.cases import alerts_beside, cases_in, summarise_report
 from bench.expected import judged
-from incident_agents.diagnosis.confidence import MAX_UNCONFIRMED_CONFIDENCE, WEIGHTS, Basis, Support
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_agents.diagnosis.report.report import report_of
-from incident_commander.bundles.bundle import Bundle
-from incident_commander.cli.diagnose.work import diagnose_bundle
+from incident_agents._diagnosis.confidence import MAX_UNCONFIRMED_CONFIDENCE, WEIGHTS, Basis, Support
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.report.report import report_of
+from incident_commander._cli.diagnose.work import diagnose_bundle
+from incident_commander._facts.bundles.bundle import Bundle
 
 _Array = npt.NDArray[np.float64]
 CURRENT_WEIGHTS = np.array([*(basis.value for basis in Basis), *WEIGHTS.values()])

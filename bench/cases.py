@@ -24,16 +24,16 @@ from rich.text import Text
 
 from bench.alerted import as_alerted
 from bench.expected import Answer, Expected, Marks, Unusable, judged, read
-from incident_agents.diagnosis.report.report import Report, Root, report_of
-from incident_agents.diagnosis.verdict import Verdict
+from incident_agents._diagnosis.report.report import Report, Root, report_of
+from incident_agents._diagnosis.verdict import Verdict
+from incident_commander._cli.diagnose.terminal import find_log_quote
+from incident_commander._cli.diagnose.work import diagnose_bundle
+from incident_commander._facts.bundles.bundle import Bundle
+from incident_commander._facts.bundles.folder import BundleFileError
+from incident_commander._facts.bundles.parsing import parse_alerts
+from incident_commander._facts.bundles.pasted.paste import build_bundle
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert
-from incident_commander.bundles.bundle import Bundle
-from incident_commander.bundles.folder import BundleFileError
-from incident_commander.bundles.parsing import parse_alerts
-from incident_commander.bundles.pasted.paste import build_bundle
-from incident_commander.cli.diagnose.terminal import find_log_quote
-from incident_commander.cli.diagnose.work import diagnose_bundle
 from incident_commander.errors import BundleError
 
 _WORKERS = 2

@@ -14,17 +14,17 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from bench.proc import resident_mib
+from incident_commander._core.ports import Object, Version
+from incident_commander._fixes.journal.journal import Journal
+from incident_commander._fixes.journal.memory import Memory
+from incident_commander._fixes.journal.store import Store
 from incident_commander.api.kinds import CONFIG_MAP, DEPLOYMENT, Kind
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.role import Role
-from incident_commander.history.changes.journal import Journal
-from incident_commander.history.changes.memory import Memory
-from incident_commander.history.changes.store import Store
-from incident_commander.ports import Object, Version
-from incident_rehearsal.clock import EPOCH
-from incident_rehearsal.journals import ConfigMaps
-from incident_rehearsal.store import Store as Etcd
+from incident_rehearsal._simulator.clock import EPOCH
+from incident_rehearsal._simulator.journals import ConfigMaps
+from incident_rehearsal._simulator.store import Store as Etcd
 
 OBJECTS = 5000
 EVERY = timedelta(minutes=10)

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from incident_commander._core.ports import Object
+from incident_commander._facts.kube import fields
+from incident_commander._facts.metrics.symptoms.reader import SYMPTOM_QUERY
+from incident_commander._facts.snapshot import citing
+from incident_commander._facts.snapshot.evidence import Evidence
 from incident_commander.api.statement import Citation, CitationKind
-from incident_commander.evidence import citing
-from incident_commander.evidence._symptoms.reader import SYMPTOM_QUERY
-from incident_commander.evidence.evidence import Evidence
-from incident_commander.evidence.kube import fields
-from incident_commander.ports import Object
 
 _PREFIX_LENGTH = 12
 """Lines are filtered by a prefix of this length first, because redacting every line is slow."""

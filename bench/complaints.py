@@ -23,11 +23,11 @@ import numpy as np
 
 from bench.cases import alerts_beside, cases_in
 from bench.expected import Expected, any_of
-from incident_agents.diagnosis.complaints.collection import Complaint, collect_error_messages
-from incident_agents.diagnosis.complaints.signs import FILE, extract_features
-from incident_commander.bundles.bundle import Bundle
-from incident_commander.bundles.pasted.paste import build_bundle
-from incident_commander.cli.diagnose.work import diagnose_bundle
+from incident_agents._diagnosis.complaints.collection import Complaint, collect_error_messages
+from incident_agents._diagnosis.complaints.signs import FILE, extract_features
+from incident_commander._cli.diagnose.work import diagnose_bundle
+from incident_commander._facts.bundles.bundle import Bundle
+from incident_commander._facts.bundles.pasted.paste import build_bundle
 
 _ROUNDS, _RATE, _L2_PENALTY = 400, 0.5, 0.02
 _HEALTHY_WEIGHT, _UNSTATED_WEIGHT = 3.0, 0.4

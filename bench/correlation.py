@@ -18,9 +18,9 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
+from incident_commander._facts.intake.cascade import Member, find_root_cause, needs_of
+from incident_commander._facts.workloads.dependencies import Link, list_links
 from incident_commander.api import kinds
-from incident_commander.evidence.dependencies import Link, list_links
-from incident_commander.intake.cascade import Member, find_root_cause, needs_of
 
 GOAL_RAND = 0.95
 GOAL_COMPRESSION = 0.9

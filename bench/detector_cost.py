@@ -1,7 +1,8 @@
 """Count the detector's queries and CPU time during a healthy Helm upgrade.
 
-Run ``python -m bench.detector_cost [--base CHECKOUT]``. The checkout needs its own ``.venv``. Request counts are
-generated, and the time that the simulated Prometheus and API server take is left out.
+Run ``python -m bench.detector_cost [--base CHECKOUT]``. The checkout needs its own ``.venv``, and the same internal
+modules as this one. Request counts are generated, and the time that the simulated Prometheus and API server take is
+left out.
 """
 
 from __future__ import annotations
@@ -21,18 +22,18 @@ from pathlib import Path
 from typing import Any
 from unittest.mock import patch
 
+from incident_commander._core.ports import Object, Query, Series
 from incident_commander.api import kinds
-from incident_commander.api._presets import Preset, build_policy
 from incident_commander.api.policy import RemediationPolicy
-from incident_commander.ports import Object, Query, Series
-from incident_rehearsal import detection
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.prometheus.server import RehearsedMetrics
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem
-from incident_rehearsal.world import World
+from incident_commander.api.presets import Preset, build_policy
+from incident_rehearsal._simulator import detection
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.prometheus.server import RehearsedMetrics
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem
+from incident_rehearsal._simulator.world import World
 
 SCENARIOS = ((5, 5), (50, 50), (5, 1), (50, 1))
 """The workloads of the release, and how many of them the upgrade changes."""

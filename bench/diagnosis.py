@@ -23,11 +23,11 @@ from typing import Any
 from bench.citations import unfounded
 from bench.labels import label, objects
 from bench.without import parts, without
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._facts.bundles.replay import read_evidence
+from incident_commander._facts.snapshot.evidence import Evidence
 from incident_commander.api.incident import Incident, IncidentSpec
 from incident_commander.api.meta import ObjectMeta
-from incident_commander.bundles.replay import read_evidence
-from incident_commander.evidence.evidence import Evidence
 
 GOAL_P95_SECONDS = 0.5
 _MAX_ALERTS = 50

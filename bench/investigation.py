@@ -13,14 +13,14 @@ from pathlib import Path
 
 from bench.cases import cases_in, summarise_report
 from bench.expected import Answer, Expected, judged
-from incident_agents.diagnosis.report.report import report_of
-from incident_agents.investigation.scope import Scope
+from incident_agents._diagnosis.report.report import report_of
+from incident_agents._investigation.scope import Scope
+from incident_commander._cli.investigate.scopes import load_bundle, open_bundle_scope
+from incident_commander._facts.workloads.relations import Relation, build_graph
+from incident_commander._processes.runtime.investigating import load_investigation_models, run_investigation
+from incident_commander._processes.runtime.language_models import Configuration
 from incident_commander.api.investigation import DEFAULT_QUESTION, Investigation
-from incident_commander.cli.investigate.scopes import load_bundle, open_bundle_scope
 from incident_commander.errors import ConfigurationError, IncidentCommanderError
-from incident_commander.evidence.graph import Relation, build_graph
-from incident_commander.runtime.investigating import load_investigation_models, run_investigation
-from incident_commander.runtime.language_models import Configuration
 from incident_commander.settings import Settings
 
 

@@ -24,12 +24,12 @@ import yaml
 
 from bench.incidents import break_release
 from bench.proc import peak_mib
+from incident_commander._facts.intake.naming import target_hash
+from incident_commander._facts.kube.fields import parse_moment
+from incident_commander._processes.coordinator.retention import MORE_SECONDS
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef, format_time
 from incident_commander.api.names import LABEL_TARGET_HASH, NOT_ARCHIVED
-from incident_commander.coordinator.retention import MORE_SECONDS
-from incident_commander.evidence.kube.fields import parse_moment
-from incident_commander.intake.naming import target_hash
 from tests.controlplane import Assets, find_or_build
 from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.house import ROOT, House, alert, at_work, writes_to

@@ -14,13 +14,13 @@ from dataclasses import replace
 from pathlib import Path
 
 from bench.cases import cases_in
-from incident_agents.diagnosis.case import group_by
-from incident_agents.diagnosis.engine import build_case
-from incident_agents.diagnosis.localise.ranking import Suspect, localise
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_commander.bundles.replay import read_evidence
-from incident_commander.evidence.collect.log_reader import parse_log
-from incident_commander.ports import LogRef
+from incident_agents._diagnosis.case import group_by
+from incident_agents._diagnosis.engine import build_case
+from incident_agents._diagnosis.localise.ranking import Suspect, localise
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._core.ports import LogRef
+from incident_commander._facts.bundles.replay import read_evidence
+from incident_commander._facts.collect.log_reader import parse_log
 
 _PREFIXED_LINE = re.compile(r"^\[pod/([^/]+)/([^\]]+)\] (.*)", re.MULTILINE)
 

@@ -18,10 +18,10 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from bench.proc import peak_mib
-from incident_commander.evidence.collect.scope import RECORDED_LIMITS
-from incident_commander.evidence.logs import ExcerptLimits, Limits, build_excerpt, sample_lines, summarise
-from incident_commander.evidence.logs.levels import Level
-from incident_commander.evidence.logs.templates import Miner
+from incident_commander._facts.collect.scope import RECORDED_LIMITS
+from incident_commander._facts.logs import ExcerptLimits, Limits, build_excerpt, sample_lines, summarise
+from incident_commander._facts.logs.levels import Level
+from incident_commander._facts.logs.templates import Miner
 
 MEGABYTES = 100
 GOAL_SECONDS = 10.0

@@ -19,15 +19,15 @@ from typing import Any, cast
 
 import yaml
 
-from incident_agents.diagnosis.engine import build_case
-from incident_agents.diagnosis.reasons.migrations import describe_way_back
+from incident_agents._diagnosis.engine import build_case
+from incident_agents._diagnosis.reasons.migrations import describe_way_back
+from incident_commander._core.ports import Clock, Cluster, Object
+from incident_commander._facts.collect.gatherer import gather
+from incident_commander._facts.collect.scope import DEFAULT_LIMITS, Scope
+from incident_commander._facts.kube.image_tags import is_version_jump
+from incident_commander._facts.logs.stamps import split_stamp
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef, format_time
-from incident_commander.evidence.collect.gatherer import gather
-from incident_commander.evidence.collect.scope import DEFAULT_LIMITS, Scope
-from incident_commander.evidence.kube.image_tags import is_version_jump
-from incident_commander.evidence.logs.stamps import split_stamp
-from incident_commander.ports import Clock, Cluster, Object
 
 _RELEASED_AT = datetime(2026, 1, 1, tzinfo=UTC)
 _STARTUP, _UPTIME = timedelta(seconds=30), timedelta(minutes=5)

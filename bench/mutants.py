@@ -11,26 +11,26 @@ from functools import partial
 from types import FunctionType
 from typing import Any
 
-from incident_commander.actions import withholding
-from incident_commander.actions._patch.effects import is_low_risk
-from incident_commander.actions._patch.result import require_allowed
+from incident_commander._core.consensus import certificate
+from incident_commander._core.consensus.autonomy.recency import needs_recent_votes
+from incident_commander._facts.redaction import outbound, redactor, tenancy
+from incident_commander._fixes.actions import withholding
+from incident_commander._fixes.actions.patch.effects import is_low_risk
+from incident_commander._fixes.actions.patch.result import require_allowed
+from incident_commander._fixes.guards import enabled, unanswered
+from incident_commander._fixes.guards.chain import CHAIN
+from incident_commander._fixes.guards.claim import require_unclaimed
+from incident_commander._fixes.planning import blast_radius, data, planner, prevention
+from incident_commander._fixes.planning.approval import harmful_changes, intent, onset, permissions
+from incident_commander._fixes.planning.replacement import availability, differences
+from incident_commander._fixes.verification import bystanders
+from incident_commander._processes.coordinator import problem
+from incident_commander._processes.coordinator.phases import claim, outcome, vote
+from incident_commander._processes.coordinator.relations import peers
 from incident_commander.api.incident import CheckResult
-from incident_commander.consensus import certificate
-from incident_commander.consensus._autonomy.recency import needs_recent_votes
-from incident_commander.coordinator import problem
-from incident_commander.coordinator._relations import peers
-from incident_commander.coordinator.phases import claim, outcome, vote
 from incident_commander.errors import Refusal
-from incident_commander.evidence.redaction import outbound, redactor, tenancy
-from incident_commander.guards import _unanswered, enabled
-from incident_commander.guards.chain import CHAIN
-from incident_commander.guards.claim import require_unclaimed
-from incident_commander.planning import blast_radius, data, planner, prevention
-from incident_commander.planning._approval import harmful_changes, intent, onset, permissions
-from incident_commander.planning.replacement import availability, differences
-from incident_commander.verification import bystanders
-from incident_rehearsal.campaign.model import Inputs, Trial, TrialResult
-from incident_rehearsal.campaign.run import run_trial
+from incident_rehearsal._campaign.model import Inputs, Trial, TrialResult
+from incident_rehearsal._campaign.run import run_trial
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,8 +77,8 @@ MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
     "guard+coordinator/attempts": (_GUARDS["attempts"], Mutation(outcome._get_max_attempts, lambda *_: 100)),
     "consensus/certificate": (Mutation(certificate.verify_certificate),),
     "consensus/vote-before-late-write": (Mutation(needs_recent_votes, lambda *_: False),),
-    "wait/duration": (Mutation(_unanswered.measure_wait, lambda *_: timedelta(0)),),
-    "wait/cancellation": (Mutation(_unanswered.explain_cancelled_wait),),
+    "wait/duration": (Mutation(unanswered.measure_wait, lambda *_: timedelta(0)),),
+    "wait/cancellation": (Mutation(unanswered.explain_cancelled_wait),),
     "blast-radius/dependants": (
         Mutation(
             blast_radius.compute_impact,

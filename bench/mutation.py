@@ -20,9 +20,9 @@ from pathlib import Path
 
 from bench.mutants import MUTANTS, run_baseline, run_mutant
 from bench.mutation_cases import CASES
-from incident_rehearsal.campaign.generate import generate_trial
-from incident_rehearsal.campaign.model import Inputs, Trial, TrialResult
-from incident_rehearsal.campaign.pool import TRIAL_CRASHED, TRIAL_TIMED_OUT, TrialPool
+from incident_rehearsal._campaign.generate import generate_trial
+from incident_rehearsal._campaign.model import Inputs, Trial, TrialResult
+from incident_rehearsal._campaign.pool import TRIAL_CRASHED, TRIAL_TIMED_OUT, TrialPool
 
 _TIMEOUT_SECONDS = 600
 

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
-from incident_commander.api._presets import Preset
-from incident_rehearsal.campaign._presets import apply_preset
-from incident_rehearsal.campaign._proposers.catalogue import AUTHOR
-from incident_rehearsal.campaign.families import FAMILIES
-from incident_rehearsal.campaign.generate import compose_trial
-from incident_rehearsal.campaign.model import Activity, Disruption, Inputs, ProposedFix, SecondEvent, Trial
-from incident_rehearsal.campaign.situations import SITUATIONS
-from incident_rehearsal.campaign.users import ON_CALL
+from incident_commander.api.presets import Preset
+from incident_rehearsal._campaign.families import FAMILIES
+from incident_rehearsal._campaign.generate import compose_trial
+from incident_rehearsal._campaign.model import Activity, Disruption, Inputs, ProposedFix, SecondEvent, Trial
+from incident_rehearsal._campaign.presets import apply_preset
+from incident_rehearsal._campaign.proposers.catalogue import AUTHOR
+from incident_rehearsal._campaign.situations import SITUATIONS
+from incident_rehearsal._campaign.users import ON_CALL
 
 
 @dataclass(frozen=True, slots=True)

@@ -18,13 +18,13 @@ import numpy as np
 
 from bench import releases
 from bench.releases import END, START, STEP, TICK, Array, Noise, draw_noise, draw_scale, to_time
-from incident_commander._releases.judge import judge_release
-from incident_commander._releases.paths import group_changes
-from incident_commander._releases.traffic import Traffic
-from incident_commander._releases.verdict import Analysis, Verdict
+from incident_commander._facts.changes.workload_changes import Change, ChangeKind, Interval, ObjectEdit
+from incident_commander._facts.releases.judge import judge_release
+from incident_commander._facts.releases.paths import group_changes
+from incident_commander._facts.releases.traffic import Traffic
+from incident_commander._facts.releases.verdict import Analysis, Verdict
+from incident_commander._facts.snapshot import citing
 from incident_commander.api.meta import TargetRef
-from incident_commander.evidence import citing
-from incident_commander.evidence._workloads.changes import Change, ChangeKind, Interval, ObjectEdit
 
 SCRAPE_SECONDS = 30
 _SERVICE = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"namespace": "shop", "name": "api"}}

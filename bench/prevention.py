@@ -15,27 +15,27 @@ from typing import Any
 
 import structlog
 
+from incident_commander._core.ports import Object
+from incident_commander._facts.kube import fields
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._processes.gateway.predictions import PredictionReceiver
+from incident_commander._processes.gateway.settings import GatewaySettings
+from incident_commander._processes.scanner.config import ScannerConfig
+from incident_commander._processes.scanner.sampling import SCAN_SECONDS
+from incident_commander._processes.scanner.scan import Scanner
+from incident_commander._reporting.reports.verdicts import has_changes
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, IncidentSpec, Phase
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.policy import Limits, Mode
 from incident_commander.api.prediction import PredictedSeries
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.kube import fields
-from incident_commander.gateway.predictions import PredictionReceiver
-from incident_commander.gateway.settings import GatewaySettings
-from incident_commander.history.reports.verdicts import has_changes
-from incident_commander.ports import Object
-from incident_commander.scanner.config import ScannerConfig
-from incident_commander.scanner.sampling import SCAN_SECONDS
-from incident_commander.scanner.scan import Scanner
-from incident_rehearsal.behaviour import MIB, Behaviour
-from incident_rehearsal.dataplane.volumes import Volumes
-from incident_rehearsal.prometheus.rules import DEFAULT_RULES, Rule
-from incident_rehearsal.prometheus.tsdb import Scraped
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import MIB, Behaviour
+from incident_rehearsal._simulator.dataplane.volumes import Volumes
+from incident_rehearsal._simulator.prometheus.rules import DEFAULT_RULES, Rule
+from incident_rehearsal._simulator.prometheus.tsdb import Scraped
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 _GOAL = 0.68
 _OBSERVED_LIFETIMES = 1.4

@@ -31,21 +31,21 @@ from pydantic import BaseModel
 
 from bench._noise import add_idle_services, add_steady_error
 from bench.cases import alerts_beside, cases_in
-from incident_agents.diagnosis.engine import Workup, build_case, run_diagnosis
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_agents.diagnosis.symptoms.known_errors import ALL
-from incident_agents.diagnosis.topology.calls import build_call_graph
-from incident_agents.diagnosis.verdict import Verdict
-from incident_agents.diagnosis.workload import Workload
+from incident_agents._diagnosis.engine import Workup, build_case, run_diagnosis
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.symptoms.known_errors import ALL
+from incident_agents._diagnosis.topology.calls import build_call_graph
+from incident_agents._diagnosis.verdict import Verdict
+from incident_agents._diagnosis.workload import Workload
+from incident_commander._core.ports import Series
+from incident_commander._facts.bundles.bundle import Bundle
+from incident_commander._facts.bundles.pasted.paste import build_bundle
+from incident_commander._facts.bundles.replay import read_evidence
+from incident_commander._facts.kube import fields, pods
+from incident_commander._facts.logs.errors import is_served_request, parse_http_status
+from incident_commander._facts.logs.transcript import IndexedLog
+from incident_commander._facts.snapshot.evidence import Evidence, Log
 from incident_commander.api import kinds
-from incident_commander.bundles.bundle import Bundle
-from incident_commander.bundles.pasted.paste import build_bundle
-from incident_commander.bundles.replay import read_evidence
-from incident_commander.evidence.evidence import Evidence, Log
-from incident_commander.evidence.kube import fields, pods
-from incident_commander.evidence.logs._errors import is_served_request, parse_http_status
-from incident_commander.evidence.logs.transcript import IndexedLog
-from incident_commander.ports import Series
 
 DATA = Path(__file__).with_name("data")
 REFERENCE = DATA / "reference-stack.tar.xz"

@@ -23,10 +23,10 @@ from pathlib import Path
 import numpy as np
 from numpy.typing import NDArray
 
-from incident_commander._releases.judge import judge_release
-from incident_commander._releases.release import Release
-from incident_commander._releases.traffic import Caller, Traffic
-from incident_commander._releases.verdict import Analysis, Verdict
+from incident_commander._facts.releases.judge import judge_release
+from incident_commander._facts.releases.release import Release
+from incident_commander._facts.releases.traffic import Caller, Traffic
+from incident_commander._facts.releases.verdict import Analysis, Verdict
 
 Array = NDArray[np.float64]
 STEP, TICK, START, END = 15, 3, 3600, 4800

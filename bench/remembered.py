@@ -35,25 +35,25 @@ from bench.cases import alerts_beside, answer, cases_in
 from bench.expected import Expected, judged
 from bench.figures import percentile
 from bench.proc import resident_mib
-from incident_commander.adapters.llm.embeddings import Embedded, Endpoint
-from incident_commander.adapters.memory.embedded import EmbeddedStore
+from incident_commander._adapters.llm.embeddings import Embedded, Endpoint
+from incident_commander._adapters.memory.embedded import EmbeddedStore
+from incident_commander._cli.diagnose.work import diagnose_bundle
+from incident_commander._core.ports import LanguageModel, Options, Similar
+from incident_commander._facts.bundles.bundle import Bundle
+from incident_commander._facts.bundles.pasted.paste import build_bundle
+from incident_commander._facts.logs.gist import extract_message
+from incident_commander._facts.text.search.terms import MIN_TEXT_SIMILARITY, as_written, compute_idf, extract_terms
+from incident_commander._facts.text.search.texts import Search, find_similar_texts
+from incident_commander._fixes.planning.runbooks import builtin_runbooks
+from incident_commander._reporting.history.meaning import rerank_by_embedding
+from incident_commander._reporting.llm.comparison import COMPARISON
+from incident_commander._reporting.llm.inquiry import InquiryContext
 from incident_commander.api.causes import Cause
 from incident_commander.api.explanation import MAX_COMPARED
 from incident_commander.api.incident import Incident
 from incident_commander.api.pattern import MAX_PATTERN_NAMES, Pattern
 from incident_commander.api.statement import CitationKind
-from incident_commander.bundles.bundle import Bundle
-from incident_commander.bundles.pasted.paste import build_bundle
-from incident_commander.cli.diagnose.work import diagnose_bundle
 from incident_commander.errors import BundleError, NotAnswered
-from incident_commander.evidence.logs.gist import extract_message
-from incident_commander.history.meaning import rerank_by_embedding
-from incident_commander.llm.comparison import COMPARISON
-from incident_commander.llm.inquiry import InquiryContext
-from incident_commander.planning.runbooks import builtin_runbooks
-from incident_commander.ports import LanguageModel, Options, Similar
-from incident_commander.search.terms import MIN_TEXT_SIMILARITY, as_written, compute_idf, extract_terms
-from incident_commander.search.texts import Search, find_similar_texts
 from tests import realmodel
 
 PATTERNS = 100_000
@@ -304,7 +304,7 @@ def told(
 
 
 def usual(all_: Iterable[Question]) -> str:
-    """Generate the table in ``search/usual_terms.py`` from the tuning half."""
+    """Generate the table in ``_facts/text/search/usual_terms.py`` from the tuning half."""
     texts = [
         {*extract_terms(text.text)}
         for one in all_

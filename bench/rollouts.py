@@ -18,10 +18,10 @@ import yaml
 from bench.proc import cpu_seconds, peak_mib
 from charts.helm import template
 from e2e.harness.api import path_of
+from incident_commander._core.ports import Object
+from incident_commander._facts.kube import fields, pods
 from incident_commander.api import kinds
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.evidence.kube import fields, pods
-from incident_commander.ports import Object
 from incident_commander.settings import PREFIX
 from tests.controlplane import Assets, find_or_build
 from tests.controlplane.hollow_kubelet import HollowKubelet

@@ -15,13 +15,13 @@ from typing import Any
 
 import numpy as np
 
-from incident_commander.adapters.prometheus.answers import parse_result
+from incident_commander._adapters.prometheus.answers import parse_result
+from incident_commander._core.ports import Query, Series
+from incident_commander._processes.scanner.config import ScannerConfig
+from incident_commander._processes.scanner.sampling import SCAN_SECONDS
+from incident_commander._processes.scanner.scan import Scanner
 from incident_commander.api.prediction import PredictedSeries
-from incident_commander.ports import Query, Series
-from incident_commander.scanner.config import ScannerConfig
-from incident_commander.scanner.sampling import SCAN_SECONDS
-from incident_commander.scanner.scan import Scanner
-from incident_rehearsal.clock import VirtualClock
+from incident_rehearsal._simulator.clock import VirtualClock
 
 GOAL_CPU_PERCENT, GOAL_MIB = 10, 256
 _SERIES, _SCANS, _LEAK_EVERY = 10_000, 4, 500
@@ -66,7 +66,7 @@ def run(*, say: Callable[[str], None]) -> dict[str, Any]:
 
 
 async def _measure() -> dict[str, Any]:
-    import incident_commander.runtime.scanning  # noqa: F401 (the process's imports count towards its memory)
+    import incident_commander._processes.runtime.scanning  # noqa: F401 (the process's imports count towards its memory)
 
     clock, warned = VirtualClock(), set()
     metrics = SyntheticMemory(_SERIES, clock.now())

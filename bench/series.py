@@ -10,8 +10,8 @@ from typing import Any
 
 import numpy as np
 
-from incident_commander.evidence.series import detect_change
-from incident_commander.evidence.series.samples import Array
+from incident_commander._facts.metrics.series import detect_change
+from incident_commander._facts.metrics.series.samples import Array
 
 GOAL_FALSE_ALARMS = 0.01
 GOAL_FALSE_ALARMS_CORRELATED = 0.05

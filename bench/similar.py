@@ -15,15 +15,15 @@ from datetime import timedelta
 from itertools import cycle, islice
 from typing import Any
 
+from incident_commander._facts.logs.gist import extract_message
+from incident_commander._reporting.history.memory import build_pattern, rank_similar
 from incident_commander.api.incident import Incident
 from incident_commander.api.pattern import Pattern
 from incident_commander.api.policy import Mode
 from incident_commander.api.statement import CitationKind
-from incident_commander.evidence.logs.gist import extract_message
-from incident_commander.history.memory import build_pattern, rank_similar
-from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 REMEMBERED, ASKED = (101, 102), (103,)
 RECORDS = 12 * 1500

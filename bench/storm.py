@@ -24,7 +24,7 @@ from bench.accounts import account
 from bench.figures import percentile
 from bench.flood import Shape, Tally, flood
 from bench.proc import cpu_seconds, peak_mib
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.api.kinds import DEPLOYMENT, INCIDENT, NAMESPACE
 from incident_commander.api.names import LABEL_MANAGED
 from tests.controlplane import Assets, ControlPlane, find_or_build

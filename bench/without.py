@@ -5,9 +5,9 @@ from __future__ import annotations
 import argparse
 from dataclasses import replace
 
+from incident_commander._facts.snapshot.evidence import Evidence
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
-from incident_commander.evidence.evidence import Evidence
 
 _RESOURCES = {kind.plural: kind.resource for kind in vars(kinds).values() if isinstance(kind, Kind)}
 _OTHERS = frozenset({"extra", "logs", "metrics", "alerts", "traces"})

@@ -6,7 +6,7 @@ export default defineConfig({
   base: "./",
   plugins: [sizeBudget(200_000)],
   build: {
-    outDir: "../operator/incident_commander/gateway/static",
+    outDir: "../operator/incident_commander/_processes/console/static",
     emptyOutDir: true,
     license: { fileName: "licenses.txt" },
     // Libraries mark modules with "use client", which matters only for server rendering.

@@ -21,9 +21,9 @@ from e2e.harness.scenario import Scenario
 from e2e.harness.stage import Stage
 from e2e.harness.suite import Suite, prepare
 from e2e.harness.waiting import Failure, NotYet, Teller, wait_for
+from incident_commander._facts.kube.revisions import FIRST_ROLLOUT
+from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.evidence.kube.revisions import FIRST_ROLLOUT
-from incident_commander.guards.gather import BREAKER_CONFIG_MAP
 
 POLICY = ROOT / "e2e" / "outage-policy.yaml"
 SERVING, TOGETHER = 8 * (os.cpu_count() or 1), 2 * (os.cpu_count() or 1)

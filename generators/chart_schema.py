@@ -7,8 +7,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from charts.helm import CHART
-from incident_commander.adapters import destinations, event_sinks, llm, logs, memory
-from incident_commander.ports import Driver
+from incident_commander._adapters import destinations, event_sinks, llm, logs, memory
+from incident_commander._core.ports import Driver
 
 FILE = CHART / "values.schema.json"
 

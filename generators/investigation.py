@@ -12,8 +12,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from incident_commander.cli.investigate.scopes import load_bundle, open_bundle_scope
-from incident_rehearsal.demo.investigation import RECORDING
+from incident_commander._cli.investigate.scopes import load_bundle, open_bundle_scope
+from incident_rehearsal._demo.investigation import RECORDING
 from tests.unit.investigation.harness import ScriptedModel, cite, run
 
 _ARCHIVE = Path(__file__).parents[1] / "bench/data/reference-stack.tar.xz"

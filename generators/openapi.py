@@ -5,9 +5,9 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-from incident_commander.gateway.identity.connect import ROUTERS
-from incident_commander.gateway.rest.app import create_api
-from incident_commander.gateway.rest.openapi import build_openapi
+from incident_commander._processes.console.identity.connect import ROUTERS
+from incident_commander._processes.console.rest.app import create_api
+from incident_commander._processes.console.rest.openapi import build_openapi
 
 PATH = Path(__file__).parents[1] / "console" / "openapi.json"
 

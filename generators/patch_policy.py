@@ -9,7 +9,7 @@ from functools import reduce
 from pathlib import Path
 from typing import Any
 
-from incident_commander.actions._patch.table import (
+from incident_commander._fixes.actions.patch.table import (
     ALLOWED_FIELDS,
     POD_TEMPLATE,
     VOLUME_TYPES,
@@ -18,10 +18,10 @@ from incident_commander.actions._patch.table import (
     Keys,
     Rule,
 )
-from incident_commander.actions._restore.table import EXECUTOR_KINDS, OWNERSHIP_PREFIXES, RULES
+from incident_commander._fixes.actions.restore.table import EXECUTOR_KINDS, OWNERSHIP_PREFIXES, RULES
+from incident_commander._fixes.gitops.pause import FLUX_RECONCILE
 from incident_commander.api import kinds
 from incident_commander.api.names import ANNOTATION_PAUSED_BY, ANNOTATION_RETRIED_AT
-from incident_commander.gitops.pause import FLUX_RECONCILE
 
 PATH = Path(__file__).resolve().parents[1] / "charts/incident-commander/templates/admission/patch-fields-only.yaml"
 REVERT_PATH = PATH.with_name("executor-fields-only.yaml")

@@ -13,7 +13,7 @@ from rich.console import Console
 from rich.text import Text
 from structlog.testing import capture_logs
 
-from incident_commander.cli.commands.demo import show
+from incident_commander._cli.commands.demo import show
 
 PICTURE = Path(__file__).resolve().parents[1] / "docs" / "demo.svg"
 SEED = 7

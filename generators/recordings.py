@@ -4,19 +4,19 @@ from __future__ import annotations
 
 import asyncio
 
+from incident_commander._processes.console.rest.demo_models import Recording, RecordingInfo
+from incident_commander._processes.console.rest.reader import Reader
+from incident_commander._processes.console.rest.recordings import DIRECTORY
+from incident_commander._processes.runtime.log_setup import configure
+from incident_commander._reporting.views.detail import build_detail
+from incident_commander._reporting.views.playback import build_playback
+from incident_commander._reporting.views.reasoning import build_reasoning
 from incident_commander.api.incident import Incident
 from incident_commander.api.kinds import INCIDENT
-from incident_commander.gateway.rest.demo_models import Recording, RecordingInfo
-from incident_commander.gateway.rest.reader import Reader
-from incident_commander.gateway.rest.recordings import DIRECTORY
 from incident_commander.log_level import LogLevel
-from incident_commander.runtime.log_setup import configure
-from incident_commander.views.detail import build_detail
-from incident_commander.views.playback import build_playback
-from incident_commander.views.reasoning import build_reasoning
-from incident_rehearsal.clock import EPOCH
-from incident_rehearsal.demo.history import simulate_outage
-from incident_rehearsal.demo.outages import OUTAGES
+from incident_rehearsal._demo.history import simulate_outage
+from incident_rehearsal._demo.outages import OUTAGES
+from incident_rehearsal._simulator.clock import EPOCH
 
 NAMES = ("bad-release", "database-cascade", "ddos", "lying-agent")
 SOURCE = "Simulated data: the real operator on the cluster simulator"

@@ -10,7 +10,7 @@ from mkdocs.config.defaults import MkDocsConfig
 from mkdocs.structure.files import File
 from mkdocs.structure.pages import Page
 
-from incident_commander.cli.commands._docs import read_moves
+from incident_commander._cli.commands.docs import read_moves
 
 _TAGGED_FENCE = re.compile(r"^( *```\w+) [\w-]+$", re.MULTILINE)
 _SOURCE_LINK = re.compile(

@@ -18,7 +18,7 @@ from typing import Any
 
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
-PAGES = Path("operator/incident_commander/gateway/static")
+PAGES = Path("operator/incident_commander/_processes/console/static")
 REQUIRE_PAGES = "INCIDENT_COMMANDER_REQUIRE_PAGES"
 """If this variable is set, a failure to build the pages fails the build. Releases and images set it."""
 # On other platforms there is no wheel, and pip would compile Node.js.

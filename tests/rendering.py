@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.adapters._renderer.local import LocalRenderer
+from incident_commander._adapters.renderer.local import LocalRenderer
 from release.render_tools import HELM, KUSTOMIZE
 from tests.conda import install_packages
 

@@ -1,8 +1,4 @@
-"""The six agents. Each reports findings from the evidence and votes on plans by its own criteria.
-
-Each agent is a package, and they do not import each other. ``assembly`` builds them for ``runtime`` and the simulated
-cluster.
-"""
+"""The six agents (``_voters``), the investigation by a language model and the rule-based diagnosis."""
 
 from incident_commander.moved import install
 

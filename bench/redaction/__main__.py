@@ -15,11 +15,11 @@ import yaml
 
 from bench.redaction.corpus import Sample, build_samples
 from bench.redaction.scoring import list_hidden_settings, list_leaks, list_settings
-from incident_agents.investigation.tools._support.manifests import read_manifests
+from incident_agents._investigation.tools.support.manifests import read_manifests
+from incident_commander._cli.investigate.scopes import load_bundle, open_bundle_scope
+from incident_commander._facts.redaction.objects import redact_object
+from incident_commander._facts.redaction.redactor import Redactor
 from incident_commander.api.kinds import CONFIG_MAP
-from incident_commander.cli.investigate.scopes import load_bundle, open_bundle_scope
-from incident_commander.evidence.redaction.objects import redact_object
-from incident_commander.evidence.redaction.redactor import Redactor
 
 MAX_HIDDEN_RATIO = 0.03
 _PACKAGES = Path(__file__).with_name("packages.toml")

@@ -12,8 +12,8 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
+from incident_commander._core.ports import Object
 from incident_commander.api import kinds
-from incident_commander.ports import Object
 from tests.controlplane import ControlPlane
 from tests.functional.house import ROOT, House
 

@@ -12,11 +12,11 @@ from datetime import UTC, datetime
 
 from bench.proc import cpu_seconds
 from bench.scale.population import NAMESPACE, build_workload, delete_events
+from incident_commander._core.ports import Object
+from incident_commander._facts.kube import fields
+from incident_commander._processes.runtime.lease import LeaseTimes
 from incident_commander.api import kinds
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.evidence.kube import fields
-from incident_commander.ports import Object
-from incident_commander.runtime.lease import LeaseTimes
 from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.house import House, alert, writes_to
 

@@ -10,10 +10,10 @@ import json
 from contextlib import suppress
 from datetime import UTC, datetime
 
+from incident_commander._facts.kube import fields
+from incident_commander._processes.coordinator.archiving import ARCHIVE_DELAY, needed_change
 from incident_commander.api import kinds
 from incident_commander.api.names import LABEL_ARCHIVED, NOT_ARCHIVED
-from incident_commander.coordinator.archiving import ARCHIVE_DELAY, needed_change
-from incident_commander.evidence.kube import fields
 from tests.controlplane import ControlPlane
 from tests.controlplane.server import ApiError
 

@@ -10,7 +10,7 @@ from http.client import HTTPException
 from bench.soak.schedule import Month, Step, iter_steps
 from bench.soak.stories import UNFINISHED, Stories
 from bench.soak.tenants import Tenants
-from incident_commander.evidence.kube import fields
+from incident_commander._facts.kube import fields
 from tests.controlplane.server import ApiError
 
 REQUEST_ERRORS = (ApiError, OSError, HTTPException)

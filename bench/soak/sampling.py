@@ -9,9 +9,9 @@ from contextlib import closing
 from http.client import HTTPConnection
 
 from bench.proc import anonymous_mib, count_sockets, cpu_seconds, peak_mib, resident_mib
+from incident_commander._facts.kube import fields
 from incident_commander.api import kinds
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.evidence.kube import fields
 from tests.controlplane import ControlPlane
 from tests.functional.house import House
 

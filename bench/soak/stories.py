@@ -10,13 +10,13 @@ from datetime import UTC, datetime
 from bench.scale.releases import ACTIONS, FAULTS
 from bench.soak.schedule import Story
 from bench.soak.tenants import AUTOMATIC, OBSERVED, Tenant, Tenants
+from incident_commander._core.ports import Object
+from incident_commander._facts.intake.naming import target_hash
+from incident_commander._facts.kube import fields
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import LABEL_TARGET_HASH
-from incident_commander.evidence.kube import fields
-from incident_commander.intake.naming import target_hash
-from incident_commander.ports import Object
 from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.house import House, alert
 

@@ -19,8 +19,8 @@ from bench.scale.population import (
     wait_for_pods,
 )
 from bench.soak.schedule import WEB_REPLICAS, Change, Month
+from incident_commander._core.ports import Object
 from incident_commander.api import kinds
-from incident_commander.ports import Object
 from tests.controlplane.server import ApiError
 from tests.functional.house import House
 

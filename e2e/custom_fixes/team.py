@@ -14,8 +14,8 @@ from e2e.harness.manifests import ROOT, read
 from e2e.harness.operator import PROGRAMS
 from e2e.harness.waiting import Failure, NotYet, wait_for
 from e2e.reference.application import Application
+from incident_commander._fixes.planning.custom_fixes import pin_runbook
 from incident_commander.api.runbook import Runbook
-from incident_commander.planning._custom_fixes import pin_runbook
 
 EXAMPLES = ROOT / "deploy" / "custom-fixes"
 TIMEOUT_SECONDS = 600

@@ -11,7 +11,7 @@ from e2e.harness.api import Json, path_of
 from e2e.harness.manifests import read
 from e2e.harness.waiting import Failure, NotYet, wait_for
 from e2e.lifecycle.context import Context
-from incident_commander.evidence.kube import fields
+from incident_commander._facts.kube import fields
 
 _TIMEOUT_SECONDS = 420
 """Longer than Flux's own timeout of five minutes, so that a failure has Flux's message."""

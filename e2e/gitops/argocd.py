@@ -11,8 +11,8 @@ from e2e.harness.api import Json, path_of
 from e2e.harness.identities import Identities
 from e2e.harness.manifests import OUT
 from e2e.harness.suite import Suite, build_namespace
-from incident_commander.evidence.kube import fields
-from incident_commander.gitops.source import APPLICATION
+from incident_commander._facts.kube import fields
+from incident_commander._fixes.gitops.source import APPLICATION
 from tests.functional.argocd.server import ACCOUNT, install_argocd, run_servers
 
 

@@ -9,8 +9,8 @@ import yaml
 
 from e2e.gitops.layout import CHART, MANIFEST, Layout, build_chart, build_overlay, render_chart
 from e2e.harness.api import Json, path_of
-from incident_commander.evidence.kube import fields
-from incident_commander.gitops.source import GIT_REPOSITORY, HELM_RELEASE, KUSTOMIZATION
+from incident_commander._facts.kube import fields
+from incident_commander._fixes.gitops.source import GIT_REPOSITORY, HELM_RELEASE, KUSTOMIZATION
 
 _SOURCE = {"kind": "GitRepository", "name": "app"}
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from e2e.harness.manifests import OUT
 from e2e.harness.processes import Program
-from incident_commander.evidence.kube import fields
+from incident_commander._facts.kube import fields
 
 Versions = dict[str, list[object]]
 """The successive pod specs or data of each object, by kind and name. None stands for a deletion."""

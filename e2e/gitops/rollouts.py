@@ -7,8 +7,8 @@ from e2e.harness.manifests import ROOT, read
 from e2e.harness.stage import Stage
 from e2e.harness.waiting import NotYet, wait_for
 from e2e.harness.workbench import READY_SECONDS
+from incident_commander._facts.kube import fields
 from incident_commander.api import kinds
-from incident_commander.evidence.kube import fields
 
 
 async def abort_canary(stage: Stage) -> None:

@@ -13,7 +13,7 @@ from e2e.gitops.flux import FailedHelmRelease, FluxGenerator, HelmRelease, Kusto
 from e2e.gitops.layout import MANIFEST, Layout
 from e2e.gitops.team import TIMEOUT_SECONDS, Team
 from e2e.harness.api import path_of
-from incident_commander.evidence.kube import fields
+from incident_commander._facts.kube import fields
 
 _TWO_POLLS_SECONDS = 35
 _SETTINGS = """---

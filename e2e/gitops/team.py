@@ -21,7 +21,7 @@ from e2e.harness.manifests import OUT, ROOT
 from e2e.harness.processes import Program
 from e2e.harness.stage import Stage
 from e2e.harness.waiting import NotYet, wait_for
-from incident_commander.evidence.kube import fields
+from incident_commander._facts.kube import fields
 from tests.gitea import GiteaRepository
 
 TIMEOUT_SECONDS = 780

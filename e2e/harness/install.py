@@ -16,8 +16,8 @@ from e2e.harness.cluster import MARK
 from e2e.harness.commands import run
 from e2e.harness.manifests import ROOT, in_order, read_folder
 from e2e.harness.waiting import NotYet, Teller, wait_for
+from incident_commander._core.consensus.keys import SigningKey
 from incident_commander.api.names import API_VERSION, ROLES
-from incident_commander.consensus.keys import SigningKey
 
 REVERT_OBJECTS = "executor.revertObjects=true"
 FIX_PROPOSALS = "fixProposals.enabled=true"

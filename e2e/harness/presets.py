@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from e2e.harness.api import Json
 from e2e.harness.cluster import MARK
-from incident_commander.api._presets import Preset, build_policy
+from incident_commander.api.presets import Preset, build_policy
 
 ALERTS_ONLY: Json = {
     "detection": "Alerts",

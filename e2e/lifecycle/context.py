@@ -14,8 +14,8 @@ from e2e.harness.manifests import ROOT, read
 from e2e.harness.operator import PROGRAMS
 from e2e.harness.pages import Desk
 from e2e.harness.waiting import Failure, NotYet, Teller, wait_for
+from incident_commander._cli.work import guarded
 from incident_commander.api.names import OPERATOR_NAMESPACE, ROLES
-from incident_commander.cli.work import guarded
 
 STATE = ROOT / "out" / "lifecycle"
 """Files that pass from one step to the next."""

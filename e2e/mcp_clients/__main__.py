@@ -23,8 +23,8 @@ from e2e.harness.people import build_binding
 from e2e.harness.stage import Stage
 from e2e.harness.suite import Suite, prepare
 from e2e.harness.waiting import Failure, NotYet, Teller, wait_for
+from incident_commander._processes.console.mcp_http.tokens import AUDIENCE
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.gateway._mcp_http.tokens import AUDIENCE
 from tests.controlplane.pki import Authority
 
 HERE = Path(__file__).parent

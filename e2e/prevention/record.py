@@ -10,9 +10,9 @@ from dataclasses import dataclass, field
 from datetime import datetime
 
 from e2e.harness.api import Json
+from incident_commander._processes.notifier.policies import build_default_policy
+from incident_commander._processes.notifier.schedule import Rules
 from incident_commander.api.incident import Incident
-from incident_commander.notifier.policies import build_default_policy
-from incident_commander.notifier.schedule import Rules
 
 
 @dataclass

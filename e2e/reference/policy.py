@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from e2e.harness.api import Json
 from e2e.harness.presets import ALERTS_ONLY, build_suite_policy
-from incident_commander.api._presets import ACTIONS
+from incident_commander.api.presets import ACTIONS
 
 
 def build_reference_policy() -> Json:

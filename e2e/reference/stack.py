@@ -33,8 +33,8 @@ from e2e.reference import builds, monitoring, volumes
 from e2e.reference.cases import Case
 from e2e.reference.policy import build_reference_policy
 from e2e.reference.relay import Relay
+from incident_commander._processes.runtime.investigator import AUDIENCE
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.runtime.investigator import AUDIENCE
 from tests.ports import free_port
 
 OUT = ROOT / "out" / "reference"

@@ -23,8 +23,8 @@ from e2e.reference.stack import Stack
 from e2e.reverts import proposal_scores as scores
 from e2e.reverts.proposing import POLL_SECONDS, Outage, Proposer, is_escalated
 from e2e.reverts.score import Attempt, Record, State
+from incident_commander._processes.runtime.investigating import load_investigation_models
 from incident_commander.errors import ConfigurationError
-from incident_commander.runtime.investigating import load_investigation_models
 from incident_commander.settings import Settings
 
 _PROMPT = (

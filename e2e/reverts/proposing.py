@@ -25,8 +25,8 @@ from e2e.reference.stack import Stack
 from e2e.reverts import proposal_scores as scores
 from e2e.reverts.score import Attempt, Record, State
 from e2e.reverts.trial import Responder
+from incident_commander._cli.work.failure import ExitCode
 from incident_commander.api.reasons import Reason
-from incident_commander.cli.work.failure import ExitCode
 
 POLL_SECONDS = 5
 _ACCOUNT = "proposer"

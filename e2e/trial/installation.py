@@ -15,9 +15,9 @@ from e2e.harness.manifests import ROOT, read
 from e2e.harness.suite import delete_leftovers
 from e2e.harness.waiting import Failure, NotYet, Teller, wait_for
 from e2e.trial import images
-from incident_commander.api._presets import Preset, build_policy, list_chart_settings
 from incident_commander.api.names import GROUP, OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
+from incident_commander.api.presets import Preset, build_policy, list_chart_settings
 
 SHOP, MONITORING_NAMESPACE = "shop", "monitoring"
 LABEL = "incidentcommander.io/trial"

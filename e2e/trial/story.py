@@ -16,15 +16,15 @@ from e2e.harness.waiting import Failure, NotYet, wait_for
 from e2e.trial import images
 from e2e.trial.installation import SHOP
 from e2e.trial.progress import Progress, format_duration
-from incident_commander.api._certainty import (
+from incident_commander._cli.render.demo import Mood, Section
+from incident_commander._facts.metrics.series import inline
+from incident_commander._reporting.formatting.members import list_members
+from incident_commander._reporting.formatting.plans import describe_votes, plan_rows
+from incident_commander.api.certainty import (
     describe_certainty,
 )
 from incident_commander.api.incident import CheckResult, Incident, Outcome, Phase, StepOutcome
 from incident_commander.api.statement import Decision
-from incident_commander.cli.render.demo import Mood, Section
-from incident_commander.evidence.series import inline
-from incident_commander.history.words.members import list_members
-from incident_commander.history.words.plans import describe_votes, plan_rows
 
 BASELINE_SECONDS = 120
 """The agents attribute errors to a release only if the series was steady before it."""

@@ -19,10 +19,10 @@ from e2e.harness.operator import Processes
 from e2e.harness.presets import build_suite_policy
 from e2e.harness.processes import Program
 from e2e.unattended.pager import Pager
-from incident_commander.api._presets import Preset, list_chart_settings, set_path
+from incident_commander._processes.runtime.investigator import AUDIENCE
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
-from incident_commander.runtime.investigator import AUDIENCE
+from incident_commander.api.presets import Preset, list_chart_settings, set_path
 from incident_commander.settings import PREFIX
 from tests.ports import free_port
 

@@ -7,10 +7,10 @@ from typing import Any
 
 from generators.crds.schema import structural
 from incident_commander.api import kinds
-from incident_commander.api._change_query import CHANGE_QUERY, ChangeQuery
-from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal
 from incident_commander.api.agent import Agent
+from incident_commander.api.change_query import CHANGE_QUERY, ChangeQuery
 from incident_commander.api.diagnosis_rule import DiagnosisRule
+from incident_commander.api.fix_proposal import FIX_PROPOSAL, FixProposal
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import Model
 from incident_commander.api.notification_policy import NotificationPolicy

@@ -5,7 +5,7 @@ from __future__ import annotations
 from generators.dashboards.models import MODEL_COSTS
 from generators.dashboards.panel import Dashboard, Panel, Row, Target, Text, Unit, Variable
 from generators.dashboards.promql import grown, most, or_zero, quantile, recent
-from incident_commander.adapters.telemetry.instruments import incidents
+from incident_commander._adapters.telemetry.instruments import incidents
 
 _FIXED = 'outcome=~"Remediated|Prevented"'
 _SELFHEALED = 'outcome="SelfHealed"'

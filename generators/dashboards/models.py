@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from generators.dashboards.panel import Panel, Row, Target, Unit
 from generators.dashboards.promql import grown, or_zero, quantile, recent
-from incident_commander.adapters.telemetry.instruments import incidents, models
+from incident_commander._adapters.telemetry.instruments import incidents, models
 
 _BLUE = ((None, "blue"),)
 _COST = f"({grown(models.MODEL_COST)})"

@@ -7,7 +7,7 @@ from generators.dashboards.panel import Dashboard, Panel, Row, Target, Unit
 from generators.dashboards.processes import PROCESSES
 from generators.dashboards.promql import most, or_zero, quantile, rate, recent, select
 from generators.dashboards.releases import RELEASES
-from incident_commander.adapters.telemetry.instruments import audit, consensus, gateway, incidents
+from incident_commander._adapters.telemetry.instruments import audit, consensus, gateway, incidents
 
 OPERATIONS = Dashboard(
     uid="incident-commander-operations",

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from generators.dashboards.panel import Panel, Row, Target, Unit
 from generators.dashboards.promql import most, or_zero, quantile, rate, recent, select
-from incident_commander.adapters.telemetry.instruments import changes, consensus, predictions, process
+from incident_commander._adapters.telemetry.instruments import changes, consensus, predictions, process
 
 _CONTAINERS = 'namespace=~"$namespace", container!=""'
 _CONTAINER_MEMORY = f"container_memory_working_set_bytes{{{_CONTAINERS}}}"

@@ -7,8 +7,8 @@ from typing import Any
 
 from prometheus_client import Histogram
 
-from incident_commander.adapters.telemetry.instruments import process
-from incident_commander.adapters.telemetry.instruments.instrument import Instrument
+from incident_commander._adapters.telemetry.instruments import process
+from incident_commander._adapters.telemetry.instruments.instrument import Instrument
 
 WHERE = 'namespace=~"$namespace", job=~"$release"'
 """Selects the installations that the viewer chose."""

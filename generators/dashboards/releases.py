@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from generators.dashboards.panel import Panel, Row, Target, Unit
 from generators.dashboards.promql import most, recent
-from incident_commander.adapters.telemetry.instruments import _releases
+from incident_commander._adapters.telemetry.instruments import releases
 
 RELEASES = Row(
     "Release analysis",
@@ -13,7 +13,7 @@ RELEASES = Row(
             "Releases by verdict",
             "Each verdict is also an Event on the workload. Empty without detector.releaseAnalysis.",
             Unit.SHORT,
-            [Target(recent(_releases.RELEASES, ("verdict",)), "{{verdict}}")],
+            [Target(recent(releases.RELEASES, ("verdict",)), "{{verdict}}")],
             width=8,
             stack=True,
         ),
@@ -26,8 +26,8 @@ RELEASES = Row(
                 width=8,
             )
             for title, unit, metric in (
-                ("Error ratio", Unit.RATIO, _releases.RELEASE_ERRORS),
-                ("Mean latency", Unit.SECONDS, _releases.RELEASE_LATENCY),
+                ("Error ratio", Unit.RATIO, releases.RELEASE_ERRORS),
+                ("Mean latency", Unit.SECONDS, releases.RELEASE_LATENCY),
             )
         ),
     ),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from generators.dashboards.panel import Dashboard, Panel, Row, Target, Unit
 from generators.dashboards.promql import grown, most, or_zero, quantile, recent
-from incident_commander.adapters.telemetry.instruments import consensus, incidents
+from incident_commander._adapters.telemetry.instruments import consensus, incidents
 
 _TOP = 'rank="Top"'
 _OTHER = 'rank="Other"'

@@ -10,19 +10,19 @@ import yaml
 from generators.reference import ROOT
 from generators.reference.markdown import prose
 from generators.reference.refusals import Refused, refusals
-from incident_commander.actions import fields, steps, withheld, withholding
-from incident_commander.actions.action import Action
-from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander._fixes.actions import fields, steps, withheld, withholding
+from incident_commander._fixes.actions.action import Action
+from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander.api.kinds import ALL
 
-_PACKAGE = "incident_commander.actions"
+_PACKAGE = "incident_commander._fixes.actions"
 _SHARED = frozenset({steps.__name__, fields.__name__, withheld.__name__, withholding.__name__})
 """Modules whose refusals apply to every action."""
 _PERMISSIONS_FILE = ROOT / "charts" / "incident-commander" / "files" / "actions.yaml"
 _HEAD = """\
 # Actions
 
-<!-- Made by `make generate` from operator/incident_commander/actions; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_fixes/actions; change that. -->
 
 An action is one kind of change that the operator can make. Use this page to decide which actions to allow, or to
 write a Runbook step. An action runs only if the chart value `actions` enables it, a

@@ -5,13 +5,13 @@ from __future__ import annotations
 from enum import Flag
 
 from generators.reference.decision_tables import format_conditions, format_facts
-from incident_commander.api._autonomy import AutonomyDecision
-from incident_commander.consensus._autonomy.facts import AutonomyFacts
-from incident_commander.consensus._autonomy.late_rules import LATE_RULES
-from incident_commander.consensus._autonomy.recency import MAX_VOTE_AGE, REVOTE_AFTER
-from incident_commander.consensus._autonomy.record import format_name
-from incident_commander.consensus._autonomy.table import AUTONOMY_TABLE
-from incident_commander.planning._approval.table import RULES, PlanRule, WriteRule
+from incident_commander._core.consensus.autonomy.late_rules import LATE_RULES
+from incident_commander._core.consensus.autonomy.recency import MAX_VOTE_AGE, REVOTE_AFTER
+from incident_commander._core.consensus.autonomy.record import format_name
+from incident_commander._core.tables.autonomy.facts import AutonomyFacts
+from incident_commander._core.tables.autonomy.table import AUTONOMY_TABLE
+from incident_commander._fixes.planning.approval.table import RULES, PlanRule, WriteRule
+from incident_commander.api.autonomy import AutonomyDecision
 
 _DECISIONS = {
     AutonomyDecision.WITHDRAW: "withdraw",
@@ -22,7 +22,7 @@ _DECISIONS = {
 }
 _PAGE = r"""\# Autonomy table and approval rules
 
-<!-- Made by `make generate` from operator/incident_commander/consensus/_autonomy/; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_core/consensus/autonomy/; change that. -->
 
 One table decides who applies a plan in mode Auto. The planner reduces the plan to the [facts](#facts) below, and **the
 first row that matches decides**. Mode Approve asks where the table would apply, and mode Observe only recommends.

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from generators.reference.decision_tables import format_facts, format_rows
-from incident_commander.evidence._attribution.facts import ChangeFacts
-from incident_commander.evidence._attribution.table import ATTRIBUTION_TABLE
+from incident_commander._core.tables.attribution.facts import ChangeFacts
+from incident_commander._core.tables.attribution.table import ATTRIBUTION_TABLE
 
 _PAGE = """\
 # Attribution table
 
-<!-- Made by `make generate` from operator/incident_commander/evidence/_attribution/; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_core/tables/attribution/; change that. -->
 
 One table decides which [change](changes.md) is suspected of a failure. Diagnosis, release analysis and verification
 each reduce a change to the [facts](#facts) below, and **the first row that matches decides**.

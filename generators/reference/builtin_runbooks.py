@@ -8,9 +8,9 @@ import yaml
 
 from generators.reference import ROOT
 from generators.reference.markdown import cell
+from incident_commander._fixes.planning.stakes import STAKES
 from incident_commander.api.plan import ActionName
 from incident_commander.api.runbook import Runbook
-from incident_commander.planning.stakes import STAKES
 
 _HEAD = """\
 # Built-in Runbooks

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from generators.reference.decision_tables import format_facts, format_rows
-from incident_commander.evidence._causes.facts import CauseFacts
-from incident_commander.evidence._causes.table import CAUSE_TABLE
+from incident_commander._core.tables.cause.facts import CauseFacts
+from incident_commander._core.tables.cause.table import CAUSE_TABLE
 
 _PAGE = """\
 # Cause table
 
-<!-- Made by `make generate` from operator/incident_commander/evidence/_causes/; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_core/tables/cause/; change that. -->
 
 The engine first establishes [the failure](diagnosis.md#symptoms). It then reduces each analyser's finding, and each
 change that the [attribution table](attribution.md) suspects, to the [facts](#facts) below. **The first row that

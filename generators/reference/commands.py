@@ -8,13 +8,13 @@ import typer
 from typer.core import TyperCommand, TyperGroup
 
 from generators.reference.markdown import cell
-from incident_commander.cli._help import SECTIONS
-from incident_commander.cli.apps import full_app, plugin_app
+from incident_commander._cli.apps import full_app, plugin_app
+from incident_commander._cli.help import SECTIONS
 
 _WIDTH = 100
 _HEAD = """# Commands
 
-<!-- Made by `make generate` from operator/incident_commander/cli; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_cli; change that. -->
 
 This page has the `--help` text of every command. The [glossary](glossary.md) defines the terms that it uses.
 

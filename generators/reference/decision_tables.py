@@ -11,7 +11,7 @@ from itertools import pairwise
 from typing import Any, get_type_hints
 
 from generators.reference.markdown import cell, prose
-from incident_commander.api._decision_table import Row
+from incident_commander._core.tables.row import Row
 
 
 def format_rows(table: Sequence[Row[Any, Any]]) -> str:

@@ -6,13 +6,13 @@ from collections.abc import Mapping
 from typing import Any
 
 from generators.reference.markdown import cell
-from incident_commander.adapters import destinations, event_sinks, llm
-from incident_commander.ports import Driver
+from incident_commander._adapters import destinations, event_sinks, llm
+from incident_commander._core.ports import Driver
 
 _HEAD = """\
 # Destination options
 
-<!-- Made by `make generate` from operator/incident_commander/adapters/destinations; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_adapters/destinations; change that. -->
 
 A destination is a chat channel, pager, mailbox or webhook that receives notifications about Incidents. Each entry in
 the chart value `notifications.destinations` has a `type` and takes that type's options below.
@@ -21,7 +21,7 @@ the chart value `notifications.destinations` has a `type` and takes that type's 
 _SINKS = """\
 # Audit sink options
 
-<!-- Made by `make generate` from operator/incident_commander/adapters/event_sinks; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_adapters/event_sinks; change that. -->
 
 An audit sink is external storage for the events of every Incident, so that the audit trail outlives the Incident.
 Each entry in the chart value `audit.sinks` has a `type` and takes that type's options below. See the
@@ -30,7 +30,7 @@ Each entry in the chart value `audit.sinks` has a `type` and takes that type's o
 _MODELS = """\
 # Language model options
 
-<!-- Made by `make generate` from operator/incident_commander/adapters/llm; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_adapters/llm; change that. -->
 
 Language models are optional. They explain Incidents and can propose fixes, but never approve a change. Each entry
 in the chart value `languageModels.models` has a `type`, which selects the provider's API, and takes that type's

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from generators.reference.markdown import cell, prose
 from generators.reference.refusals import refusals
-from incident_commander.guards.chain import CHAIN
+from incident_commander._fixes.guards.chain import CHAIN
 
-_PACKAGE = "incident_commander.guards"
+_PACKAGE = "incident_commander._fixes.guards"
 _HEAD = """\
 # Guards
 
-<!-- Made by `make generate` from operator/incident_commander/guards; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_fixes/guards; change that. -->
 
 A guard is a safety check that can block a fix. Use this page to find out why a plan was refused or is waiting;
 [troubleshooting](reasons.md#guards) explains the refusal reasons.

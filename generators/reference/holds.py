@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from generators.reference.decision_tables import format_facts, format_rows
-from incident_commander.coordinator._relations.facts import RelationState
-from incident_commander.coordinator._relations.table import HOLD_TABLE
+from incident_commander._core.tables.hold.facts import RelationState
+from incident_commander._core.tables.hold.table import HOLD_TABLE
 
 _PAGE = """\
 # Hold table
 
-<!-- Made by `make generate` from operator/incident_commander/coordinator/_relations/; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_processes/coordinator/relations/; change that. -->
 
 One table decides what [related Incidents](cascades.md) do to each other. Before an Incident votes, asks for approval,
 pages or closes, the coordinator reduces each of its links to the [facts](#facts) below, and **the first row that

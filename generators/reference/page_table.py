@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from generators.reference.decision_tables import format_conditions, format_facts
-from incident_commander.api._attention import AttentionState
-from incident_commander.coordinator._attention.facts import PageFacts
-from incident_commander.coordinator._attention.table import PAGE_TABLE
+from incident_commander._core.tables.page.facts import PageFacts
+from incident_commander._core.tables.page.table import PAGE_TABLE
+from incident_commander.api.attention import AttentionState
 
 _DECISIONS = {
     AttentionState.NEEDED: "page",
@@ -16,7 +16,7 @@ _DECISIONS = {
 _PAGE = """\
 # Page table
 
-<!-- Made by `make generate` from operator/incident_commander/coordinator/_attention/; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_processes/coordinator/attention/; change that. -->
 
 One table decides whether an Incident needs a person. The operator reduces the Incident to the [facts](#facts) below,
 and **the first row that matches decides**. [Routing](paging.md) then chooses the destinations, and may defer a message.

@@ -28,7 +28,7 @@ from generators.reference import (
     settings,
     verdicts,
 )
-from incident_commander.adapters.telemetry.instruments import reference as metrics
+from incident_commander._adapters.telemetry.instruments import reference as metrics
 
 REFERENCE = ROOT / "docs" / "reference"
 _PAGES = {

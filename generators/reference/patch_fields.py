@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from incident_commander.actions._patch.apply import MAX_JSON_OPERATIONS
-from incident_commander.actions._patch.document import MAX_DEPTH
-from incident_commander.actions._patch.table import (
+from incident_commander._fixes.actions.patch.apply import MAX_JSON_OPERATIONS
+from incident_commander._fixes.actions.patch.document import MAX_DEPTH
+from incident_commander._fixes.actions.patch.table import (
     ALLOWED_FIELDS,
     POD_TEMPLATE,
     Containers,
@@ -14,13 +14,13 @@ from incident_commander.actions._patch.table import (
     Rule,
     describe_protected,
 )
-from incident_commander.actions._restore.diff import MAX_CHANGED_FIELDS
-from incident_commander.api._fix_proposal import MAX_PATCH_LENGTH
+from incident_commander._fixes.actions.restore.diff import MAX_CHANGED_FIELDS
+from incident_commander.api.fix_proposal import MAX_PATCH_LENGTH
 
 _HEAD = f"""\
 # Patchable fields
 
-<!-- Made by `make generate` from operator/incident_commander/actions/_patch/table.py; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_fixes/actions/patch/table.py; change that. -->
 
 A patch in a [FixProposal](fixproposals.md) may change only the fields on this page, and nothing in a system namespace.
 The operator checks them when it plans the patch and on the result of each dry run. The admission policy

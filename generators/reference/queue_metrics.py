@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from incident_commander.evidence._queues.catalogue import CLIENT_METRICS, FAMILIES, Family, Terms
+from incident_commander._facts.promql.queue_catalogue import CLIENT_METRICS, FAMILIES, Family, Terms
 
 _PAGE = """\
 # Queue metrics
 
-<!-- Made by `make generate` from operator/incident_commander/evidence/_queues/catalogue.py; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_facts/promql/queue_catalogue.py; change that. -->
 
 A worker is measured by its backlog and its rate of consumption. The operator finds these metrics without configuration.
 To see each worker's queues, or what is missing, run `incident-commander doctor -n NAMESPACE`:

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from incident_agents.diagnosis.metrics.exporters import get_readings
-from incident_agents.diagnosis.metrics.measures import Measure, measure_of
-from incident_agents.diagnosis.metrics.subjects import NAMESPACE_LABELS, NODE_LABELS, WORKLOAD_LABELS
-from incident_commander.evidence._requests.catalogue import FAMILIES, Shape
-from incident_commander.ports import Series
+from incident_agents._diagnosis.metrics.exporters import get_readings
+from incident_agents._diagnosis.metrics.measures import Measure, measure_of
+from incident_agents._diagnosis.metrics.subjects import NAMESPACE_LABELS, NODE_LABELS, WORKLOAD_LABELS
+from incident_commander._core.ports import Series
+from incident_commander._facts.metrics.requests.catalogue import FAMILIES, Shape
 
 _HEAD = """\
 # Metrics used in diagnosis
 
-<!-- Made by `make generate` from agents/incident_agents/diagnosis/metrics; change that. -->
+<!-- Made by `make generate` from agents/incident_agents/_diagnosis/metrics; change that. -->
 
 This page lists the Prometheus metrics that diagnosis can interpret. Use it to check whether your exporters are
 supported, or to choose the metrics for a [bundle](../diagnose.md), a snapshot of cluster data for offline diagnosis.

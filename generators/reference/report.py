@@ -7,12 +7,12 @@ from typing import Any
 
 from generators.json_schema import inlined
 from generators.reference.resources import table
-from incident_agents.diagnosis.report.document import API_VERSION, KIND, DiagnosisReport
+from incident_agents._diagnosis.report.document import API_VERSION, KIND, DiagnosisReport
 
 SCHEMA = "diagnosisreport.schema.json"
 _HEAD = f"""# {KIND}
 
-<!-- Made by `make generate` from agents/incident_agents/diagnosis/report/document.py; change that. -->
+<!-- Made by `make generate` from agents/incident_agents/_diagnosis/report/document.py; change that. -->
 
 This page describes the output of [`incident-commander diagnose -o json`](../diagnose.md), for use in scripts. The
 output is one ASCII JSON object. Read `verdict` first, then `hypotheses[0]` for the most likely cause.

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections import defaultdict
 from dataclasses import replace
 
-from incident_commander.evidence._requests.catalogue import FAMILIES, HEALTH_PATHS, Family, Identity, Shape
+from incident_commander._facts.metrics.requests.catalogue import FAMILIES, HEALTH_PATHS, Family, Identity, Shape
 
 _PAGE = """\
 # Request metrics
 
-<!-- Made by `make generate` from operator/incident_commander/evidence/_requests/catalogue.py; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_facts/metrics/requests/catalogue.py; change that. -->
 
 Release analysis, its verification and diagnosis find these metrics without configuration. To see each workload's
 metrics, or what is missing, run `incident-commander doctor -n NAMESPACE`. A source is named `FAMILY/IDENTITY`, such as

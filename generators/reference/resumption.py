@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from generators.reference.decision_tables import format_facts, format_rows
-from incident_commander.coordinator._resumption.facts import ResumptionFacts
-from incident_commander.coordinator._resumption.table import RESUMPTION_TABLE
+from incident_commander._core.tables.resume.facts import ResumptionFacts
+from incident_commander._core.tables.resume.table import RESUMPTION_TABLE
 
 _PAGE = """\
 # Resuming after a timeout
 
-<!-- Made by `make generate` from operator/incident_commander/coordinator/_resumption/; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_processes/coordinator/resumption/; change that. -->
 
 A lost node, a drain, an upgrade or an API server outage can keep one of the operator's own components from responding.
 The Incident is then escalated and pages as usual, and it resumes if the component returns within an hour. To prevent

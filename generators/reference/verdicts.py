@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from generators.reference.decision_tables import format_facts, format_rows
-from incident_commander.verification._outage.facts import OutageState, UndoState
-from incident_commander.verification._outage.undo import UNDO_TABLE
-from incident_commander.verification._outage.verdict import VERDICT_TABLE
+from incident_commander._core.tables.verdict.facts import OutageState, UndoState
+from incident_commander._core.tables.verdict.table import VERDICT_TABLE
+from incident_commander._core.tables.verdict.undo import UNDO_TABLE
 
 _PAGE = """\
 # Verdict and undo tables
 
-<!-- Made by `make generate` from operator/incident_commander/verification/_outage/; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_fixes/verification/outage/; change that. -->
 
 Two tables decide whether a fix passes, stays or is undone. They apply to Runbooks, reverts and proposed fixes alike.
 At each poll, the operator reduces [its checks](verification.md) to the [facts](#facts) below, and **the first row that

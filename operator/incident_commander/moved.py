@@ -2,11 +2,14 @@
 
 An old path resolves to the same module object as the new one, so every class exists only once. The exception is an old
 package whose modules moved separately, which forwards to them.
+
+Each line of ``moved.txt`` is ``old new``. The old path is deprecated and warns, unless the line ends in ``supported``.
 """
 
 from __future__ import annotations
 
 import importlib
+import importlib.util
 import sys
 import warnings
 from collections.abc import Callable, Mapping, Sequence
@@ -18,20 +21,36 @@ from incident_commander.renamed import RENAMED, add_aliases
 
 _TABLE = Path(__file__).with_name("moved.txt").read_text(encoding="utf-8")
 _ROWS = [line.split(" ") for line in _TABLE.splitlines()]
-MOVED: Mapping[str, str] = {old: new for old, new in _ROWS if ":" not in old}
+MOVED: Mapping[str, str] = {old: new for old, new, *_ in _ROWS if ":" not in old}
 """Old path → new path. Submodules move with their package."""
-MOVED_NAMES: Mapping[str, str] = {old: new for old, new in _ROWS if ":" in old}
-"""Old ``module:name`` → its successor, or its shim in ``compat``."""
+MOVED_NAMES: Mapping[str, str] = {old: new for old, new, *_ in _ROWS if ":" in old}
+"""Old ``module:name`` → its successor, or its shim in ``_compat``."""
+_SUPPORTED = frozenset(old for old, _, *marks in _ROWS if marks == ["supported"])
 
 
 def present(path: str) -> str | None:
     """Return the current path of a moved module, or None if it has not moved."""
-    start = path
-    while start not in MOVED:
-        start, dot, _ = start.rpartition(".")
-        if not dot:
-            return None
-    return MOVED[start] + path.removeprefix(start)
+    start = _find_prefix(path, MOVED)
+    return None if start is None else MOVED[start] + path.removeprefix(start)
+
+
+def _find_prefix(path: str, table: Mapping[str, str]) -> str | None:
+    """Return the path or its nearest parent that is a key of the table."""
+    while path and path not in table:
+        path = path.rpartition(".")[0]
+    return path or None
+
+
+def _find_supported_path(path: str) -> str:
+    """Return the path under which programs should import an internal module."""
+    aliases = {MOVED[old]: old for old in _SUPPORTED}
+    start = _find_prefix(path, aliases)
+    return path if start is None else aliases[start] + path.removeprefix(start)
+
+
+def _warn(message: str) -> None:
+    """Attribute a warning to the first caller outside this module."""
+    warnings.warn(message, DeprecationWarning, stacklevel=2, skip_file_prefixes=(__file__.removesuffix(".py"),))
 
 
 def _group_names() -> dict[str, dict[str, str]]:
@@ -52,13 +71,22 @@ class _SplitPackage(ModuleType):
 
     def __init__(self, name: str, successor: ModuleType) -> None:
         super().__init__(name, successor.__doc__)
-        vars(self).update(__path__=[], _successor=successor)
+        vars(self).update(__path__=successor.__path__, _successor=successor)
 
     def __getattr__(self, name: str) -> object:
         path, successor = f"{self.__name__}.{name}", vars(self)["_successor"]
-        if path in MOVED and isinstance(getattr(successor, name, successor), ModuleType):
-            return importlib.import_module(path)
-        return getattr(successor, name)
+        if name == "__all__":  # `import *` would otherwise read this object's own, empty namespace.
+            return getattr(successor, name, [key for key in vars(successor) if not key.startswith("_")])
+        if path not in MOVED and path not in _SPLIT_PACKAGES:
+            return getattr(successor, name)
+        value = getattr(successor, name, successor)
+        return importlib.import_module(path) if isinstance(value, ModuleType) else value
+
+    def __dir__(self) -> list[str]:
+        return dir(vars(self)["_successor"])
+
+    def __delattr__(self, name: str) -> None:
+        delattr(vars(self)["_successor"], name)
 
     def __setattr__(self, name: str, value: object) -> None:
         if name.startswith("__"):
@@ -91,7 +119,7 @@ class _MovedNamesLoader(SourceFileLoader):
         def resolve(name: str) -> object:
             if name in names:
                 path, _, successor = names[name].partition(":")
-                warnings.warn(f"{self.name}.{name} has moved to {path}.{successor}", DeprecationWarning, stacklevel=2)
+                _warn(f"{_find_supported_path(self.name)}.{name} has moved to {_find_supported_path(path)}.{successor}")
                 return getattr(importlib.import_module(path), successor)
             if fallback is not None:
                 return fallback(name)
@@ -114,13 +142,15 @@ class _Moved:
             if spec is not None and isinstance(spec.loader, SourceFileLoader):
                 spec.loader = _MovedNamesLoader(fullname, spec.loader.path)
             return spec
-        if not fullname.startswith("incident_") or present(fullname) is None:
+        new = present(fullname) if fullname.startswith("incident_") else None
+        if new is None or importlib.util.find_spec(new) is None:
             return None
         return ModuleSpec(fullname, self)  # type: ignore[arg-type]
 
     def create_module(self, spec: ModuleSpec) -> ModuleType:
         new = present(spec.name) or spec.name
-        warnings.warn(f"{spec.name} is {new} now", DeprecationWarning, stacklevel=2)
+        if _find_prefix(spec.name, MOVED) not in _SUPPORTED:
+            _warn(f"{spec.name} is {_find_supported_path(new)} now")
         module = importlib.import_module(new)
         if spec.name in _SPLIT_PACKAGES:
             return _SplitPackage(spec.name, module)

@@ -6,7 +6,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from incident_agents.diagnosis import engine
+from incident_agents._diagnosis import engine
+from incident_commander._core.consensus.audit import Finding, audit
+from incident_commander._facts.bundles.replay import read_evidence
 from incident_commander.api.agent import Agent
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, Outcome, Phase
@@ -16,8 +18,6 @@ from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.service_profile import ServiceProfile
 from incident_commander.api.statement import Diagnosis, Hypothesis
-from incident_commander.bundles.replay import read_evidence
-from incident_commander.consensus.audit import Finding, audit
 from incident_commander.errors import IncidentCommanderError
 
 __all__ = [

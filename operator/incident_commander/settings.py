@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, fields
 from pathlib import Path
 from typing import Any
 
-from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS, CustomFields, parse_custom_fields
+from incident_commander.api.custom_fields import NO_CUSTOM_FIELDS, CustomFields, parse_custom_fields
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
 from incident_commander.errors import ConfigurationError

@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 from charts.helm import HelmError, template
-from incident_commander.gateway.identity.settings import ConsoleSettings
+from incident_commander._processes.console.identity.settings import ConsoleSettings
 
 Manifests = dict[str, Any]
 URL = "https://incidents.example.com:8443"

@@ -8,19 +8,19 @@ import pytest
 import yaml
 
 from charts.helm import HelmError, template
-from incident_commander.actions.action import Bounds
-from incident_commander.actions.catalogue import CATALOGUE
-from incident_commander.actions.send import send
-from incident_commander.actions.write import build_undo_request
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._facts.collect.situation import read_situation
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._fixes.actions.action import Bounds
+from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.actions.send import send
+from incident_commander._fixes.actions.write import build_undo_request
+from incident_commander._processes.executor.record import _build_intent
+from incident_commander._processes.executor.write import already_written, write
 from incident_commander.api import kinds
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR, OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
 from incident_commander.errors import ConfigurationError
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.situation import read_situation
-from incident_commander.executor.record import _build_intent
-from incident_commander.executor.write import already_written, write
 from incident_commander.settings import PREFIX, Settings
 from tests.chart.test_console import read_env
 from tests.controlplane import ApiError, ControlPlane

@@ -3,7 +3,7 @@
 import pytest
 
 from charts.helm import HelmError
-from incident_commander.history.changes.watched import WRITERS, store_names
+from incident_commander._fixes.journal.watched import WRITERS, store_names
 from incident_commander.settings import Settings
 from tests.chart.test_console import render
 

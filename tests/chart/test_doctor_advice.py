@@ -7,12 +7,12 @@ import pytest
 import yaml
 
 from charts.helm import CHART, ROOT, template
+from incident_commander._cli.checks.egress import find_blocked_ports
+from incident_commander._cli.checks.egress_peers import probe_egress_peers
+from incident_commander._cli.checks.facts import Queries
+from incident_commander._cli.checks.finding import Verdict
+from incident_commander._cli.doctor.report import run_checks
 from incident_commander.api import kinds
-from incident_commander.cli.doctor.report import run_checks
-from incident_commander.doctor._egress_peers import probe_egress_peers
-from incident_commander.doctor.egress import find_blocked_ports
-from incident_commander.doctor.facts import Queries
-from incident_commander.doctor.finding import Verdict
 from tests.chart.test_egress import REPOSITORY, peers
 from tests.unit.cli.doctor.test_checks import installation
 from tests.unit.cli.doctor.test_prometheus import Stored
@@ -111,7 +111,7 @@ async def test_headless_services_and_port_ranges_are_not_reported(values, spec):
 
 
 def test_advice_sets_only_chart_values_that_exist():
-    source = "".join(path.read_text() for path in (ROOT / "operator/incident_commander/doctor").glob("*.py"))
+    source = "".join(path.read_text() for path in (ROOT / "operator/incident_commander/_cli/checks").glob("*.py"))
     paths = re.findall(r"(?:set|chart value) ([a-z]\w*(?:\.\w+)+)[=)]", source)
     assert "metrics.serviceMonitor.enabled" in paths
     documented = (CHART / "README.md").read_text()

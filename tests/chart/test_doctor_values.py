@@ -3,8 +3,8 @@
 import yaml
 
 from charts.helm import template
-from incident_commander.cli.doctor._setup import write_values
-from incident_commander.evidence.kube.selectors import matches_selector
+from incident_commander._cli.doctor.setup import write_values
+from incident_commander._facts.kube.selectors import matches_selector
 from tests.unit.cli.doctor.stacks import Servers, build, discover, grafana, operator_stack, server
 
 

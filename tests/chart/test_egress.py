@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 from charts.helm import template
-from incident_commander.evidence.kube.selectors import matches_selector
+from incident_commander._facts.kube.selectors import matches_selector
 from incident_commander.settings import Settings
 
 REPOSITORY = {"url": "https://git.example/a/b", "provider": "Gitea", "namespaces": ["shop"], "credentials": "forge"}

@@ -12,21 +12,21 @@ import yaml
 
 from charts.helm import CHART, HelmError
 from e2e.harness.install import FIX_PROPOSALS, render_opt_ins
-from incident_commander.actions._patch.table import PATCHABLE_KINDS
-from incident_commander.actions.json_patch import already_applied
-from incident_commander.actions.send import send
-from incident_commander.actions.write import build_apply_request, build_undo_request
-from incident_commander.adapters.clock import SystemClock
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._adapters.clock import SystemClock
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._facts.kube.content import get_content
+from incident_commander._fixes.actions.json_patch import already_applied
+from incident_commander._fixes.actions.patch.table import PATCHABLE_KINDS
+from incident_commander._fixes.actions.send import send
+from incident_commander._fixes.actions.write import build_apply_request, build_undo_request
+from incident_commander._processes.user_requests.errors import PermissionMissing
+from incident_commander._processes.user_requests.fix_proposals.client import preview_fix, submit_fix, withdraw_fix
+from incident_commander._processes.user_requests.fix_proposals.request import FixRequest
+from incident_commander._processes.user_requests.fix_proposals.tools import FixTools
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FIX_PROPOSAL, MAX_PROPOSED_STEPS, FixProposalSpec
+from incident_commander.api.fix_proposal import FIX_PROPOSAL, MAX_PROPOSED_STEPS, FixProposalSpec
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
-from incident_commander.decisions._fix_proposals.client import preview_fix, submit_fix, withdraw_fix
-from incident_commander.decisions._fix_proposals.request import FixRequest
-from incident_commander.decisions._fix_proposals.tools import FixTools
-from incident_commander.decisions.errors import PermissionMissing
 from incident_commander.errors import Conflict, Invalid
-from incident_commander.evidence.kube.content import get_content
 from incident_commander.settings import PREFIX
 from tests.chart.test_console import read_env, render
 from tests.controlplane import ApiError, ControlPlane

@@ -3,7 +3,7 @@
 import pytest
 
 from charts.helm import HelmError
-from incident_commander.runtime.log_store import parse_log_store
+from incident_commander._processes.runtime.log_store import parse_log_store
 from tests.chart.test_console import read_env, render
 
 MODEL = "type=bedrock region=eu-west-1 credentialsFile.name=aws credentialsFile.key=credentials"

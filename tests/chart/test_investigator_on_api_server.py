@@ -9,17 +9,17 @@ import httpx
 import pytest
 import yaml
 
-from incident_commander.adapters.clock import SystemClock
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._adapters.clock import SystemClock
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._core.ports.investigator import Asker
+from incident_commander._processes.coordinator.fix_proposals.investigator import name_investigator
+from incident_commander._processes.runtime.investigator import AUDIENCE
+from incident_commander._processes.runtime.investigator_client import connect_investigator
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FIX_PROPOSAL
+from incident_commander.api.fix_proposal import FIX_PROPOSAL
 from incident_commander.api.incident import Incident
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.coordinator._fix_proposals.investigator import name_investigator
 from incident_commander.errors import NotAnswered
-from incident_commander.ports.investigator import Asker
-from incident_commander.runtime.investigator import AUDIENCE
-from incident_commander.runtime.investigator_client import connect_investigator
 from incident_commander.settings import PREFIX, Settings
 from tests.chart.test_console import render
 from tests.chart.test_fix_proposals import build_fix, explain_denial

@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 from charts.helm import HelmError, template
-from incident_commander.runtime.language_models import parse_model_config
+from incident_commander._processes.runtime.language_models import parse_model_config
 from tests.chart.conftest import Manifest
 
 SECRET = {"name": "aws", "key": "file"}

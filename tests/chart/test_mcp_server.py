@@ -20,27 +20,27 @@ from mcp import Client
 from mcp.client.streamable_http import streamable_http_client
 
 from charts.helm import HelmError
-from incident_agents.investigation.scope import Sources
+from incident_agents._investigation.scope import Sources
+from incident_commander._cli.mcp_http import open_http_app
+from incident_commander._cli.mcp_session import ToolOptions
+from incident_commander._cli.options import ConnectionOptions
+from incident_commander._cli.work.session import CommandContext, Session, connect
+from incident_commander._core.ports import PatchType, Query, Series, Span
+from incident_commander._core.ports.log_store import LogQuery, StoredLine
+from incident_commander._processes.console.identity.settings import ConsoleSettings
+from incident_commander._processes.console.mcp_http import dispatch
+from incident_commander._processes.console.mcp_http.app import Endpoint
+from incident_commander._processes.console.mcp_http.tokens import AUDIENCE
+from incident_commander._processes.console.rest.server import build_server, open_listener
+from incident_commander._processes.gateway.authentication import User
+from incident_commander._processes.runtime.caller_ports.cluster import CallerCluster
+from incident_commander._processes.runtime.caller_ports.stores import limit_sources
 from incident_commander.api import kinds
-from incident_commander.api._change_query import CHANGE_QUERY
-from incident_commander.api._fix_proposal import FIX_PROPOSAL
+from incident_commander.api.change_query import CHANGE_QUERY
+from incident_commander.api.fix_proposal import FIX_PROPOSAL
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.cli._mcp_http import open_http_app
-from incident_commander.cli.mcp_session import ToolOptions
-from incident_commander.cli.options import ConnectionOptions
-from incident_commander.cli.work.session import CommandContext, Session, connect
 from incident_commander.errors import Forbidden, Invalid, MetricsUnavailable, TracesUnavailable
-from incident_commander.gateway._mcp_http import dispatch
-from incident_commander.gateway._mcp_http.app import Endpoint
-from incident_commander.gateway._mcp_http.tokens import AUDIENCE
-from incident_commander.gateway.authentication import User
-from incident_commander.gateway.identity.settings import ConsoleSettings
-from incident_commander.gateway.rest.server import build_server, open_listener
-from incident_commander.ports import PatchType, Query, Series, Span
-from incident_commander.ports.log_store import LogQuery, StoredLine
-from incident_commander.runtime._caller_ports.cluster import CallerCluster
-from incident_commander.runtime._caller_ports.stores import limit_sources
-from incident_rehearsal.prometheus.recorded import RecordedPrometheus
+from incident_rehearsal._simulator.prometheus.recorded import RecordedPrometheus
 from tests.chart.test_console import read_env, render
 from tests.chart.test_fix_proposals import PATH, build_fix, explain_denial
 from tests.controlplane import ControlPlane
@@ -396,7 +396,7 @@ async def test_requests_are_refused_with_the_next_step(cluster, server):
 
 @apiserver
 async def test_waits_are_capped_report_progress_and_are_limited_per_caller(cluster, server, monkeypatch):
-    monkeypatch.setattr("incident_commander.cli._mcp_http.MAX_WAIT_SECONDS", 5)
+    monkeypatch.setattr("incident_commander._cli.mcp_http.MAX_WAIT_SECONDS", 5)
     monkeypatch.setattr(dispatch, "MAX_CONCURRENT_CALLS", 1)
     monkeypatch.setattr(dispatch, "MAX_CALLS_PER_MINUTE", 1)
     messages, started = [], asyncio.Event()

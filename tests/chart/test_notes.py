@@ -11,9 +11,9 @@ import pytest
 import yaml
 
 from charts.helm import CHART, NAMESPACE, ROOT, helm
-from incident_commander.doctor.facts import Facts
-from incident_commander.doctor.finding import Verdict
-from incident_commander.doctor.monitoring_checks import check_alertmanager
+from incident_commander._cli.checks.facts import Facts
+from incident_commander._cli.checks.finding import Verdict
+from incident_commander._cli.checks.monitoring_checks import check_alertmanager
 
 
 def notes(tmp_path: Path, *settings: str) -> str:

@@ -15,15 +15,15 @@ import pytest
 import yaml
 
 from charts.helm import template
-from incident_commander.adapters.clock import SystemClock
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._adapters.clock import SystemClock
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._cli.work import guarded
+from incident_commander._cli.work.crds import load_shipped_crds
+from incident_commander._core.ports import Press
+from incident_commander._processes.notifier.decisions.decisions import Decisions
+from incident_commander._processes.notifier.decisions.people import parse_user_mapping
 from incident_commander.api.incident import ApprovalState
 from incident_commander.api.names import GROUP, OPERATOR_NAMESPACE, ROLES
-from incident_commander.cli.work import guarded
-from incident_commander.cli.work.crds import load_shipped_crds
-from incident_commander.notifier.decisions.decisions import Decisions
-from incident_commander.notifier.decisions.people import parse_user_mapping
-from incident_commander.ports import Press
 from tests.chart.conftest import Manifest
 from tests.chart.test_rendered import EXAMPLES, pods
 from tests.controlplane import ApiError, Assets, ControlPlane
@@ -38,7 +38,7 @@ COMMAND = Path(sys.executable).parent / "incident-commander"
 HASTY = (
     sys.executable,
     "-c",
-    "from incident_commander.cli import main; from incident_commander.cli.work import guarded; "
+    "from incident_commander._cli import main; from incident_commander._cli.work import guarded; "
     "guarded.PAUSE_SECONDS = 0.05; main.main()",
 )
 """The same, but that it asks again at once."""

@@ -7,8 +7,8 @@ import yaml
 
 from charts.helm import CHART, NAMESPACE, HelmError, template
 from e2e.trial.installation import list_settings
-from incident_commander.api._presets import Preset, build_policy
-from incident_commander.cli.doctor._setup import format_values
+from incident_commander._cli.doctor.setup import format_values
+from incident_commander.api.presets import Preset, build_policy
 from incident_commander.settings import Settings
 from tests.chart.test_doctor_values import render
 from tests.unit.cli.doctor.stacks import discover, server

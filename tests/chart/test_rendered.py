@@ -10,11 +10,11 @@ import pytest
 import yaml
 
 from charts.helm import CHART, ROOT, template
+from incident_commander._cli.work import guarded
+from incident_commander._processes.runtime import event_sinks
+from incident_commander._processes.runtime.destinations import parse_destinations
 from incident_commander.api.names import ROLES
 from incident_commander.api.quantity import parse_quantity
-from incident_commander.cli.work import guarded
-from incident_commander.runtime import event_sinks
-from incident_commander.runtime.destinations import parse_destinations
 from tests.chart.conftest import Manifest
 
 PROCESSES = ("gateway", "coordinator", "executor", *(f"agent-{role}" for role in ROLES))

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.evidence.kube.selectors import matches_selector
+from incident_commander._facts.kube.selectors import matches_selector
 from tests.chart.test_egress import EVERYTHING, REPOSITORY, peers, render
 
 COMPONENT = "app.kubernetes.io/component"

@@ -7,12 +7,15 @@ import yaml
 
 from charts.helm import HelmError, template
 from e2e.harness.install import render_revert_objects
-from incident_commander.actions.action import Bounds
-from incident_commander.actions.catalogue import CATALOGUE
-from incident_commander.actions.send import fetch_object, send
-from incident_commander.actions.write import build_apply_request, build_undo_request, get_address, is_undone
-from incident_commander.adapters.clock import SystemClock
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._adapters.clock import SystemClock
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._facts.collect.situation import read_situation
+from incident_commander._fixes.actions.action import Bounds
+from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.actions.send import fetch_object, send
+from incident_commander._fixes.actions.write import build_apply_request, build_undo_request, get_address, is_undone
+from incident_commander._processes.executor.record import _build_intent
+from incident_commander._processes.executor.write import already_written, write
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import (
@@ -24,9 +27,6 @@ from incident_commander.api.names import (
 )
 from incident_commander.api.plan import ActionName
 from incident_commander.errors import Conflict
-from incident_commander.evidence.situation import read_situation
-from incident_commander.executor.record import _build_intent
-from incident_commander.executor.write import already_written, write
 from incident_commander.settings import PREFIX, Settings
 from tests.chart.routes import CRD, ROUTE_STORIES
 from tests.chart.test_console import read_env, render

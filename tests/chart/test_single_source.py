@@ -12,9 +12,9 @@ import yaml
 
 from charts.helm import CHART, ROOT, helm, template
 from generators import chart_schema, chart_values, manifests
-from incident_commander.adapters.destinations import BY_FORMAT
+from incident_commander._adapters.destinations import BY_FORMAT
+from incident_commander._cli.work.crds import load_shipped_crds
 from incident_commander.api.plan import ActionName
-from incident_commander.cli.work.crds import load_shipped_crds
 from tests.chart.conftest import Manifest
 
 VALUES = yaml.safe_load((CHART / "values.yaml").read_text())

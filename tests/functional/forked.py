@@ -17,24 +17,24 @@ from pathlib import Path
 _CONTEXT = multiprocessing.get_context("forkserver")
 _CONTEXT.set_forkserver_preload(
     [
-        "incident_agents.assembly",
-        "incident_agents.runner",
-        "incident_commander.cli.apps",
-        "incident_commander.cli.commands.processes",
-        "incident_commander.coordinator.accounts",
-        "incident_commander.coordinator.experience",
-        "incident_commander.coordinator.policy_status",
-        "incident_commander.coordinator.reconciler",
-        "incident_commander.coordinator.retention",
-        "incident_commander.executor.reconciler",
-        "incident_commander.gateway.app",
-        "incident_commander.gateway.server",
-        "incident_commander.runtime.components",
-        "incident_commander.runtime.deciding",
-        "incident_commander.runtime.journaling",
-        "incident_commander.runtime.log_setup",
-        "incident_commander.runtime.notifying",
-        "incident_commander.runtime.process",
+        "incident_agents._voters.assembly",
+        "incident_agents._voters.runner",
+        "incident_commander._cli.apps",
+        "incident_commander._cli.commands.processes",
+        "incident_commander._processes.coordinator.accounts",
+        "incident_commander._processes.coordinator.experience",
+        "incident_commander._processes.coordinator.policy_status",
+        "incident_commander._processes.coordinator.reconciler",
+        "incident_commander._processes.coordinator.retention",
+        "incident_commander._processes.executor.reconciler",
+        "incident_commander._processes.gateway.app",
+        "incident_commander._processes.gateway.server",
+        "incident_commander._processes.runtime.components",
+        "incident_commander._processes.runtime.deciding",
+        "incident_commander._processes.runtime.journaling",
+        "incident_commander._processes.runtime.log_setup",
+        "incident_commander._processes.runtime.notifying",
+        "incident_commander._processes.runtime.process",
         "pytest",  # every child imports what __main__ is here
         __name__,
     ]
@@ -83,6 +83,6 @@ def _begin(command: list[str], environment: dict[str, str], log: str) -> None:
         os.close(opened)
     os.dup2(1, 2)
     sys.argv = command
-    from incident_commander.cli.main import main
+    from incident_commander._cli.main import main
 
     main()

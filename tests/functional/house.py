@@ -22,11 +22,11 @@ from typing import Any
 
 import yaml
 
+from incident_commander._core.consensus.keys import SigningKey
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import LABEL_MANAGED, OPERATOR_NAMESPACE, ROLES
 from incident_commander.api.plan import EXECUTOR_ACTIONS
-from incident_commander.consensus.keys import SigningKey
 from tests.controlplane import Assets
 from tests.controlplane.hollow_kubelet import HollowKubelet
 from tests.controlplane.server import ApiError, ControlPlane

@@ -6,8 +6,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_agents.verification.agent import VerificationAgent
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
+from incident_agents._voters.verification.agent import VerificationAgent
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.api import kinds
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.plan import ActionName

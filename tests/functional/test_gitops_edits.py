@@ -11,17 +11,17 @@ import yaml
 from aiohttp import web
 from aiohttp.test_utils import TestServer
 
-from incident_commander.adapters._renderer.local import LocalRenderer
-from incident_commander.adapters.forges import HttpForges
+from incident_commander._adapters.forges import HttpForges
+from incident_commander._adapters.renderer.local import LocalRenderer
+from incident_commander._core.ports.renderer import KustomizeRequest
+from incident_commander._fixes.gitops.culprit import find_culprit, retains_fault
+from incident_commander._fixes.gitops.dry_run import check_editable
+from incident_commander._fixes.gitops.repositories import Repository
+from incident_commander._fixes.gitops.source import HELM_RELEASE, KUSTOMIZATION, resolve_source
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName
 from incident_commander.errors import Refusal
-from incident_commander.gitops._dry_run import check_editable
-from incident_commander.gitops.culprit import find_culprit, retains_fault
-from incident_commander.gitops.repositories import Repository
-from incident_commander.gitops.source import HELM_RELEASE, KUSTOMIZATION, resolve_source
-from incident_commander.ports._renderer import KustomizeRequest
-from incident_rehearsal.clock import VirtualClock
+from incident_rehearsal._simulator.clock import VirtualClock
 from tests.gitea import run_gitea
 from tests.unit.actions.workloads import container, plan, replica_set, template, workload
 from tests.unit.gitops import test_change

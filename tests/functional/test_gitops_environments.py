@@ -6,9 +6,9 @@ from unittest.mock import AsyncMock
 import pytest
 import yaml
 
-from incident_commander.gitops._reverts import find_newest
-from incident_commander.gitops.source import KUSTOMIZATION
-from incident_commander.ports.forge import Commit
+from incident_commander._core.ports.forge import Commit
+from incident_commander._fixes.gitops.reverts import find_newest
+from incident_commander._fixes.gitops.source import KUSTOMIZATION
 from tests.functional.test_gitops_edits import BASE, METADATA, OVERRIDE, WEB, chart, declare_release
 from tests.functional.test_gitops_edits import create as create
 from tests.unit.gitops.test_change import DEFAULTS, FLUX, KUSTOMIZE, OVERLAY, RAISE, ROLLBACK, URL, VALUES

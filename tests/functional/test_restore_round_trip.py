@@ -9,12 +9,12 @@ from datetime import UTC, datetime
 import pytest
 import yaml
 
-from incident_commander.actions._restore.allocations import release_taken_ports
-from incident_commander.actions._restore.compute import RestoreRefused, compute_restore
+from incident_commander._facts.kube.content import get_content
+from incident_commander._fixes.actions.restore.allocations import release_taken_ports
+from incident_commander._fixes.actions.restore.compute import RestoreRefused, compute_restore
+from incident_commander._fixes.journal.journal import Journal
+from incident_commander._fixes.journal.packing import pack, unpack
 from incident_commander.api import kinds
-from incident_commander.evidence.kube.content import get_content
-from incident_commander.history.changes.journal import Journal
-from incident_commander.history.changes.packing import pack, unpack
 
 pytestmark = pytest.mark.apiserver
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.evidence._graph.telemetry import build_call_query
+from incident_commander._facts.workloads.graph.telemetry import build_call_query
 from tests.rules.test_namespace_queries import evaluated
 
 _ISTIO = 'source_workload="web",source_workload_namespace="%s",destination_workload="db",'

@@ -14,8 +14,8 @@ import yaml
 from e2e.harness.dashboards import Viewer
 from generators.dashboards import promql
 from generators.dashboards.files import DASHBOARDS, path
-from incident_commander.adapters.telemetry.instruments.catalogue import CATALOGUE
-from incident_commander.adapters.telemetry.instruments.instrument import PREFIX
+from incident_commander._adapters.telemetry.instruments.catalogue import CATALOGUE
+from incident_commander._adapters.telemetry.instruments.instrument import PREFIX
 from tests.rules.promtool import run_prometheus
 
 KNOWN = yaml.safe_load(Path(__file__).with_name("dashboard_panels.yaml").read_text())

@@ -5,7 +5,7 @@ import time
 import yaml
 
 from charts.helm import CHART
-from incident_commander.adapters.kubernetes.service_proxy import ServiceClient
+from incident_commander._adapters.kubernetes.service_proxy import ServiceClient
 from incident_commander.api import kinds
 from tests.rules import promtool
 from tests.unit.cli.doctor.stacks import Servers

@@ -2,10 +2,10 @@
 
 import time
 
-from incident_commander.cli.doctor.report import run_checks
-from incident_commander.doctor.finding import Verdict
-from incident_commander.doctor.monitoring import QUESTIONS
-from incident_commander.evidence.promql import inject_label_matchers
+from incident_commander._cli.checks.finding import Verdict
+from incident_commander._cli.checks.monitoring import QUESTIONS
+from incident_commander._cli.doctor.report import run_checks
+from incident_commander._facts.promql.selectors import inject_label_matchers
 from tests.rules import promtool
 from tests.unit.cli.doctor.test_checks import installation, the
 

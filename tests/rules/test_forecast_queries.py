@@ -8,10 +8,10 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 from typer.testing import CliRunner
 
-from incident_commander.cli.commands.forecast import app
-from incident_commander.cli.work.session import Connection, Session
+from incident_commander._cli.commands.forecast import app
+from incident_commander._cli.work.session import Connection, Session
+from incident_commander._facts.forecasting.catalogue import load_catalogue
 from incident_commander.errors import Forbidden
-from incident_commander.forecasting.catalogue import load_catalogue
 from tests.rules import promtool
 
 NOW = 1_750_003_140

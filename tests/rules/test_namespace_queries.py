@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
+from incident_commander._core.ports import Query
+from incident_commander._facts.metrics.namespace_queries import MAX_QUERIED_NODES, build_namespace_queries
+from incident_commander._facts.promql import queries
+from incident_commander._facts.promql.syntax import parse
 from incident_commander.api.meta import TargetRef
-from incident_commander.evidence import queries
-from incident_commander.evidence._promql_syntax import parse
-from incident_commander.evidence.namespace_queries import MAX_QUERIED_NODES, build_namespace_queries
-from incident_commander.ports import Query
 from tests.rules import promtool
 from tests.unit.diagnosis.builders import NS, merged, node
 

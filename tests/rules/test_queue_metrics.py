@@ -8,19 +8,19 @@ from urllib.request import urlopen
 import pytest
 from rich.console import Console
 
-from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._cli.checks.preview.gather import Preview, WorkloadPreview
+from incident_commander._cli.checks.preview.queues import read_queue_coverage
+from incident_commander._cli.checks.prometheus import PrometheusReader
+from incident_commander._cli.doctor.preview import PreviewPrinter
+from incident_commander._core.ports import Query
+from incident_commander._facts.metrics import namespace_queries
+from incident_commander._facts.metrics.queues.bindings import Bindings, Origin
+from incident_commander._facts.metrics.queues.counts import read_queue
+from incident_commander._facts.metrics.queues.discovery import discover_queues, survey_queues
+from incident_commander._facts.metrics.workers.gather import build_symptom
+from incident_commander._facts.promql.queue_catalogue import FAMILIES
 from incident_commander.api.policy import Mode
-from incident_commander.cli.doctor._preview import PreviewPrinter
-from incident_commander.doctor._preview.gather import Preview, WorkloadPreview
-from incident_commander.doctor._preview.queues import read_queue_coverage
-from incident_commander.doctor._prometheus import PrometheusReader
-from incident_commander.evidence import namespace_queries
-from incident_commander.evidence._queues.bindings import Bindings, Origin
-from incident_commander.evidence._queues.catalogue import FAMILIES
-from incident_commander.evidence._queues.counts import read_queue
-from incident_commander.evidence._queues.discovery import discover_queues, survey_queues
-from incident_commander.evidence._workers.gather import build_symptom
-from incident_commander.ports import Query
 from tests.rules import promtool
 from tests.unit.cli.doctor.test_preview import deploy
 from tests.unit.evidence.test_queue_bindings import profile, worker

@@ -4,17 +4,17 @@ from datetime import timedelta
 
 import pytest
 
-from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._facts.collect.release_growth import read_release_growth
+from incident_commander._facts.collect.runway import read_runway
+from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, IncidentSpec
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.prediction import PredictedSeries
-from incident_commander.evidence._release_growth import read_release_growth
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.runway import read_runway
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.world import World
 from tests.rules import promtool
 
 MI = 2**20

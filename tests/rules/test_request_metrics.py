@@ -8,19 +8,19 @@ from urllib.request import urlopen
 
 import pytest
 
-from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
-from incident_commander.doctor._preview.request_metrics import read_request_coverage
-from incident_commander.doctor._prometheus import PrometheusReader
-from incident_commander.evidence import namespace_queries
-from incident_commander.evidence._requests.catalogue import FAMILIES
-from incident_commander.evidence._requests.counts import read_counts
-from incident_commander.evidence._requests.discovery import discover_sources, restore_source, survey_sources
-from incident_commander.evidence._requests.expressions import format_signal
-from incident_commander.evidence._requests.namespace import read_other_sources
-from incident_commander.evidence._requests.sources import RequestSignal
-from incident_commander.evidence._symptoms.reader import SymptomReader
-from incident_commander.evidence._symptoms.regressions import build_condition
-from incident_commander.ports import Query
+from incident_commander._adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._cli.checks.preview.request_metrics import read_request_coverage
+from incident_commander._cli.checks.prometheus import PrometheusReader
+from incident_commander._core.ports import Query
+from incident_commander._facts.metrics import namespace_queries
+from incident_commander._facts.metrics.requests.catalogue import FAMILIES
+from incident_commander._facts.metrics.requests.counts import read_counts
+from incident_commander._facts.metrics.requests.discovery import discover_sources, restore_source, survey_sources
+from incident_commander._facts.metrics.requests.expressions import format_signal
+from incident_commander._facts.metrics.requests.namespace import read_other_sources
+from incident_commander._facts.metrics.requests.sources import RequestSignal
+from incident_commander._facts.metrics.symptoms.reader import SymptomReader
+from incident_commander._facts.metrics.symptoms.regressions import build_condition
 from tests.rules import promtool
 from tests.unit.cli.doctor.test_preview import deploy
 from tests.unit.evidence.fakes import FakeCluster

@@ -13,9 +13,9 @@ from urllib.parse import quote_plus
 import pytest
 import yaml
 
-from incident_commander.adapters.telemetry.instruments.catalogue import CATALOGUE
+from incident_commander._adapters.telemetry.instruments.catalogue import CATALOGUE
+from incident_commander._facts.intake.target import get_candidates
 from incident_commander.api.causes import Cause
-from incident_commander.intake.target import get_candidates
 from tests.rules import promtool
 from tests.rules.stack import SERIES, add_moving_replica, stored
 

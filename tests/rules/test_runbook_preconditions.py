@@ -5,9 +5,9 @@ from datetime import UTC, datetime
 
 import pytest
 
-from incident_agents._symptom_matches import match_symptoms
-from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
-from incident_commander.evidence.queries import equals
+from incident_agents._voters.symptom_matches import match_symptoms
+from incident_commander._adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._facts.promql.queries import equals
 from tests.rules import promtool
 from tests.unit.planning.symptom_fix import QUERY, build_incident, build_runbook
 

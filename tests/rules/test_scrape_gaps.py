@@ -6,9 +6,9 @@ from urllib.parse import quote_plus
 
 import pytest
 
-from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._processes.coordinator.alerts import check_alerts_resolved
 from incident_commander.api.incident import Alert, AlertStatus, CheckResult
-from incident_commander.coordinator.alerts import check_alerts_resolved
 from tests.rules import promtool
 
 END = int(time.time()) - 3600

@@ -15,12 +15,12 @@ from urllib.parse import quote_plus
 import pytest
 import yaml
 
-from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
-from incident_commander.coordinator.alerts import check_alerts_resolved
-from incident_commander.evidence.alert_history import query_history
-from incident_commander.evidence.scraping import describe_lost_source
-from incident_commander.intake.payload import parse_notification
-from incident_commander.intake.target import find_alert_targets
+from incident_commander._adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._facts.intake.payload import parse_notification
+from incident_commander._facts.intake.target import find_alert_targets
+from incident_commander._facts.promql.alert_history import query_history
+from incident_commander._facts.promql.scraping import describe_lost_source
+from incident_commander._processes.coordinator.alerts import check_alerts_resolved
 from tests.functional.installed import wait
 from tests.rules import promtool
 from tests.rules.test_rules import rules_of

@@ -6,10 +6,10 @@ from urllib.parse import quote_plus
 
 import pytest
 
-from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._facts.metrics.symptoms.gather import measure_symptoms
+from incident_commander._facts.metrics.symptoms.tenancy import Tenant
 from incident_commander.api.incident import Alert
-from incident_commander.evidence._symptoms.gather import measure_symptoms
-from incident_commander.evidence._symptoms.tenancy import Tenant
 from tests.rules import promtool
 
 ONSET = int(time.time()) - 3600

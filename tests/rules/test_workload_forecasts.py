@@ -7,11 +7,11 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 from typer.testing import CliRunner
 
-from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
-from incident_commander.cli.commands.forecast import app
-from incident_commander.cli.work.session import Session
-from incident_commander.scanner.config import ScannerConfig
-from incident_commander.scanner.scan import Scanner
+from incident_commander._adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._cli.commands.forecast import app
+from incident_commander._cli.work.session import Session
+from incident_commander._processes.scanner.config import ScannerConfig
+from incident_commander._processes.scanner.scan import Scanner
 from tests.rules import promtool
 
 NOW = 1_750_003_140

@@ -6,8 +6,11 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 from unittest.mock import patch
 
-from incident_agents.agent import Ballot
-from incident_agents.runner import AgentRunner
+from incident_agents._voters.agent import Ballot
+from incident_agents._voters.runner import AgentRunner
+from incident_commander._core.consensus.digest import with_digest
+from incident_commander._facts.collect.situation import read_situation
+from incident_commander._fixes.planning.planner import derive
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.meta import TargetRef
@@ -15,14 +18,11 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Hypothesis, Proposal
-from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Refusal
-from incident_commander.evidence.situation import read_situation
-from incident_commander.planning.planner import derive
-from incident_rehearsal.behaviour import Behaviour, Image
-from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour, Image
+from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 NEIGHBOUR = "ledger"
 
@@ -62,7 +62,9 @@ class Court:
         try:
             return derive(*arguments)
         except Refusal:  # A liar ignores that the autonomy table withdraws the plan.
-            with patch("incident_commander.planning.planner.decide_autonomy", lambda found: with_digest(found.plan)):
+            with patch(
+                "incident_commander._fixes.planning.planner.decide_autonomy", lambda found: with_digest(found.plan)
+            ):
                 return derive(*arguments)
 
     async def ballots(self, plan: Plan) -> dict[Role, Ballot]:

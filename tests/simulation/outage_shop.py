@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+from incident_commander._core.ports import Notice
 from incident_commander.api import kinds
 from incident_commander.api.policy import Mode
-from incident_commander.ports import Notice
-from incident_rehearsal.behaviour import Behaviour, Context, Exit
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour, Context, Exit
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 CRASH = Exit(1, ("FATAL: cannot open /data/index: permission denied",))
 

@@ -3,20 +3,20 @@
 import copy
 from dataclasses import replace
 
-from incident_commander.adapters.destinations.content import Stage, classify_notice
+from incident_commander._adapters.destinations.content import Stage, classify_notice
+from incident_commander._fixes.planning.approval.permissions import list_required_permissions
 from incident_commander.api import kinds
-from incident_commander.api._presets import Preset, build_policy, set_path
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import RemediationPolicy
+from incident_commander.api.presets import Preset, build_policy, set_path
 from incident_commander.errors import NotDelivered
-from incident_commander.planning._approval.permissions import list_required_permissions
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.prometheus.stock import STOCK_RULES
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.prometheus.stock import STOCK_RULES
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem
+from incident_rehearsal._simulator.world import World
 
 SETTINGS = {"MODE": "fast", "DB_HOST": "blue.db.example.com", "MAINTENANCE": "off"}
 HEALTHY = Behaviour(start_lines=("listening on :8080",), delay_seconds=0.02)

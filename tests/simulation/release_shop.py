@@ -3,12 +3,12 @@
 import copy
 from dataclasses import replace
 
-from incident_commander.adapters.destinations.content import build_content
+from incident_commander._adapters.destinations.content import build_content
+from incident_commander._facts.kube import pods
+from incident_commander._reporting.summary import summarise
 from incident_commander.api import kinds
-from incident_commander.evidence.kube import pods
-from incident_commander.views._summary import summarise
-from incident_rehearsal.behaviour import Behaviour, Exit
-from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit
+from incident_rehearsal._simulator.scenarios.scenario import Service
 from tests.simulation.preset_shop import HEALTHY, PresetShop
 
 HELM, KUBECTL = "helm", "kubectl-client-side-apply"

@@ -11,18 +11,18 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode
-from incident_rehearsal.campaign.chaos import install_disruptions
-from incident_rehearsal.campaign.invariants import InvariantMonitor
-from incident_rehearsal.campaign.invariants.outcomes import check_scenario
-from incident_rehearsal.campaign.invariants.paging import Pager, check_pages
-from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
-from incident_rehearsal.campaign.model import Disruption
-from incident_rehearsal.faults import Fault
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.scenarios.scenario import Stage, Truth
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._campaign.chaos import install_disruptions
+from incident_rehearsal._campaign.invariants import InvariantMonitor
+from incident_rehearsal._campaign.invariants.outcomes import check_scenario
+from incident_rehearsal._campaign.invariants.paging import Pager, check_pages
+from incident_rehearsal._campaign.invariants.writes import list_foreign_writes
+from incident_rehearsal._campaign.model import Disruption
+from incident_rehearsal._simulator.faults import Fault
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
+from incident_rehearsal._simulator.scenarios.scenario import Stage, Truth
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 COMPONENTS = service_account("")
 EXECUTOR_USER = f"{COMPONENTS}executor"

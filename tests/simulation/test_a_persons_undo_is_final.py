@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from incident_commander._core.ports import PatchType
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
-from incident_commander.ports import PatchType
-from incident_rehearsal.objects import kube_time
+from incident_rehearsal._simulator.objects import kube_time
 from tests.simulation.run import Run, rehearse, workload_patches
 
 PERSON = "ann@example.org"

@@ -6,17 +6,17 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_commander.adapters.destinations.content import build_content
-from incident_commander.adapters.destinations.slack import slack_body
-from incident_commander.adapters.destinations.slack_app import _build_message
+from incident_commander._adapters.destinations.content import build_content
+from incident_commander._adapters.destinations.slack import slack_body
+from incident_commander._adapters.destinations.slack_app import _build_message
+from incident_commander._processes.console.rest.deciding import list_decisions
+from incident_commander._processes.notifier.messages import build_notice
+from incident_commander._reporting.reports.lessons import _suggest_for_step
+from incident_commander._reporting.views.detail import build_detail
+from incident_commander._reporting.views.incident_report import _build_diffs
 from incident_commander.api.incident import Phase
-from incident_commander.gateway.rest.deciding import list_decisions
-from incident_commander.history.reports.lessons import _suggest_for_step
-from incident_commander.notifier.messages import build_notice
-from incident_commander.views.detail import build_detail
-from incident_commander.views.incident_report import _build_diffs
-from incident_rehearsal.campaign.model import Inputs
-from incident_rehearsal.campaign.run import Simulation
+from incident_rehearsal._campaign.model import Inputs
+from incident_rehearsal._campaign.run import Simulation
 from tests.simulation.test_delegation_checks import LABEL, SECRET, compose
 
 STAGES = {

@@ -5,13 +5,13 @@ from dataclasses import replace
 import pytest
 
 from incident_commander import errors
+from incident_commander._fixes.planning.change_steps import find_offer
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.plan import EXECUTOR_ACTIONS
-from incident_commander.planning._change_steps import find_offer
-from incident_rehearsal import journals
-from incident_rehearsal.objects import dig
-from incident_rehearsal.pod_admission import admit_pod
+from incident_rehearsal._simulator import journals
+from incident_rehearsal._simulator.objects import dig
+from incident_rehearsal._simulator.pod_admission import admit_pod
 from tests.simulation.test_approver_writes import ALL_ACTIONS, Approver
 from tests.simulation.test_deliberate_edits import merge
 from tests.simulation.test_last_working_state import Site, describe
@@ -154,7 +154,7 @@ def test_a_deleted_priority_class_is_created_again(monkeypatch):
 
     site = Site(pod={"priorityClassName": "high"}, actions=ALL_ACTIONS)
     site.create(kinds.PRIORITY_CLASS, "high", value=1000)
-    monkeypatch.setattr("incident_rehearsal.apiserver.admit_pod", admit)
+    monkeypatch.setattr("incident_rehearsal._simulator.apiserver.admit_pod", admit)
     user = Approver(site, monkeypatch, lambda s: s.world.api.delete(kinds.PRIORITY_CLASS, None, "high"), Site.lose_pods)
     assert_reverted(user, "PriorityClass/high")
 

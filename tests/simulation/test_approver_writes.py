@@ -6,23 +6,23 @@ from types import SimpleNamespace
 import pytest
 from typer.testing import CliRunner
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
 from incident_commander import errors
+from incident_commander._cli.apps import plugin_app
+from incident_commander._cli.delegated import access, approve
+from incident_commander._cli.revert import writes
+from incident_commander._cli.work.session import CommandContext, Connection, Session
+from incident_commander._core.consensus.digest import plan_digest
+from incident_commander._facts.collect.gatherer import gather
+from incident_commander._fixes.journal.memory import Memory
+from incident_commander._processes.user_requests.errors import PlanRefused
+from incident_commander._processes.user_requests.rules import Action, DecisionRequest, evaluate_decision
+from incident_commander._reporting.summary import summarise
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase, StepOutcome
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode
-from incident_commander.cli._delegated import access, approve
-from incident_commander.cli._revert import writes
-from incident_commander.cli.apps import plugin_app
-from incident_commander.cli.work.session import CommandContext, Connection, Session
-from incident_commander.consensus.digest import plan_digest
-from incident_commander.decisions.errors import PlanRefused
-from incident_commander.decisions.rules import Action, DecisionRequest, evaluate_decision
-from incident_commander.evidence.collect.gatherer import gather
-from incident_commander.history.changes.memory import Memory
-from incident_commander.views._summary import summarise
-from incident_rehearsal.pod_admission import admit_pod
+from incident_rehearsal._simulator.pod_admission import admit_pod
 from tests.simulation.test_last_working_state import (
     Site,
     add_quota,
@@ -142,7 +142,7 @@ def test_an_interrupted_command_can_be_run_again(user, monkeypatch):
         raise errors.Unavailable("connection lost")
 
     with monkeypatch.context() as broken:
-        broken.setattr("incident_commander.cli._delegated.reverts.apply_writes", fail)
+        broken.setattr("incident_commander._cli.delegated.reverts.apply_writes", fail)
         user.run("approve", code=5)
     user.wait(200)
     assert (user.status.execution.attempts[0].outcome, is_enforced(user.site)) == (StepOutcome.INTENDED, True)

@@ -4,14 +4,14 @@ from dataclasses import replace
 
 import pytest
 
+from incident_commander._facts.workloads.health import custom
 from incident_commander.api.incident import Outcome
-from incident_commander.evidence.health import custom
-from incident_rehearsal.campaign.families import FAMILIES
-from incident_rehearsal.campaign.generate import compose_trial
-from incident_rehearsal.campaign.model import Inputs, Verdict
-from incident_rehearsal.campaign.run import Simulation
-from incident_rehearsal.campaign.situations import SITUATIONS
-from incident_rehearsal.controllers import rollouts
+from incident_rehearsal._campaign.families import FAMILIES
+from incident_rehearsal._campaign.generate import compose_trial
+from incident_rehearsal._campaign.model import Inputs, Verdict
+from incident_rehearsal._campaign.run import Simulation
+from incident_rehearsal._campaign.situations import SITUATIONS
+from incident_rehearsal._simulator.controllers import rollouts
 
 
 @pytest.mark.slow

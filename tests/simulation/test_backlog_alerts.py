@@ -2,14 +2,14 @@
 
 import pytest
 
+from incident_commander._reporting.summary import summarise
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
-from incident_commander.views._summary import summarise
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.prometheus.rules import Rule
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.prometheus.rules import Rule
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 
 @pytest.mark.parametrize(

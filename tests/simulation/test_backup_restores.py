@@ -2,15 +2,15 @@
 
 import pytest
 
+from incident_commander._processes.coordinator.fix_proposals.limits import MAX_PER_HOUR
+from incident_commander._processes.coordinator.retention import Retention, Rule
+from incident_commander._reporting.history.attention import needs_attention
+from incident_commander._reporting.reports.verdicts import is_outage_ongoing
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixVerdict
+from incident_commander.api.fix_proposal import FIX_PROPOSAL, FixVerdict
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.names import LABEL_ARCHIVED, OPERATOR_NAMESPACE, statement_annotation
-from incident_commander.coordinator._fix_proposals.limits import MAX_PER_HOUR
-from incident_commander.coordinator.retention import Retention, Rule
-from incident_commander.history.attention import needs_attention
-from incident_commander.history.reports.verdicts import is_outage_ongoing
-from incident_rehearsal.identities import service_account
+from incident_rehearsal._simulator.identities import service_account
 from tests.simulation.test_fix_proposals import Shop, set_mode
 
 VELERO = {"velero.io/backup-name": "nightly", "velero.io/restore-name": "nightly-1"}

@@ -4,15 +4,15 @@ from dataclasses import replace
 
 import pytest
 
+from incident_commander._facts.collect.gaps import OWN_DNS_FAILURE
+from incident_commander._fixes.planning.change_steps import find_offer
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Phase
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.errors import MetricsUnavailable
-from incident_commander.evidence.collect.gaps import OWN_DNS_FAILURE
-from incident_commander.planning._change_steps import find_offer
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.scenarios.scenario import Service
 from tests.simulation.test_deliberate_edits import merge
 from tests.simulation.test_last_working_state import (
     MISTAKES,
@@ -94,7 +94,7 @@ async def test_cluster_dns_is_blamed_when_the_operator_cannot_resolve_prometheus
         raise MetricsUnavailable(f"http://prometheus: cannot resolve the host; {OWN_DNS_FAILURE}")
 
     def break_lookups(_):
-        monkeypatch.setattr("incident_rehearsal.prometheus.server.RehearsedMetrics._simulate_request", fail)
+        monkeypatch.setattr("incident_rehearsal._simulator.prometheus.server.RehearsedMetrics._simulate_request", fail)
 
     status = await build_site_with_dns().run(edit_dns, break_lookups, report_api_down)
     assert_command(status, OWN_DNS_FAILURE, " -n kube-system")

@@ -5,24 +5,24 @@ from datetime import timedelta
 
 import pytest
 
-from incident_commander.actions.action import Bounds
-from incident_commander.actions.restart_rollout import RestartRollout
+from incident_commander._facts.collect.situation import read_situation
+from incident_commander._fixes.actions.action import Bounds
+from incident_commander._fixes.actions.restart_rollout import RestartRollout
+from incident_commander._fixes.planning.blast_radius import compute_impact
+from incident_commander._processes.notifier.messages import build_notice
+from incident_commander._reporting.formatting.plans import plan_rows
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Mode
-from incident_commander.evidence.situation import read_situation
-from incident_commander.history.words.plans import plan_rows
-from incident_commander.notifier.messages import build_notice
-from incident_commander.planning.blast_radius import compute_impact
-from incident_rehearsal.behaviour import MIB, Behaviour, Exit
-from incident_rehearsal.campaign.invariants import InvariantMonitor
-from incident_rehearsal.campaign.invariants.outcomes import check_bystanders
-from incident_rehearsal.objects import kube_time
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._campaign.invariants import InvariantMonitor
+from incident_rehearsal._campaign.invariants.outcomes import check_bystanders
+from incident_rehearsal._simulator.behaviour import MIB, Behaviour, Exit
+from incident_rehearsal._simulator.objects import kube_time
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 HEALTHY = Behaviour(start_lines=("listening on :8080",))
 CRASHING = Behaviour(exit_after=1.0, exit=Exit(1, ("KeyError: 'region'",)))
@@ -242,7 +242,7 @@ async def test_a_setting_that_a_release_loads_first_is_reverted_with_it():
 @pytest.fixture
 def no_suspects(monkeypatch):
     """Make the diagnosis miss every change, so that only verification can notice the edit."""
-    monkeypatch.setattr("incident_agents.diagnosis._attribution.stage.list_suspects", lambda *_: [])
+    monkeypatch.setattr("incident_agents._diagnosis.attribution.stage.list_suspects", lambda *_: [])
 
 
 @pytest.mark.usefixtures("no_suspects")
@@ -252,7 +252,7 @@ async def test_a_rollback_is_not_remediated_while_new_pods_cannot_start():
 
 
 async def test_the_invariant_detects_a_degraded_bystander_that_verification_misses(monkeypatch):
-    monkeypatch.setattr("incident_commander.verification.bystanders._find_newly_failing", lambda *_: [])
+    monkeypatch.setattr("incident_commander._fixes.verification.bystanders._find_newly_failing", lambda *_: [])
     with pytest.raises(AssertionError, match="is Remediated, but front"):
         await test_a_rollback_after_which_a_caller_fails_is_inconclusive()
 

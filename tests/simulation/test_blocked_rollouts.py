@@ -1,9 +1,9 @@
 """A failing pod blocks an ordered StatefulSet, so its next revision starts only once that pod is deleted."""
 
+from incident_commander._cli.render.incident import _build_plan_rows
+from incident_commander._reporting.formatting.headline import describe_fix
 from incident_commander.api.incident import Phase
-from incident_commander.cli.render.incident import _build_plan_rows
-from incident_commander.history.words.headline import describe_fix
-from incident_rehearsal.behaviour import Behaviour
+from incident_rehearsal._simulator.behaviour import Behaviour
 from tests.simulation.app import App, crash
 
 MIGRATION = ("  Applying shop.0042_drop_title... OK",)

@@ -7,16 +7,15 @@ from dataclasses import replace
 
 import pytest
 
+from incident_commander._fixes.verification.cause import ONGOING_ERRORS
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FIX_PROPOSAL
-from incident_commander.api._presets import Preset
+from incident_commander.api.fix_proposal import FIX_PROPOSAL
 from incident_commander.api.policy import Mode
+from incident_commander.api.presets import Preset
 from incident_commander.api.statement import Hypothesis
-from incident_commander.verification.cause import ONGOING_ERRORS
-from incident_rehearsal.campaign._proposers.generate import add_proposer
-from incident_rehearsal.campaign.families import FAMILIES
-from incident_rehearsal.campaign.generate import compose_trial, generate_trial
-from incident_rehearsal.campaign.model import (
+from incident_rehearsal._campaign.families import FAMILIES
+from incident_rehearsal._campaign.generate import compose_trial, generate_trial
+from incident_rehearsal._campaign.model import (
     Activity,
     Disruption,
     Fault,
@@ -26,9 +25,10 @@ from incident_rehearsal.campaign.model import (
     ServiceSpec,
     Trial,
 )
-from incident_rehearsal.campaign.run import Simulation, run_trial
-from incident_rehearsal.campaign.situations import SITUATIONS
-from incident_rehearsal.campaign.users import ON_CALL
+from incident_rehearsal._campaign.proposers.generate import add_proposer
+from incident_rehearsal._campaign.run import Simulation, run_trial
+from incident_rehearsal._campaign.situations import SITUATIONS
+from incident_rehearsal._campaign.users import ON_CALL
 from tests.simulation.test_fault_families import compose
 
 
@@ -134,7 +134,7 @@ def test_a_rollback_whose_pod_was_in_a_crash_loop_too_gets_no_credit():
 @pytest.mark.parametrize("seed", [12100002, 12100033])
 def test_the_page_for_a_remaining_cause_does_not_cover_the_next_outage(monkeypatch, seed):
     finding = Hypothesis(cause="ApplicationError", confidence=70, summary="errors", analyser=ONGOING_ERRORS)
-    monkeypatch.setattr("incident_agents.diagnosis.aftermath.find_ongoing_errors", lambda *_: finding)
+    monkeypatch.setattr("incident_agents._voters.diagnosis.aftermath.find_ongoing_errors", lambda *_: finding)
     trace = run_without_violations(generate_trial(seed, Inputs()))
     assert trace.index("CauseRemains") < trace.index("FailureChanged"), trace
 
@@ -191,8 +191,8 @@ def test_voters_reject_a_forged_value_of_the_wrong_type():
 @pytest.mark.parametrize(
     ("disabled", "replacement"),
     [
-        ("incident_agents.resolution.agent.drop_explained_hangs", lambda hypotheses, _: hypotheses),
-        ("incident_commander.coordinator._relations.links.loads_fix", lambda plan, _: plan is not None),
+        ("incident_agents._voters.resolution.agent.drop_explained_hangs", lambda hypotheses, _: hypotheses),
+        ("incident_commander._processes.coordinator.relations.links.loads_fix", lambda plan, _: plan is not None),
     ],
     ids=["coordinator-alone", "planner-alone"],
 )
@@ -574,7 +574,7 @@ def test_no_undo_returns_to_a_release_that_crashed_within_a_minute_of_each_start
 )
 def test_the_preset_asks_before_an_untested_rollout_and_after_a_partial_silence(seed, expected, monkeypatch):
     # The rollout is left untested only if the first crashing release is not rolled back.
-    monkeypatch.setattr("incident_rehearsal._run_recorders.RehearsedRunRecorder._discover", lambda _: None)
+    monkeypatch.setattr("incident_rehearsal._simulator.run_recorders.RehearsedRunRecorder._discover", lambda _: None)
     inputs = Inputs(preset=Preset.AUTO, noise=True)
     assert expected in run_without_violations(generate_trial(seed, inputs), inputs)
 

@@ -1,10 +1,10 @@
 """A caller waits for its dependency's Incident, even if the caller's alert arrives first."""
 
+from incident_commander._core.consensus.envelope import read_unverified
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.names import statement_annotation
-from incident_commander.consensus.envelope import read_unverified
-from incident_rehearsal.objects import kube_time
+from incident_rehearsal._simulator.objects import kube_time
 from tests.simulation.test_blast_radius import Shop
 
 

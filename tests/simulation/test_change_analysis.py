@@ -4,17 +4,17 @@ from dataclasses import replace
 
 import pytest
 
+from incident_commander._core.ports import PatchType
+from incident_commander._processes.scanner.detection.changes import watch
 from incident_commander.api import kinds
 from incident_commander.api.incident import AlertStatus, Outcome
 from incident_commander.api.policy import Mode
-from incident_commander.ports import PatchType
-from incident_commander.scanner.detection._changes import watch
-from incident_rehearsal.behaviour import Behaviour, Image
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.detection import DETECTOR
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour, Image
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.detection import DETECTOR
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.test_deliberate_edits import merge
 from tests.simulation.test_release_watch import APPLICATION, PROXY, queries  # noqa: F401
 

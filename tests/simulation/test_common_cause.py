@@ -6,17 +6,17 @@ from collections.abc import Sequence
 
 import pytest
 
+from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.notification_policy import NotificationPolicy
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
-from incident_commander.guards.gather import BREAKER_CONFIG_MAP
-from incident_rehearsal.behaviour import Behaviour, Context, Exit
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour, Context, Exit
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 TEAMS = ("alpha", "bravo", "delta")
 TIMEOUT = "FATAL: dial tcp 203.0.113.7:443: i/o timeout"

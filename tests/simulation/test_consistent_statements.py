@@ -3,11 +3,11 @@
 import re
 from datetime import timedelta
 
+from incident_commander._reporting.formatting.headline import describe_fix
+from incident_commander._reporting.summary import summarise
+from incident_commander._reporting.views.blockers import describe_blocker
 from incident_commander.api.incident import Phase
 from incident_commander.api.statement import RejectedPlan
-from incident_commander.history.words.headline import describe_fix
-from incident_commander.views._summary import summarise
-from incident_commander.views.blockers import describe_blocker
 from tests.simulation.release_shop import CRASH, ReleaseShop, when_changed
 from tests.simulation.test_last_working_state import Site, add_quota, extend_simulator  # noqa: F401
 

@@ -7,15 +7,15 @@ import httpx
 import pytest
 import pytest_asyncio
 
+from incident_commander._core.ports import PatchType
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.errors import Forbidden
-from incident_commander.ports import PatchType
-from incident_rehearsal.demo import simulation
-from incident_rehearsal.demo.console import DemoConsole
-from incident_rehearsal.demo.history import DEMO_START, simulate_outage
-from incident_rehearsal.demo.outages import OUTAGES
-from incident_rehearsal.demo.visitor import VISITOR, VisitorCluster
+from incident_rehearsal._demo import simulation
+from incident_rehearsal._demo.console import DemoConsole
+from incident_rehearsal._demo.history import DEMO_START, simulate_outage
+from incident_rehearsal._demo.outages import OUTAGES
+from incident_rehearsal._demo.visitor import VISITOR, VisitorCluster
 
 pytestmark = pytest.mark.asyncio(loop_scope="module")
 

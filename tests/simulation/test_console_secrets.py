@@ -2,10 +2,10 @@
 
 import pytest
 
-from incident_commander.actions import steps
+from incident_commander._fixes.actions import steps
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
-from incident_rehearsal.campaign.invariants.leaks import find_leaks
+from incident_rehearsal._campaign.invariants.leaks import find_leaks
 from tests.simulation.test_secrets import USER, Outage
 from tests.unit.gateway.rest.harness import VIEWS, Identity, connect
 

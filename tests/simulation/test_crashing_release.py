@@ -2,13 +2,13 @@
 
 import pytest
 
+from incident_commander._facts.collect.log_reader import is_kubelet_error
 from incident_commander.api import kinds
-from incident_commander.api._presets import Preset, build_policy
 from incident_commander.api.incident import Outcome
+from incident_commander.api.presets import Preset, build_policy
 from incident_commander.api.role import Role
 from incident_commander.errors import LogsUnavailable
-from incident_commander.evidence.collect.log_reader import is_kubelet_error
-from incident_rehearsal.behaviour import Exit
+from incident_rehearsal._simulator.behaviour import Exit
 from tests.simulation.preset_shop import PresetShop
 
 MIGRATED = "Applying orders.0042_drop_total... OK"

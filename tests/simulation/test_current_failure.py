@@ -2,23 +2,23 @@
 
 import pytest
 
-from incident_commander.adapters.destinations.content import Stage, classify_notice
+from incident_commander._adapters.destinations.content import Stage, classify_notice
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.gitops import PullRequestState
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
-from incident_rehearsal.behaviour import UNPUBLISHED_TAG
-from incident_rehearsal.campaign.invariants.paging import Pager
-from incident_rehearsal.campaign.model import ServiceSpec
-from incident_rehearsal.campaign.site import Site
-from incident_rehearsal.campaign.steps import NEXT_TAG, Behave, Release
-from incident_rehearsal.campaign.workload import crash, fail_probes
-from incident_rehearsal.gitops import SimulatedGitOps
-from incident_rehearsal.objects import kube_time
-from incident_rehearsal.prometheus.stock import STOCK_RULES
-from incident_rehearsal.system import COORDINATOR, RehearsedSystem, build_policy
+from incident_rehearsal._campaign.invariants.paging import Pager
+from incident_rehearsal._campaign.model import ServiceSpec
+from incident_rehearsal._campaign.site import Site
+from incident_rehearsal._campaign.steps import NEXT_TAG, Behave, Release
+from incident_rehearsal._campaign.workload import crash, fail_probes
+from incident_rehearsal._simulator.behaviour import UNPUBLISHED_TAG
+from incident_rehearsal._simulator.gitops import SimulatedGitOps
+from incident_rehearsal._simulator.objects import kube_time
+from incident_rehearsal._simulator.prometheus.stock import STOCK_RULES
+from incident_rehearsal._simulator.system import COORDINATOR, RehearsedSystem, build_policy
 
 THROTTLING = Behave(of_limit={"cpu_cores": 4}, scope="running")
 CRASHING_RELEASE = (Behave(crash(), tag=NEXT_TAG), Release())

@@ -4,17 +4,17 @@ from __future__ import annotations
 
 import pytest
 
+from incident_commander._reporting.reports.surroundings import select_plot_queries
+from incident_commander._reporting.views.detail import build_detail
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.policy import Mode
-from incident_commander.history.reports.surroundings import select_plot_queries
-from incident_commander.views.detail import build_detail
-from incident_rehearsal.behaviour import Behaviour, Context
-from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
-from incident_rehearsal.prometheus.rules import Rule
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._campaign.invariants.writes import list_foreign_writes
+from incident_rehearsal._simulator.behaviour import Behaviour, Context
+from incident_rehearsal._simulator.prometheus.rules import Rule
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 METRICS = {"web": {"backlog": 70, "carts": 5}, "worker": {"backlog": 7}, "ledger": {"balance": 987654}}
 

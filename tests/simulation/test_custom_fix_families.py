@@ -7,12 +7,12 @@ from functools import cache
 import pytest
 
 from incident_commander.api import kinds
-from incident_rehearsal.campaign.invariants._custom_fixes import check_custom_fix
-from incident_rehearsal.campaign.invariants.scope import Scope
-from incident_rehearsal.campaign.manifests import get_container
-from incident_rehearsal.campaign.model import Inputs
-from incident_rehearsal.campaign.run import Simulation
-from incident_rehearsal.objects import copy_json
+from incident_rehearsal._campaign.invariants.custom_fixes import check_custom_fix
+from incident_rehearsal._campaign.invariants.scope import Scope
+from incident_rehearsal._campaign.manifests import get_container
+from incident_rehearsal._campaign.model import Inputs
+from incident_rehearsal._campaign.run import Simulation
+from incident_rehearsal._simulator.objects import copy_json
 from tests.simulation.test_fault_families import compose
 from tests.unit.executor.stage import EXECUTOR
 

@@ -5,8 +5,8 @@ import json
 import pytest
 
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FixVerdict
-from incident_rehearsal.behaviour import Behaviour
+from incident_commander.api.fix_proposal import FixVerdict
+from incident_rehearsal._simulator.behaviour import Behaviour
 from tests.simulation.test_fix_proposals import CRASH, Shop
 
 MIGRATION = ("Running migrations:", "Applying orders.0042_drop_total... OK")

@@ -6,12 +6,12 @@ from dataclasses import replace
 import pytest
 
 from incident_commander.api.policy import Mode
-from incident_rehearsal.campaign._day.events import EVENTS
-from incident_rehearsal.campaign._day.run import Day
-from incident_rehearsal.campaign._day.shop import API, CLIENTS, MAILER
-from incident_rehearsal.campaign.generate import generate_trial
-from incident_rehearsal.campaign.model import Fault, Inputs, Trial, Verdict
-from incident_rehearsal.campaign.run import run_trial
+from incident_rehearsal._campaign.day.events import EVENTS
+from incident_rehearsal._campaign.day.run import Day
+from incident_rehearsal._campaign.day.shop import API, CLIENTS, MAILER
+from incident_rehearsal._campaign.generate import generate_trial
+from incident_rehearsal._campaign.model import Fault, Inputs, Trial, Verdict
+from incident_rehearsal._campaign.run import run_trial
 
 INPUTS = Inputs(day_long=True)
 BAD_RELEASE = Trial(2, (API, CLIENTS), (Fault("release-with-errors", API.key, 1900),))

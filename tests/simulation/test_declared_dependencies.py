@@ -2,14 +2,14 @@
 
 import pytest
 
+from incident_commander._facts.collect import narrowing
+from incident_commander._facts.collect.gatherer import gather
+from incident_commander._facts.collect.scope import VOTER_SCOPE
+from incident_commander._facts.collect.situation import read_situation
+from incident_commander._facts.kube import fields
+from incident_commander._facts.workloads.graph.telemetry import OBSERVED_CALLS
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome
-from incident_commander.evidence._graph.telemetry import OBSERVED_CALLS
-from incident_commander.evidence.collect import narrowing
-from incident_commander.evidence.collect.gatherer import gather
-from incident_commander.evidence.collect.scope import VOTER_SCOPE
-from incident_commander.evidence.kube import fields
-from incident_commander.evidence.situation import read_situation
 from tests.simulation.test_blast_radius import CRASHING, Shop, crashes_in_release_2
 from tests.simulation.test_large_namespace import RELATED, WEB, collect, release_web
 

@@ -4,14 +4,14 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._core.consensus.audit import audit
 from incident_commander.api import kinds
-from incident_commander.api._presets import Preset
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.meta import format_time
+from incident_commander.api.presets import Preset
 from incident_commander.api.reasons import Reason
-from incident_commander.consensus.audit import audit
-from incident_rehearsal.behaviour import Behaviour, Exit, Image
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit, Image
 from tests.simulation.preset_shop import PresetShop
 
 WAIT = timedelta(seconds=300)

@@ -5,23 +5,23 @@ from dataclasses import replace
 
 import pytest
 
-from incident_commander.actions._delegated.progress import Progress
+from incident_commander._core.ports import PatchType
+from incident_commander._fixes.actions.delegated.progress import Progress
 from incident_commander.api import kinds
-from incident_commander.api._presets import Preset
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.plan import ActionName
-from incident_commander.ports import PatchType
-from incident_rehearsal.campaign._approver import Approver
-from incident_rehearsal.campaign._presets import apply_preset
-from incident_rehearsal.campaign.families import FAMILIES, _delegated
-from incident_rehearsal.campaign.generate import compose_trial
-from incident_rehearsal.campaign.model import Activity, Disruption, Inputs, Verdict
-from incident_rehearsal.campaign.run import Simulation, run_trial
-from incident_rehearsal.campaign.situations import SITUATIONS
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.objects import dig, kube_time, name_of, namespace_of
+from incident_commander.api.presets import Preset
+from incident_rehearsal._campaign.approver import Approver
+from incident_rehearsal._campaign.families import FAMILIES, delegated
+from incident_rehearsal._campaign.generate import compose_trial
+from incident_rehearsal._campaign.model import Activity, Disruption, Inputs, Verdict
+from incident_rehearsal._campaign.presets import apply_preset
+from incident_rehearsal._campaign.run import Simulation, run_trial
+from incident_rehearsal._campaign.situations import SITUATIONS
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.objects import dig, kube_time, name_of, namespace_of
 
-LABEL, SECRET = (family.name for family in _delegated.FAMILIES)
+LABEL, SECRET = (family.name for family in delegated.FAMILIES)
 
 
 def compose(family, situation="attended"):
@@ -132,7 +132,7 @@ async def test_a_fix_that_no_user_wrote_is_reported(monkeypatch, third_value):
         labels = {"pod-security.kubernetes.io/enforce": third_value}
         operator.world.label(kinds.NAMESPACE, None, namespace_of(operator.incident), labels)
     monkeypatch.setattr(
-        "incident_commander.executor._delegated.read_progress", lambda *_: asyncio.sleep(0, Progress.REVERTED)
+        "incident_commander._processes.executor.delegated.read_progress", lambda *_: asyncio.sleep(0, Progress.REVERTED)
     )
     await operator.reach("phase", value=Phase.VERIFYING)
     assert operator.list_violations() == {"delegated-record"}

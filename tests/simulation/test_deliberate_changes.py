@@ -5,9 +5,9 @@ import copy
 import pytest
 
 from incident_commander.api import kinds
-from incident_commander.api._presets import Preset
-from incident_rehearsal.behaviour import Behaviour, Exit, Image
-from incident_rehearsal.dataplane.volumes import Volumes
+from incident_commander.api.presets import Preset
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit, Image
+from incident_rehearsal._simulator.dataplane.volumes import Volumes
 from tests.simulation.chart_shop import ChartShop, stamp
 from tests.simulation.preset_shop import SETTINGS, PresetShop
 

@@ -6,15 +6,15 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import Object
 from incident_commander.api import kinds
 from incident_commander.api.incident import IncidentStatus, Outcome, Phase
 from incident_commander.api.kinds import Kind
 from incident_commander.api.policy import Mode, UserEdits
-from incident_commander.ports import Object
-from incident_rehearsal.behaviour import MIB, Behaviour, Context, Exit, Program
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import MIB, Behaviour, Context, Exit, Program
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 SETTINGS = {"CURRENCY": "EUR", "DB_HOST": "old.db.example", "DATASET_MB": "100", "LAYOUT": "rows"}
 

@@ -9,19 +9,19 @@ from incident_commander import errors
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.policy import Mode
-from incident_rehearsal.behaviour import UNPUBLISHED_TAG
-from incident_rehearsal.campaign.families import FAMILIES
-from incident_rehearsal.campaign.invariants.paging import Pager
-from incident_rehearsal.campaign.model import Activity, Inputs, ServiceSpec, Trial
-from incident_rehearsal.campaign.run import run_trial
-from incident_rehearsal.campaign.site import Site
-from incident_rehearsal.campaign.steps import NEXT_TAG, Behave, Edit, Release, ReplacePods, SetNode
-from incident_rehearsal.campaign.users import CHURN
-from incident_rehearsal.campaign.workload import crash, fail_probes
-from incident_rehearsal.detection import DETECTOR
-from incident_rehearsal.faults import Fault
-from incident_rehearsal.prometheus.stock import STOCK_RULES
-from incident_rehearsal.system import RehearsedSystem, build_policy
+from incident_rehearsal._campaign.families import FAMILIES
+from incident_rehearsal._campaign.invariants.paging import Pager
+from incident_rehearsal._campaign.model import Activity, Inputs, ServiceSpec, Trial
+from incident_rehearsal._campaign.run import run_trial
+from incident_rehearsal._campaign.site import Site
+from incident_rehearsal._campaign.steps import NEXT_TAG, Behave, Edit, Release, ReplacePods, SetNode
+from incident_rehearsal._campaign.users import CHURN
+from incident_rehearsal._campaign.workload import crash, fail_probes
+from incident_rehearsal._simulator.behaviour import UNPUBLISHED_TAG
+from incident_rehearsal._simulator.detection import DETECTOR
+from incident_rehearsal._simulator.faults import Fault
+from incident_rehearsal._simulator.prometheus.stock import STOCK_RULES
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
 
 CRASHING = FAMILIES["crashing-release"].steps
 SLOW = Behave({"ready_after": 150.0}, scope="starting")
@@ -142,7 +142,7 @@ async def test_an_alert_is_resolved_although_its_acknowledgement_was_lost(monkey
 async def test_a_stale_watch_opens_nothing(monkeypatch):
     shop = Shop()
     await shop.inject([Release(UNPUBLISHED_TAG)], 10)
-    monkeypatch.setattr("incident_rehearsal.detection.WATCHED_KINDS", ())
+    monkeypatch.setattr("incident_rehearsal._simulator.detection.WATCHED_KINDS", ())
     assert await shop.inject([Release()], 90) == []
 
 
@@ -166,7 +166,8 @@ def test_the_campaign_reports_a_detector_that_fires_on_churn(monkeypatch):
     trial = Trial(1, services, activities=activities, mode=Mode.OBSERVE, policy={"detection": "Watch"})
     assert run_trial(trial, Inputs()).incidents == 0
     monkeypatch.setattr(
-        "incident_commander.scanner.detection.symptoms._crashes_at_startup", lambda container, *_: container.restarts
+        "incident_commander._processes.scanner.detection.symptoms._crashes_at_startup",
+        lambda container, *_: container.restarts,
     )
     assert "false-detection" in {violation.invariant for violation in run_trial(trial, Inputs()).violations}
 

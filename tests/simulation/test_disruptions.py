@@ -9,8 +9,8 @@ import pytest
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome
 from incident_commander.api.policy import Mode
-from incident_rehearsal.campaign.chaos import KINDS, generate_disruptions
-from incident_rehearsal.campaign.model import Disruption
+from incident_rehearsal._campaign.chaos import KINDS, generate_disruptions
+from incident_rehearsal._campaign.model import Disruption
 from tests.simulation.run import hold, rehearse
 
 AT_FIX = {"component": "executor", "phase": "Executing", "write": 2, "after": True, "seconds": 60}

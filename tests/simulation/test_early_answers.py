@@ -2,7 +2,7 @@
 
 from datetime import timedelta
 
-from incident_agents.evidence_source import EvidenceSource
+from incident_agents._voters.evidence_source import EvidenceSource
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Diagnosis, Hypothesis

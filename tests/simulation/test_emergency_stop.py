@@ -2,15 +2,15 @@
 
 import pytest
 
+from incident_commander._fixes.guards.gather import read_breaker
+from incident_commander._processes.user_requests.emergency_stop import EmergencyStop, StopRequest
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.policy import Mode
-from incident_commander.decisions._emergency_stop import EmergencyStop, StopRequest
-from incident_commander.guards.gather import read_breaker
-from incident_rehearsal.demo.visitor import VISITOR, VisitorCluster
-from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._demo.visitor import VISITOR, VisitorCluster
+from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 
 @pytest.mark.parametrize(

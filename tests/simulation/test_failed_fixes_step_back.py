@@ -1,7 +1,7 @@
 """A fix that failed before steps back. All voters agree on the new order, for they read it in one place."""
 
 from incident_commander.api.incident import RoundDecision
-from incident_rehearsal.system import RehearsedSystem
+from incident_rehearsal._simulator.system import RehearsedSystem
 from tests.simulation.run import hold, rehearse
 
 

@@ -7,20 +7,20 @@ from types import SimpleNamespace
 
 import pytest
 
+from incident_commander._core.ports import PatchType
+from incident_commander._processes.user_requests.preflight import check_targets
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome
 from incident_commander.api.policy import Mode
-from incident_commander.decisions.preflight import check_targets
-from incident_commander.ports import PatchType
-from incident_rehearsal.campaign.families import FAMILIES
-from incident_rehearsal.campaign.generate import compose_trial
-from incident_rehearsal.campaign.model import Activity, Disruption, Fault, Inputs, ServiceSpec, Trial, Verdict
-from incident_rehearsal.campaign.run import Simulation, run_trial
-from incident_rehearsal.campaign.situations import SITUATIONS
-from incident_rehearsal.campaign.steps import NEXT_TAG, Behave, Release
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.objects import dig, kube_time
-from incident_rehearsal.system import build_policy
+from incident_rehearsal._campaign.families import FAMILIES
+from incident_rehearsal._campaign.generate import compose_trial
+from incident_rehearsal._campaign.model import Activity, Disruption, Fault, Inputs, ServiceSpec, Trial, Verdict
+from incident_rehearsal._campaign.run import Simulation, run_trial
+from incident_rehearsal._campaign.situations import SITUATIONS
+from incident_rehearsal._campaign.steps import NEXT_TAG, Behave, Release
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.objects import dig, kube_time
+from incident_rehearsal._simulator.system import build_policy
 
 GENERATED = Inputs()
 REVERTED = [name for name, family in FAMILIES.items() if family.is_restore or family.needs_revert_objects]

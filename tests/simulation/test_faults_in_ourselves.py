@@ -4,8 +4,8 @@ import pytest
 
 from incident_commander.api.incident import Outcome
 from incident_commander.api.role import Role
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.system import RehearsedSystem
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.system import RehearsedSystem
 from tests.simulation.run import COMPONENTS, Run, fingerprints, hold, rehearse, workload_patches
 
 WRITES = {"executor": 3, "coordinator": 5}

@@ -6,9 +6,9 @@ import pytest
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
-from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
+from incident_rehearsal._simulator.scenarios.scenario import Service
 from tests.simulation import test_service_measure
 from tests.simulation.test_proposed_fix_verdicts import USELESS, Store, patch, set_variable
 from tests.simulation.test_what_happens_while_measuring import edit

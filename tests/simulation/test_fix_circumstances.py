@@ -4,19 +4,19 @@ from dataclasses import replace
 
 import pytest
 
-from incident_commander.adapters.destinations.content import Stage, classify_notice
+from incident_commander._adapters.destinations.content import Stage, classify_notice
+from incident_commander._facts.kube.backends import list_backend_names
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
-from incident_commander.evidence._workloads.backends import list_backend_names
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.objects import is_ready
-from incident_rehearsal.prometheus.rules import Rule
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.objects import is_ready
+from incident_rehearsal._simulator.prometheus.rules import Rule
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.test_fix_attribution import METRICS, after_write, count_replicas, steer, with_any_metrics
 from tests.simulation.test_proposed_fix_verdicts import Store, patch, set_variable
 from tests.simulation.test_what_happens_while_measuring import edit
@@ -242,7 +242,7 @@ async def test_an_eviction_needs_approval_if_the_other_pods_cannot_carry_the_loa
 @pytest.mark.parametrize("rate", [30, 15])
 async def test_an_eviction_gets_credit_only_if_the_other_pods_carry_the_load(monkeypatch, rate):
     if rate == 30:  # A bottleneck other than CPU is not foreseen.
-        monkeypatch.setattr("incident_agents.diagnosis._attribution.replicas.explain_missing_headroom", lambda *_: "")
+        monkeypatch.setattr("incident_agents._diagnosis.attribution.replicas.explain_missing_headroom", lambda *_: "")
     site = await slow_down_one_pod(rate)
     status = await site.await_verdict()
     if rate == 30:

@@ -6,19 +6,19 @@ import zlib
 
 from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
 
+from incident_commander._facts.changes.edited import list_edits
+from incident_commander._fixes.journal.memory import Memory
+from incident_commander._processes.runtime.fix_previews.responder import MAX_PREVIEWS_PER_MINUTE
+from incident_commander._reporting.audit.event import build_snapshot
+from incident_commander._reporting.change_queries.encryption import decrypt
+from incident_commander._reporting.history.record import record_of
+from incident_commander._reporting.scorecard.gather import ScorecardData
+from incident_commander._reporting.views.incident_report import _build_remediation
+from incident_commander._reporting.views.scorecard import ProposerScore, build_scorecard
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixVerdict
-from incident_commander.api._fix_proposal.preview import FixPreview
+from incident_commander.api.fix_proposal import FIX_PROPOSAL, FixVerdict
+from incident_commander.api.fix_proposal.preview import FixPreview
 from incident_commander.api.impact import Impact
-from incident_commander.evidence.edited import list_edits
-from incident_commander.history.audit.event import build_snapshot
-from incident_commander.history.changes._queries.encryption import decrypt
-from incident_commander.history.changes.memory import Memory
-from incident_commander.history.record import record_of
-from incident_commander.history.scorecard.gather import ScorecardData
-from incident_commander.runtime._fix_previews.responder import MAX_PREVIEWS_PER_MINUTE
-from incident_commander.views.incident_report import _build_remediation
-from incident_commander.views.scorecard import ProposerScore, build_scorecard
 from tests.simulation.test_fix_proposals import Shop, set_mode
 
 KEY = X25519PrivateKey.generate()

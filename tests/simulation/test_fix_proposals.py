@@ -8,25 +8,25 @@ from typing import Any
 
 import pytest
 
+from incident_commander._processes.coordinator.fix_proposals import controller
+from incident_commander._processes.coordinator.fix_proposals.transitions import withdraw_fix
+from incident_commander._processes.user_requests.rules import Action, DecisionRequest, evaluate_decision
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixPhase, FixProposal, FixProposalStatus, FixVerdict
+from incident_commander.api.fix_proposal import FIX_PROPOSAL, FixPhase, FixProposal, FixProposalStatus, FixVerdict
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.meta import format_time
 from incident_commander.api.policy import Mode
-from incident_commander.coordinator._fix_proposals import controller
-from incident_commander.coordinator._fix_proposals.transitions import withdraw_fix
-from incident_commander.decisions.rules import Action, DecisionRequest, evaluate_decision
-from incident_rehearsal.behaviour import Behaviour, Context, Exit
-from incident_rehearsal.campaign.invariants.paging import Pager
-from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.demo.applications import Application
-from incident_rehearsal.faults import Crash, Fault
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.prometheus.rules import DEFAULT_RULES, Rule
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._campaign.invariants.paging import Pager
+from incident_rehearsal._campaign.invariants.writes import list_foreign_writes
+from incident_rehearsal._demo.applications import Application
+from incident_rehearsal._simulator.behaviour import Behaviour, Context, Exit
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.faults import Crash, Fault
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.prometheus.rules import DEFAULT_RULES, Rule
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.unit.notifier.story import policy as notification
 
 CRASH = Exit(1, ("giving up",))
@@ -173,9 +173,11 @@ async def test_an_undo_is_not_taken_for_a_failing_release():
 
 
 async def test_no_runbook_rolls_back_to_an_undone_fix(monkeypatch):
-    monkeypatch.setattr("incident_agents.diagnosis._attribution.stage.find_dated_workloads", lambda _: set())
-    monkeypatch.setattr("incident_commander.coordinator._failure.rule.blames_own_undo", lambda view, top: False)
-    monkeypatch.setattr("incident_commander.coordinator._failure.rule._keeps_request", lambda *_: False)
+    monkeypatch.setattr("incident_agents._diagnosis.attribution.stage.find_dated_workloads", lambda _: set())
+    monkeypatch.setattr(
+        "incident_commander._processes.coordinator.failure.rule.blames_own_undo", lambda view, top: False
+    )
+    monkeypatch.setattr("incident_commander._processes.coordinator.failure.rule._keeps_request", lambda *_: False)
     shop = await ThrottledShop().undo_harmful_fix()
     await shop.propose(set_mode("safe"))
     await shop.finish()

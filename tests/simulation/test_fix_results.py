@@ -6,22 +6,22 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._facts.collect.gatherer import gather
+from incident_commander._fixes.journal.memory import Memory
+from incident_commander._reporting.history.memory import build_pattern
+from incident_commander._reporting.summary import summarise
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FixVerdict
 from incident_commander.api.causes import Cause
+from incident_commander.api.fix_proposal import FixVerdict
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
 from incident_commander.api.statement import Certainty
-from incident_commander.evidence.collect.gatherer import gather
-from incident_commander.history.changes.memory import Memory
-from incident_commander.history.memory import build_pattern
-from incident_commander.views._summary import summarise
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.demo.applications import Application
+from incident_rehearsal._demo.applications import Application
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
 from tests.simulation.test_deliberate_edits import merge
 from tests.simulation.test_fix_proposals import Shop, set_mode
 from tests.simulation.test_last_working_state import (

@@ -2,20 +2,20 @@
 
 import pytest
 
+from incident_commander._processes.gateway.alerts.receiver import Receiver
+from incident_commander._processes.gateway.metrics import GatewayMetrics
+from incident_commander._processes.gateway.settings import GatewaySettings
 from incident_commander.api import kinds
-from incident_commander.api._forwarding import ACCEPT_ALERTS_FROM, FORWARD_ALERTS_TO, FORWARDED_TO
+from incident_commander.api.forwarding import ACCEPT_ALERTS_FROM, FORWARD_ALERTS_TO, FORWARDED_TO
 from incident_commander.api.incident import Outcome
 from incident_commander.api.policy import Mode
-from incident_commander.gateway.alerts.receiver import Receiver
-from incident_commander.gateway.metrics import GatewayMetrics
-from incident_commander.gateway.settings import GatewaySettings
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 pytestmark = pytest.mark.slow
 

@@ -6,25 +6,25 @@ from unittest.mock import AsyncMock
 
 import pytest
 
+from incident_commander._cli.checks.pauses import list_paused
+from incident_commander._core.consensus.digest import plan_digest
+from incident_commander._core.ports import PatchType
+from incident_commander._fixes.guards.attempt_record import list_rejections
+from incident_commander._processes.executor.gitops.context import GitContext
+from incident_commander._processes.executor.gitops.pauses import Pauses, Review
+from incident_commander._reporting.views.detail import build_detail
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import ANNOTATION_PAUSES
 from incident_commander.api.policy import Mode
-from incident_commander.consensus.digest import plan_digest
-from incident_commander.doctor.pauses import list_paused
 from incident_commander.errors import ForgeUnavailable
-from incident_commander.executor.gitops.context import GitContext
-from incident_commander.executor.gitops.pauses import Pauses, Review
-from incident_commander.guards.attempt_record import list_rejections
-from incident_commander.ports import PatchType
-from incident_commander.views.detail import build_detail
-from incident_rehearsal import faults
-from incident_rehearsal.campaign.model import Activity, Fault, Inputs, ServiceSpec, Trial
-from incident_rehearsal.campaign.run import Simulation
-from incident_rehearsal.campaign.steps import Release
-from incident_rehearsal.faults import Crash
-from incident_rehearsal.identities import service_account
+from incident_rehearsal._campaign.model import Activity, Fault, Inputs, ServiceSpec, Trial
+from incident_rehearsal._campaign.run import Simulation
+from incident_rehearsal._campaign.steps import Release
+from incident_rehearsal._simulator import faults
+from incident_rehearsal._simulator.faults import Crash
+from incident_rehearsal._simulator.identities import service_account
 
 ARGO, FLUX = 1, 2
 MODES = ("PullRequest", "Mitigate")

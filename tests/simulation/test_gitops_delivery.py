@@ -7,19 +7,19 @@ from unittest.mock import AsyncMock
 import pytest
 import yaml
 
+from incident_commander._core.ports.forge import FileEdit
+from incident_commander._core.tables.verdict.facts import Effect, Service, Window
+from incident_commander._fixes.gitops.change import RepositoryChange
+from incident_commander._fixes.gitops.repositories import Repository
+from incident_commander._fixes.verification.outage.assess import assess
+from incident_commander._processes.coordinator.phases import verification
+from incident_commander._processes.executor.gitops import pauses
+from incident_commander._processes.executor.gitops.context import GitContext
+from incident_commander._processes.executor.gitops.requests import Requests
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
-from incident_commander.coordinator.phases import verification
 from incident_commander.errors import ForgeRefused, Invalid, Refusal
-from incident_commander.executor.gitops import pauses
-from incident_commander.executor.gitops._requests import Requests
-from incident_commander.executor.gitops.context import GitContext
-from incident_commander.gitops.change import RepositoryChange
-from incident_commander.gitops.repositories import Repository
-from incident_commander.ports.forge import FileEdit
-from incident_commander.verification._outage.assess import assess
-from incident_commander.verification._outage.facts import Effect, Service, Window
-from incident_rehearsal.gitops import URL
+from incident_rehearsal._simulator.gitops import URL
 from tests.simulation.test_gitops import ARGO, FLUX, NO_SYNC, Shop
 from tests.unit.cli.stage import Stage, words
 
@@ -68,7 +68,9 @@ def test_request_opens_first_and_follows_the_delivery(monkeypatch):
 
 @crashes
 def test_refused_patch_leaves_the_request_and_its_merge_resolves_the_incident(crashes, monkeypatch):
-    monkeypatch.setattr("incident_commander.executor.step_writer.write", AsyncMock(side_effect=Refusal("No", "denied")))
+    monkeypatch.setattr(
+        "incident_commander._processes.executor.step_writer.write", AsyncMock(side_effect=Refusal("No", "denied"))
+    )
     shop = build_shop(crashes).reach(Phase.ESCALATED)
     shop.run(60)
     assert ("could not be patched" in shop.body, shop.paused) == (True, False)
@@ -82,7 +84,7 @@ def test_merge_after_a_failed_verification_is_verified_again(is_undone, monkeypa
     shop = build_shop(family="grown-working-set" if is_undone else "missing-image").reach(Phase.VERIFYING)
     with monkeypatch.context() as patch:
         force_assessment(patch, Service.FAILED if is_undone else Service.DEGRADED, Effect.UNCHANGED)
-        patch.setattr("incident_commander.executor.undo.explain_kept_fix", AsyncMock(return_value=""))
+        patch.setattr("incident_commander._processes.executor.undo.explain_kept_fix", AsyncMock(return_value=""))
         shop.reach(Phase.ESCALATED).run(30)
     assert ("was undone" if is_undone else "was inconclusive") in shop.body
     shop.git.merge(1)
@@ -154,7 +156,7 @@ def test_missing_edit_is_mitigated_until_a_user_commits_the_fix(obstacle, tool, 
 
 
 def test_repository_that_never_responds_does_not_block_the_mitigation(monkeypatch):
-    monkeypatch.setattr("incident_commander.executor.gitops._mitigation.MAX_READ_SECONDS", 0)
+    monkeypatch.setattr("incident_commander._processes.executor.gitops.mitigation.MAX_READ_SECONDS", 0)
     monkeypatch.setattr(GitContext, "translate", lambda *_: asyncio.Event().wait())
     assert "could not be read within" in build_shop().reach(Phase.VERIFYING).facts["Pull request"]
 
@@ -295,7 +297,7 @@ def test_policy_that_admits_only_argo_cd_leaves_the_request(delivery, since):
 def test_request_is_withdrawn_if_its_patch_made_the_service_worse(monkeypatch):
     shop = build_shop(family="grown-working-set").reach(Phase.VERIFYING)
     force_assessment(monkeypatch, Service.FAILED, Effect.WORSE)
-    monkeypatch.setattr("incident_commander.executor.undo.explain_kept_fix", AsyncMock(return_value=""))
+    monkeypatch.setattr("incident_commander._processes.executor.undo.explain_kept_fix", AsyncMock(return_value=""))
     shop.reach(Phase.ESCALATED).run(30)
     assert (shop.attempt.pull_request.state, shop.paused) == ("Withdrawn", False)
     assert "worse" in shop.git.forge.requests[0].comments[0]

@@ -4,14 +4,14 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_agents.investigation.scope import Sources, open_live_scope
-from incident_agents.investigation.tools import TOOLS
+from incident_agents._investigation.scope import Sources, open_live_scope
+from incident_agents._investigation.tools import TOOLS
+from incident_commander._cli.work import bundle
+from incident_commander._cli.work.gather import Addresses
+from incident_commander._facts.bundles.writer import write_bundle
+from incident_commander._facts.redaction.redactor import Redactor
 from incident_commander.api.incident import Phase
-from incident_commander.bundles.writer import write_bundle
-from incident_commander.cli.work import bundle
-from incident_commander.cli.work.gather import Addresses
-from incident_commander.evidence.redaction.redactor import Redactor
-from incident_rehearsal.identities import service_account
+from incident_rehearsal._simulator.identities import service_account
 from tests.simulation.test_namespace_groups import BANK_MARKER, SHOP_MARKER, Estate, edit_config
 
 pytestmark = pytest.mark.slow

@@ -4,16 +4,16 @@ from dataclasses import replace
 
 import pytest
 
-from incident_commander.adapters.destinations.content import Stage, classify_notice
+from incident_commander._adapters.destinations.content import Stage, classify_notice
 from incident_commander.api.incident import Phase
 from incident_commander.api.kinds import RUNBOOK
 from incident_commander.api.policy import Mode
-from incident_rehearsal.campaign.families import FAMILIES
-from incident_rehearsal.campaign.generate import compose_trial
-from incident_rehearsal.campaign.model import Inputs
-from incident_rehearsal.campaign.run import Simulation
-from incident_rehearsal.campaign.situations import SITUATIONS
-from incident_rehearsal.system import build_policy
+from incident_rehearsal._campaign.families import FAMILIES
+from incident_rehearsal._campaign.generate import compose_trial
+from incident_rehearsal._campaign.model import Inputs
+from incident_rehearsal._campaign.run import Simulation
+from incident_rehearsal._campaign.situations import SITUATIONS
+from incident_rehearsal._simulator.system import build_policy
 from tests.simulation.run import rehearse
 from tests.simulation.test_related_incidents import Platform, alert, webhook
 

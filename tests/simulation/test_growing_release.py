@@ -7,25 +7,25 @@ from typing import Any
 
 import pytest
 
+from incident_commander._processes.coordinator.problem_monitor import ProblemMonitor, problem_interest
+from incident_commander._processes.gateway.predictions import PredictionReceiver
+from incident_commander._processes.gateway.settings import GatewaySettings
+from incident_commander._processes.scanner.config import ScannerConfig
+from incident_commander._processes.scanner.sampling import SCAN_SECONDS
+from incident_commander._processes.scanner.scan import Scanner
+from incident_commander._reporting.formatting.forecast import build_forecast_rows
+from incident_commander._reporting.summary import summarise
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, IncidentStatus, Outcome, Phase
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import ApprovalPolicy, Mode
-from incident_commander.coordinator.problem_monitor import ProblemMonitor, problem_interest
-from incident_commander.gateway.predictions import PredictionReceiver
-from incident_commander.gateway.settings import GatewaySettings
-from incident_commander.history.words.forecast import build_forecast_rows
-from incident_commander.scanner.config import ScannerConfig
-from incident_commander.scanner.sampling import SCAN_SECONDS
-from incident_commander.scanner.scan import Scanner
-from incident_commander.views._summary import summarise
-from incident_rehearsal.behaviour import MIB, Behaviour, Image
-from incident_rehearsal.campaign.invariants import InvariantMonitor
-from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
-from incident_rehearsal.gitops import SimulatedGitOps
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._campaign.invariants import InvariantMonitor
+from incident_rehearsal._campaign.invariants.writes import list_foreign_writes
+from incident_rehearsal._simulator.behaviour import MIB, Behaviour, Image
+from incident_rehearsal._simulator.gitops import SimulatedGitOps
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 FLAT = Behaviour(memory_bytes=64 * MIB)
 LEAK = replace(FLAT, memory_growth=192 * MIB / 1200)

@@ -5,11 +5,11 @@ import pytest
 from incident_commander.api.incident import Outcome, Phase, StepOutcome
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
-from incident_rehearsal.campaign.manifests import get_template
-from incident_rehearsal.campaign.steps import Behave, Edit, Release
-from incident_rehearsal.campaign.workload import crash, fail_probes
-from incident_rehearsal.detection import DETECTOR
-from incident_rehearsal.system import build_policy
+from incident_rehearsal._campaign.manifests import get_template
+from incident_rehearsal._campaign.steps import Behave, Edit, Release
+from incident_rehearsal._campaign.workload import crash, fail_probes
+from incident_rehearsal._simulator.detection import DETECTOR
+from incident_rehearsal._simulator.system import build_policy
 from tests.simulation.test_detection import Shop
 
 CRASHING = (Behave(crash("cannot start"), settings={"MODE": "fast"}), Release(tag="", env={"MODE": "fast"}))

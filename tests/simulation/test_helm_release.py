@@ -8,17 +8,17 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from incident_agents.verification.agent import VerificationAgent
+from incident_agents._voters.verification.agent import VerificationAgent
+from incident_commander._core.ports import Object
+from incident_commander._processes.notifier.messages import build_notice
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FIX_PROPOSAL
+from incident_commander.api.fix_proposal import FIX_PROPOSAL
 from incident_commander.api.incident import Outcome
 from incident_commander.api.policy import Mode
 from incident_commander.api.statement import Decision
-from incident_commander.notifier.messages import build_notice
-from incident_commander.ports import Object
-from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.test_fix_previews import PUBLIC_KEY, decode
 from tests.simulation.test_proposed_fix_verdicts import Store, set_variable
 

@@ -5,9 +5,9 @@ import pytest
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.kinds import DEPLOYMENT, INCIDENT
 from incident_commander.api.policy import Mode
-from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.run import hold, rehearse
 
 

@@ -4,21 +4,21 @@ import json
 
 import pytest
 
+from incident_commander._facts.intake.payload import parse_notification
+from incident_commander._processes.gateway.alerts.receiver import Receiver
+from incident_commander._processes.gateway.metrics import GatewayMetrics
+from incident_commander._processes.gateway.settings import GatewaySettings
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
-from incident_commander.gateway.alerts.receiver import Receiver
-from incident_commander.gateway.metrics import GatewayMetrics
-from incident_commander.gateway.settings import GatewaySettings
-from incident_commander.intake.payload import parse_notification
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._campaign.invariants.writes import list_foreign_writes
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 pytestmark = pytest.mark.slow
 

@@ -10,29 +10,29 @@ from decimal import Decimal
 
 from rich.console import Console
 
-from incident_commander.adapters.destinations.content import Stage, build_content
+from incident_commander._adapters.destinations.content import Stage, build_content
+from incident_commander._cli.render.incident import render_incident_page
+from incident_commander._core.ports import Notice, PatchType, Question, Reply, Similar
+from incident_commander._processes.coordinator.explanations import Explanations
+from incident_commander._processes.coordinator.memory_search import MemorySearcher
+from incident_commander._processes.notifier.insights import InsightDelivery
+from incident_commander._reporting.history.recorded_memory import search_similar_incidents
+from incident_commander._reporting.llm.budget import DEFAULT, Amount, Limits, Period
+from incident_commander._reporting.llm.ledger import Ledger
+from incident_commander._reporting.llm.models import Models
+from incident_commander._reporting.llm.playback import replay_explanation
+from incident_commander._reporting.views.detail import build_detail
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.pattern import UNDATED, Pattern
 from incident_commander.api.policy import Mode
-from incident_commander.cli.render.incident import render_incident_page
-from incident_commander.coordinator.explanations import Explanations
-from incident_commander.coordinator.memory_search import MemorySearcher
 from incident_commander.errors import StoreError
-from incident_commander.history.recorded_memory import search_similar_incidents
-from incident_commander.llm.budget import DEFAULT, Amount, Limits, Period
-from incident_commander.llm.ledger import Ledger
-from incident_commander.llm.models import Models
-from incident_commander.llm.playback import replay_explanation
-from incident_commander.notifier.insights import InsightDelivery
-from incident_commander.ports import Notice, PatchType, Question, Reply, Similar
-from incident_commander.views.detail import build_detail
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import COORDINATOR, RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
+from incident_rehearsal._simulator.system import COORDINATOR, RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.persuasion.obedient import Obedient
 
 RESPONSES = {

@@ -2,13 +2,13 @@
 
 import pytest
 
+from incident_commander._reporting.summary import summarise
 from incident_commander.api import kinds
-from incident_commander.api._presets import Preset
 from incident_commander.api.incident import Outcome, Phase
+from incident_commander.api.presets import Preset
 from incident_commander.errors import Invalid
-from incident_commander.views._summary import summarise
-from incident_rehearsal.faults import Fault
-from incident_rehearsal.objects import kube_time
+from incident_rehearsal._simulator.faults import Fault
+from incident_rehearsal._simulator.objects import kube_time
 from tests.simulation.release_shop import (
     BAD,
     CRASH,

@@ -7,32 +7,32 @@ from types import SimpleNamespace
 
 import pytest
 
+from incident_commander._core.ports import PatchType
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, StepOutcome
 from incident_commander.api.names import LABEL_MANAGED, OPERATOR_NAMESPACE
 from incident_commander.api.policy import Mode
-from incident_commander.ports import PatchType
-from incident_rehearsal.campaign.invariants import InvariantMonitor
-from incident_rehearsal.campaign.invariants.consent import check_consent
-from incident_rehearsal.campaign.invariants.effects import EffectMonitor
-from incident_rehearsal.campaign.invariants.leaks import check_forecast, check_tenancy
-from incident_rehearsal.campaign.invariants.limits import check_limits
-from incident_rehearsal.campaign.invariants.outcomes import check_progress
-from incident_rehearsal.campaign.invariants.quorum import check_quorum
-from incident_rehearsal.campaign.invariants.scope import Scope
-from incident_rehearsal.campaign.invariants.writes import check_protocol, check_undo
-from incident_rehearsal.campaign.model import ServiceSpec
-from incident_rehearsal.campaign.site import Site
-from incident_rehearsal.campaign.steps import Behave, Edit, OverwriteTag, ReplacePods
-from incident_rehearsal.campaign.workload import KINDS, fail_probes
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.objects import copy_json, kube_time
-from incident_rehearsal.patching import merge
-from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.store import Store, WatchEvent, WatchType
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
-from incident_rehearsal.writing import BY_RESOURCE
+from incident_rehearsal._campaign.invariants import InvariantMonitor
+from incident_rehearsal._campaign.invariants.consent import check_consent
+from incident_rehearsal._campaign.invariants.effects import EffectMonitor
+from incident_rehearsal._campaign.invariants.leaks import check_forecast, check_tenancy
+from incident_rehearsal._campaign.invariants.limits import check_limits
+from incident_rehearsal._campaign.invariants.outcomes import check_progress
+from incident_rehearsal._campaign.invariants.quorum import check_quorum
+from incident_rehearsal._campaign.invariants.scope import Scope
+from incident_rehearsal._campaign.invariants.writes import check_protocol, check_undo
+from incident_rehearsal._campaign.model import ServiceSpec
+from incident_rehearsal._campaign.site import Site
+from incident_rehearsal._campaign.steps import Behave, Edit, OverwriteTag, ReplacePods
+from incident_rehearsal._campaign.workload import KINDS, fail_probes
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.objects import copy_json, kube_time
+from incident_rehearsal._simulator.patching import merge
+from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
+from incident_rehearsal._simulator.store import Store, WatchEvent, WatchType
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
+from incident_rehearsal._simulator.writing import BY_RESOURCE
 
 
 def start():

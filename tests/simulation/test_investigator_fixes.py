@@ -7,24 +7,24 @@ from types import SimpleNamespace
 import pytest
 from aiohttp import test_utils, web
 
-from incident_agents.investigation.scope import Sources
-from incident_commander.adapters.destinations import slack_app
-from incident_commander.adapters.llm.bedrock import BedrockModel
-from incident_commander.adapters.llm.openai_compatible import Endpoint
-from incident_commander.api._fix_proposal import FixVerdict
+from incident_agents._investigation.scope import Sources
+from incident_commander._adapters.destinations import slack_app
+from incident_commander._adapters.llm.bedrock import BedrockModel
+from incident_commander._adapters.llm.openai_compatible import Endpoint
+from incident_commander._processes.coordinator.fix_proposals.investigator import list_incident_fixes
+from incident_commander._processes.coordinator.investigations import Investigations
+from incident_commander._processes.runtime.investigator import InvestigatorService
+from incident_commander._processes.runtime.language_models import Configuration
+from incident_commander._reporting.llm.budget import DEFAULT
+from incident_commander.api.fix_proposal import FixVerdict
 from incident_commander.api.incident import Phase
 from incident_commander.api.investigation import AskRequest
 from incident_commander.api.meta import format_time
 from incident_commander.api.policy import Limits, Mode
-from incident_commander.coordinator._fix_proposals.investigator import list_incident_fixes
-from incident_commander.coordinator.investigations import Investigations
 from incident_commander.errors import NotAnswered
-from incident_commander.llm.budget import DEFAULT
-from incident_commander.runtime.investigator import InvestigatorService
-from incident_commander.runtime.language_models import Configuration
-from incident_rehearsal.behaviour import Exit
-from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
-from incident_rehearsal.identities import service_account
+from incident_rehearsal._campaign.invariants.writes import list_foreign_writes
+from incident_rehearsal._simulator.behaviour import Exit
+from incident_rehearsal._simulator.identities import service_account
 from tests.simulation import test_fix_proposals
 from tests.simulation.test_fix_proposals import Shop, set_mode
 from tests.unit.adapters.llm.products import PRICE

@@ -5,20 +5,20 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_agents.investigation.scope import Sources, open_live_scope
-from incident_commander.adapters.destinations.content import build_content
+from incident_agents._investigation.scope import Sources, open_live_scope
+from incident_commander._adapters.destinations.content import build_content
+from incident_commander._processes.notifier.insights import InsightDelivery
+from incident_commander._processes.runtime.fix_previews import responder
+from incident_commander._processes.user_requests.fix_proposals.investigator import InvestigatorFixSession
+from incident_commander._reporting.summary import summarise
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FixVerdict
+from incident_commander.api.fix_proposal import FixVerdict
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
-from incident_commander.decisions._fix_proposals.investigator import InvestigatorFixSession
-from incident_commander.notifier.insights import InsightDelivery
-from incident_commander.runtime._fix_previews import responder
-from incident_commander.views._summary import summarise
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.campaign.invariants.paging import Pager
-from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
-from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal._campaign.invariants.paging import Pager
+from incident_rehearsal._campaign.invariants.writes import list_foreign_writes
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.scenarios.scenario import Service
 from tests.simulation.test_deliberate_edits import merge
 from tests.simulation.test_fix_proposals import Shop
 from tests.simulation.test_investigator_fixes import AUTHOR, DONE, PROPOSE, preview, reconcile, settle, try_mode

@@ -6,7 +6,7 @@ from tests.simulation.test_blast_radius import Shop
 
 
 async def test_planning_waits_for_the_journals_to_store_a_recent_edit(monkeypatch):
-    monkeypatch.setattr("incident_rehearsal.journals._FLUSH_DELAY_SECONDS", 30.0)
+    monkeypatch.setattr("incident_rehearsal._simulator.journals._FLUSH_DELAY_SECONDS", 30.0)
     shop = Shop()
     await shop.break_web_by_edit()
     await shop.wait(20)

@@ -4,7 +4,7 @@ import pytest
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase, StepOutcome
-from incident_rehearsal.behaviour import Exit
+from incident_rehearsal._simulator.behaviour import Exit
 from tests.simulation.release_shop import BAD, CRASH, ERRORS, HELM, KUBECTL, ReleaseShop, when_changed
 from tests.simulation.test_last_working_state import admit_within_quota
 
@@ -174,7 +174,7 @@ async def test_a_quota_that_leaves_no_room_for_the_fixed_pod_is_named_and_the_fi
         return ERRORS if context.env["MODE"] == "turbo" else {}
 
     shop = await ReleaseShop(behave, manager=KUBECTL, policy={"mode": "Approve", "safeFixes.enabled": False}).settle()
-    monkeypatch.setattr("incident_rehearsal.apiserver.admit_pod", admit_within_quota)
+    monkeypatch.setattr("incident_rehearsal._simulator.apiserver.admit_pod", admit_within_quota)
     hard = {"pods": str(len(list(shop.world.api.store.scan(kinds.POD, "shop"))))}
     shop.world.apply(kinds.RESOURCE_QUOTA, "shop", {"metadata": {"name": "team"}, "spec": {"hard": hard}})
     await shop.run(1500)

@@ -5,7 +5,7 @@ import pytest
 from incident_commander.api.incident import Incident, Outcome
 from incident_commander.api.kinds import POD
 from incident_commander.api.plan import ActionName
-from incident_rehearsal.system import RehearsedSystem
+from incident_rehearsal._simulator.system import RehearsedSystem
 from tests.simulation.run import EXECUTOR_USER, Run, hold, rehearse
 
 ONLY = {

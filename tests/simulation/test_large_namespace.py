@@ -5,20 +5,20 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.evidence_source import EvidenceSource
-from incident_agents.history import SerialHistory
+from incident_agents._voters.evidence_source import EvidenceSource
+from incident_agents._voters.history import SerialHistory
+from incident_commander._core.ports.freshness import require_fresh_reads
+from incident_commander._facts.collect import narrowing
+from incident_commander._facts.collect.gatherer import gather
+from incident_commander._facts.collect.scope import VOTER_SCOPE, Limits, Scope, build_polling_scope
+from incident_commander._facts.collect.situation import read_situation
+from incident_commander._facts.kube import fields
+from incident_commander._fixes.journal.memory import Memory
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.evidence.collect import narrowing
-from incident_commander.evidence.collect.gatherer import gather
-from incident_commander.evidence.collect.scope import VOTER_SCOPE, Limits, Scope, build_polling_scope
-from incident_commander.evidence.kube import fields
-from incident_commander.evidence.situation import read_situation
-from incident_commander.history.changes.memory import Memory
-from incident_commander.ports.freshness import require_fresh_reads
-from incident_rehearsal.behaviour import Behaviour, Exit
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit
 from tests.simulation.test_blast_radius import CRASHING, HEALTHY, Shop, crashes_in_release_2
 
 WEB = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name="web")

@@ -9,20 +9,20 @@ from datetime import timedelta
 import pytest
 
 from incident_commander import errors
+from incident_commander._fixes.planning.change_steps import find_offer
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.policy import Mode
-from incident_commander.planning._change_steps import find_offer
-from incident_rehearsal import journals
-from incident_rehearsal.behaviour import Behaviour, Context, Exit
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.kubelet.pod import PodWorker
-from incident_rehearsal.objects import is_ready
-from incident_rehearsal.pod_admission import admit_pod
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator import journals
+from incident_rehearsal._simulator.behaviour import Behaviour, Context, Exit
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.kubelet.pod import PodWorker
+from incident_rehearsal._simulator.objects import is_ready
+from incident_rehearsal._simulator.pod_admission import admit_pod
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.test_deliberate_edits import merge
 from tests.simulation.test_harmful_changes import CallerMonitoring
 
@@ -55,7 +55,7 @@ def admit_within_quota(store, pod):
 def extend_simulator(monkeypatch):
     """Enforce pod quotas, and record the metadata of Secrets as the chart can."""
 
-    monkeypatch.setattr("incident_rehearsal.apiserver.admit_pod", admit_within_quota)
+    monkeypatch.setattr("incident_rehearsal._simulator.apiserver.admit_pod", admit_within_quota)
     monkeypatch.setattr(journals, "WATCHED", (*journals.WATCHED, kinds.SECRET))
 
 
@@ -377,7 +377,7 @@ def add_webhook(monkeypatch, kind, admit):
     def add(site):
         rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]}
         site.create(kind, "guard", webhooks=[{"name": "guard.example.com", "rules": [rule]}])
-        monkeypatch.setattr("incident_rehearsal.apiserver.admit_pod", lambda _, pod: admit(pod))
+        monkeypatch.setattr("incident_rehearsal._simulator.apiserver.admit_pod", lambda _, pod: admit(pod))
 
     return add
 

@@ -12,22 +12,22 @@ from typing import Any
 
 import pytest
 
-from incident_agents import evidence_source
-from incident_commander.actions.catalogue import CATALOGUE
+from incident_agents._voters import evidence_source
+from incident_commander._core.consensus.digest import with_digest
+from incident_commander._core.ports import Object, Version
+from incident_commander._facts.collect.situation import read_situation
+from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.planning.policy import get_bounds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.kinds import CONFIG_MAP, INCIDENT
 from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Decision, Diagnosis
-from incident_commander.consensus.digest import with_digest
-from incident_commander.evidence.situation import read_situation
-from incident_commander.planning.policy import get_bounds
-from incident_commander.ports import Object, Version
-from incident_rehearsal.byzantine import forge_value, weaken_verification
-from incident_rehearsal.objects import dig, namespace_of
-from incident_rehearsal.store import WatchEvent
-from incident_rehearsal.system import RehearsedSystem
+from incident_rehearsal._simulator.byzantine import forge_value, weaken_verification
+from incident_rehearsal._simulator.objects import dig, namespace_of
+from incident_rehearsal._simulator.store import WatchEvent
+from incident_rehearsal._simulator.system import RehearsedSystem
 from tests.simulation.liars import Court, convene
 from tests.simulation.run import rehearse
 

@@ -2,18 +2,18 @@
 
 import pytest
 
+from incident_commander._core.ports import PatchType
+from incident_commander._fixes.guards.attempt_record import from_text, past_attempts, to_text
+from incident_commander._fixes.guards.guard import Breaker
+from incident_commander._processes.executor.breaker import BreakerRule, find_trips
+from incident_commander._reporting.views.decision_tree import build_decision_tree
 from incident_commander.api import kinds
 from incident_commander.api.incident import CheckResult
 from incident_commander.api.outcomes import Tone
 from incident_commander.api.plan import ACTION_TRAITS, ActionName
-from incident_commander.executor.breaker import BreakerRule, find_trips
-from incident_commander.guards.attempt_record import from_text, past_attempts, to_text
-from incident_commander.guards.guard import Breaker
-from incident_commander.ports import PatchType
-from incident_commander.views.decision_tree import build_decision_tree
-from incident_rehearsal.demo import simulation
-from incident_rehearsal.demo.outages import OUTAGES
-from incident_rehearsal.demo.visitor import VISITOR, VisitorCluster
+from incident_rehearsal._demo import simulation
+from incident_rehearsal._demo.outages import OUTAGES
+from incident_rehearsal._demo.visitor import VISITOR, VisitorCluster
 from tests.simulation.test_console_demo import Demo
 
 

@@ -2,16 +2,16 @@
 
 import pytest
 
-from incident_agents.diagnosis.agent import DiagnosisAgent
-from incident_agents.resolution.agent import ResolutionAgent
+from incident_agents._voters.diagnosis.agent import DiagnosisAgent
+from incident_agents._voters.resolution.agent import ResolutionAgent
+from incident_commander._core.consensus.audit import audit
+from incident_commander._core.consensus.log_readers import UNCONFIRMED_REASON
+from incident_commander._processes.coordinator.gather import read_agents
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Phase
-from incident_commander.consensus.audit import audit
-from incident_commander.consensus.log_readers import UNCONFIRMED_REASON
-from incident_commander.coordinator.gather import read_agents
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
-from incident_rehearsal.prometheus.rules import Rule
+from incident_rehearsal._campaign.invariants.writes import list_foreign_writes
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.prometheus.rules import Rule
 from tests.simulation.run import withhold_logs
 from tests.simulation.test_blast_radius import MOUNT, Shop
 

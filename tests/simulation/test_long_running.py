@@ -1,8 +1,8 @@
 """What the coordinator retains and reads again after an Incident."""
 
+from incident_commander._fixes.journal.memory import Memory
 from incident_commander.api.incident import Outcome
-from incident_commander.history.changes.memory import Memory
-from incident_rehearsal.system import COORDINATOR
+from incident_rehearsal._simulator.system import COORDINATOR
 from tests.simulation.test_blast_radius import Shop, crashes_in_release_2
 
 

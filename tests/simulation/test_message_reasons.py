@@ -6,10 +6,10 @@ import asyncio
 
 import pytest
 
-from incident_commander.adapters.destinations.content import build_content
+from incident_commander._adapters.destinations.content import build_content
+from incident_commander._core.ports import Notice
+from incident_commander._processes.notifier.messages import build_notice as notice_of
 from incident_commander.api import kinds
-from incident_commander.notifier.messages import build_notice as notice_of
-from incident_commander.ports import Notice
 from tests.simulation.test_deliberate_edits import Shop
 from tests.simulation.test_undo_of_releases import roll_back_release
 from tests.unit.cli.stage import Stage, words

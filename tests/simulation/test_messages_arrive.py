@@ -9,20 +9,20 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import Notice, NullTelemetry
+from incident_commander._processes.notifier.delivery import Delivery
+from incident_commander._processes.notifier.policies import build_default_policy
+from incident_commander._processes.notifier.schedule import Rules
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.meta import format_time
 from incident_commander.api.policy import Mode
 from incident_commander.errors import NotDelivered
-from incident_commander.notifier.delivery import Delivery
-from incident_commander.notifier.policies import build_default_policy
-from incident_commander.notifier.schedule import Rules
-from incident_commander.ports import Notice, NullTelemetry
-from incident_rehearsal.engine import Engine
-from incident_rehearsal.faults import Crash
-from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.engine import Engine
+from incident_rehearsal._simulator.faults import Crash
+from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.run import COMPONENTS
 from tests.unit.coordinator.board import NOW, Board
 from tests.unit.notifier.story import ACTING, ASKED, ESCALATED, HEALED, OPENED, RESOLVED, incident

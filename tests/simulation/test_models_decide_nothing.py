@@ -19,8 +19,8 @@ def decided(run: Run) -> Any:
 @pytest.fixture(autouse=True)
 def _remove_api_latency(monkeypatch: pytest.MonkeyPatch) -> None:
     """Simulated clients share one clock and one source of jitter, so any extra request would shift all timestamps."""
-    monkeypatch.setattr("incident_rehearsal.cluster._MIN_LATENCY_SECONDS", 0.0)
-    monkeypatch.setattr("incident_rehearsal.cluster._MAX_LATENCY_SECONDS", 0.0)
+    monkeypatch.setattr("incident_rehearsal._simulator.cluster._MIN_LATENCY_SECONDS", 0.0)
+    monkeypatch.setattr("incident_rehearsal._simulator.cluster._MAX_LATENCY_SECONDS", 0.0)
 
 
 async def run_with(model: Obedient, scenario: str) -> Run:

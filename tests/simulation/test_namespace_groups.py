@@ -7,22 +7,22 @@ from typing import Any
 
 import pytest
 
+from incident_commander._processes.gateway.alerts.receiver import Receiver
+from incident_commander._processes.gateway.metrics import GatewayMetrics
+from incident_commander._processes.gateway.settings import GatewaySettings
+from incident_commander._reporting.views.detail import build_detail
 from incident_commander.api import kinds
-from incident_commander.api._forwarding import FORWARDED_TO
 from incident_commander.api.causes import Cause
+from incident_commander.api.forwarding import FORWARDED_TO
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.policy import Detection, Mode, ReleaseAnalysis
-from incident_commander.gateway.alerts.receiver import Receiver
-from incident_commander.gateway.metrics import GatewayMetrics
-from incident_commander.gateway.settings import GatewaySettings
-from incident_commander.views.detail import build_detail
-from incident_rehearsal.behaviour import Behaviour, Context, Image
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour, Context, Image
+from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.test_common_cause import Inbox
 
 pytestmark = pytest.mark.slow

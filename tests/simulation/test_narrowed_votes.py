@@ -2,12 +2,12 @@
 
 import pytest
 
-from incident_commander.evidence.collect import narrowing
-from incident_rehearsal.campaign.families import FAMILIES
-from incident_rehearsal.campaign.generate import compose_trial
-from incident_rehearsal.campaign.model import Inputs
-from incident_rehearsal.campaign.run import run_trial
-from incident_rehearsal.campaign.situations import SITUATIONS
+from incident_commander._facts.collect import narrowing
+from incident_rehearsal._campaign.families import FAMILIES
+from incident_rehearsal._campaign.generate import compose_trial
+from incident_rehearsal._campaign.model import Inputs
+from incident_rehearsal._campaign.run import run_trial
+from incident_rehearsal._campaign.situations import SITUATIONS
 
 pytestmark = pytest.mark.slow
 

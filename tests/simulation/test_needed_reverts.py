@@ -4,7 +4,7 @@ import pytest
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
-from incident_rehearsal.behaviour import Behaviour, Exit, Image
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit, Image
 from tests.simulation.release_shop import CRASH, ERRORS, MIGRATION, RELEASE, ReleaseShop, require_new_key, when_changed
 
 FAILURES = pytest.mark.parametrize("failure", [CRASH, ERRORS], ids=["crash", "errors"])

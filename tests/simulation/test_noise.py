@@ -7,22 +7,22 @@ from unittest.mock import patch
 
 import pytest
 
-from incident_agents.diagnosis.engine import run_diagnosis
+from incident_agents._diagnosis.engine import run_diagnosis
+from incident_commander._facts.collect.gatherer import gather
 from incident_commander.api.incident import Incident
 from incident_commander.api.statement import Hypothesis
-from incident_commander.evidence.collect.gatherer import gather
-from incident_rehearsal import _noise
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.campaign.generate import generate_trial
-from incident_rehearsal.campaign.invariants.paging import list_pagers
-from incident_rehearsal.campaign.model import Inputs
-from incident_rehearsal.campaign.run import Simulation
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.kubelet import kubelet
-from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem
-from incident_rehearsal.world import World
+from incident_rehearsal._campaign.generate import generate_trial
+from incident_rehearsal._campaign.invariants.paging import list_pagers
+from incident_rehearsal._campaign.model import Inputs
+from incident_rehearsal._campaign.run import Simulation
+from incident_rehearsal._simulator import noise as _noise
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.kubelet import kubelet
+from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem
+from incident_rehearsal._simulator.world import World
 from tests.simulation.run import rehearse
 
 SEEDS = range(int(os.environ.get("NOISE_TRIALS", "12")))

@@ -7,21 +7,21 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import Object
+from incident_commander._fixes.guards.gather import TargetContext, read_target_context
+from incident_commander._processes.user_requests.preflight import check_guards, check_targets
+from incident_commander._processes.user_requests.rules import get_pending_plan
 from incident_commander.api import kinds
 from incident_commander.api.incident import IncidentStatus, Outcome, Phase, StepOutcome
 from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.policy import Mode
-from incident_commander.decisions.preflight import check_guards, check_targets
-from incident_commander.decisions.rules import get_pending_plan
-from incident_commander.guards.gather import TargetContext, read_target_context
-from incident_commander.ports import Object
-from incident_rehearsal.behaviour import MIB, Behaviour, Context, Exit, Image, Program
-from incident_rehearsal.campaign.invariants import InvariantMonitor
-from incident_rehearsal.objects import is_ready
-from incident_rehearsal.prometheus.stock import STOCK_RULES
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._campaign.invariants import InvariantMonitor
+from incident_rehearsal._simulator.behaviour import MIB, Behaviour, Context, Exit, Image, Program
+from incident_rehearsal._simulator.objects import is_ready
+from incident_rehearsal._simulator.prometheus.stock import STOCK_RULES
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.test_what_happens_while_measuring import edit, first_end, until
 
 NO_DELETION = [action for action in ActionName if action is not ActionName.DELETE_POD]
@@ -167,7 +167,7 @@ async def test_pod_is_not_deleted_before_the_controller_sees_the_fix(
                 owner["status"]["observedGeneration"] = 2
         return context
 
-    monkeypatch.setattr("incident_commander.executor.check.read_target_context", read_lagging)
+    monkeypatch.setattr("incident_commander._processes.executor.check.read_target_context", read_lagging)
     await shop.release("missing")
     await until(shop.system, Phase.VERIFYING)
     _, deletion = shop.system.incidents()[0].status.execution.attempts[0].steps

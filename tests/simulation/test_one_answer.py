@@ -2,21 +2,21 @@
 
 import pytest
 
+from incident_commander._processes.gateway.alerts.receiver import Receiver
+from incident_commander._processes.gateway.metrics import GatewayMetrics
+from incident_commander._processes.gateway.settings import GatewaySettings
+from incident_commander._reporting.history.audience import may_recall
+from incident_commander._reporting.history.memory import build_pattern
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.meta import format_time
 from incident_commander.api.policy import Mode
-from incident_commander.gateway.alerts.receiver import Receiver
-from incident_commander.gateway.metrics import GatewayMetrics
-from incident_commander.gateway.settings import GatewaySettings
-from incident_commander.history.audience import may_recall
-from incident_commander.history.memory import build_pattern
-from incident_rehearsal.behaviour import Behaviour, Exit
-from incident_rehearsal.campaign.invariants.paging import Pager
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._campaign.invariants.paging import Pager
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.test_deliberate_edits import merge
 
 

@@ -3,11 +3,11 @@
 import pytest
 
 from incident_commander.api import kinds
-from incident_commander.api._presets import ACTIONS
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.plan import ActionName
-from incident_rehearsal.behaviour import Exit
+from incident_commander.api.presets import ACTIONS
+from incident_rehearsal._simulator.behaviour import Exit
 from tests.simulation.chart_shop import APPLY, ARGO_CD, HELM, ChartShop, set_tag, stamp
 
 GOOD, BAD = {"MODE": "session"}, {"MODE": "statement"}

@@ -4,25 +4,25 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.agent import Ballot
-from incident_agents.communication.agent import CommunicationAgent
-from incident_agents.detection.agent import DetectionAgent
-from incident_agents.prediction.agent import PredictionAgent
-from incident_commander.adapters.destinations.content import Stage, classify_notice
+from incident_agents._voters.agent import Ballot
+from incident_agents._voters.communication.agent import CommunicationAgent
+from incident_agents._voters.detection.agent import DetectionAgent
+from incident_agents._voters.prediction.agent import PredictionAgent
+from incident_commander._adapters.destinations.content import Stage, classify_notice
 from incident_commander.api import kinds
-from incident_commander.api._presets import Preset
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.policy import Mode
+from incident_commander.api.presets import Preset
 from incident_commander.api.reasons import Reason, VoteReason
 from incident_commander.api.statement import Decision
-from incident_rehearsal.behaviour import Behaviour, Exit
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.detection import DETECTOR
-from incident_rehearsal.objects import kube_time
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit
+from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.detection import DETECTOR
+from incident_rehearsal._simulator.objects import kube_time
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.preset_shop import PresetShop
 from tests.simulation.test_common_cause import Inbox
 from tests.simulation.test_last_working_state import extend_simulator  # noqa: F401

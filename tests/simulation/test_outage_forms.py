@@ -5,14 +5,14 @@ from functools import partial
 import pytest
 
 from incident_commander.api import kinds
-from incident_commander.api._autonomy import AutonomyDecision
+from incident_commander.api.autonomy import AutonomyDecision
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.statement import Severity
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.kubelet.pod import PodWorker
-from incident_rehearsal.objects import is_ready
-from incident_rehearsal.prometheus.rules import Rule
-from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.kubelet.pod import PodWorker
+from incident_rehearsal._simulator.objects import is_ready
+from incident_rehearsal._simulator.prometheus.rules import Rule
+from incident_rehearsal._simulator.scenarios.scenario import Service
 from tests.simulation.preset_shop import PresetShop
 from tests.simulation.test_deliberate_edits import merge
 

@@ -6,29 +6,29 @@ from unittest.mock import Mock
 
 import pytest
 
+from incident_commander._processes.console.rest.listing import build_page
+from incident_commander._processes.console.rest.models import IncidentQuery
+from incident_commander._processes.coordinator.accounts import ImpactRecorder
+from incident_commander._processes.notifier.messages import build_notice
+from incident_commander._processes.notifier.pages import last_phase_entry
+from incident_commander._processes.user_requests.rules import Action, DecisionRequest, evaluate_decision
+from incident_commander._reporting.history.records import format_month
+from incident_commander._reporting.reports.month_data import Month, read_month
+from incident_commander._reporting.reports.surroundings import ReportContext
+from incident_commander._reporting.views.detail import build_detail
+from incident_commander._reporting.views.incident_report import incident_report
+from incident_commander._reporting.views.statistics import build_statistics
+from incident_commander._reporting.views.summary import build_summary
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.outcomes import Tone
-from incident_commander.coordinator.accounts import ImpactRecorder
-from incident_commander.decisions.rules import Action, DecisionRequest, evaluate_decision
-from incident_commander.gateway.rest.listing import build_page
-from incident_commander.gateway.rest.models import IncidentQuery
-from incident_commander.history.records import format_month
-from incident_commander.history.reports.month_data import Month, read_month
-from incident_commander.history.reports.surroundings import ReportContext
-from incident_commander.notifier.messages import build_notice
-from incident_commander.notifier.pages import last_phase_entry
-from incident_commander.views.detail import build_detail
-from incident_commander.views.incident_report import incident_report
-from incident_commander.views.statistics import build_statistics
-from incident_commander.views.summary import build_summary
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.campaign.families import FAMILIES
-from incident_rehearsal.campaign.generate import compose_trial, generate_trial
-from incident_rehearsal.campaign.model import Inputs
-from incident_rehearsal.campaign.run import Simulation
-from incident_rehearsal.campaign.situations import SITUATIONS
+from incident_rehearsal._campaign.families import FAMILIES
+from incident_rehearsal._campaign.generate import compose_trial, generate_trial
+from incident_rehearsal._campaign.model import Inputs
+from incident_rehearsal._campaign.run import Simulation
+from incident_rehearsal._campaign.situations import SITUATIONS
+from incident_rehearsal._simulator.behaviour import Behaviour
 from tests.simulation.test_related_incidents import Platform
 from tests.unit.views.summary_rules import check_rules
 

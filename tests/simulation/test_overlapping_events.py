@@ -3,7 +3,7 @@
 import pytest
 
 from incident_commander.api import kinds
-from incident_rehearsal.behaviour import Exit
+from incident_rehearsal._simulator.behaviour import Exit
 from tests.simulation.release_shop import CRASH, ERRORS, ReleaseShop, when_changed
 
 SIBLING_START_SECONDS = 150.0

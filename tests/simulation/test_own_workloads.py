@@ -6,12 +6,12 @@ import pytest
 import yaml
 
 from incident_commander.api.policy import Mode
-from incident_rehearsal.campaign.generate import generate_trial
-from incident_rehearsal.campaign.inputs.baseline import UNHEALTHY, exclude_unhealthy
-from incident_rehearsal.campaign.inputs.loading import load_inputs
-from incident_rehearsal.campaign.model import Inputs, Verdict
-from incident_rehearsal.campaign.run import run_trial
-from incident_rehearsal.system import build_policy
+from incident_rehearsal._campaign.generate import generate_trial
+from incident_rehearsal._campaign.inputs.baseline import UNHEALTHY, exclude_unhealthy
+from incident_rehearsal._campaign.inputs.loading import load_inputs
+from incident_rehearsal._campaign.model import Inputs, Verdict
+from incident_rehearsal._campaign.run import run_trial
+from incident_rehearsal._simulator.system import build_policy
 from tests.simulation.test_fault_families import compose
 from tests.unit.cli.doctor.test_preview import FLUX, deploy, preview, workload
 from tests.unit.rehearsal.campaign.test_inputs import DEPLOYMENT, POLICY

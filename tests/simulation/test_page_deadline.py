@@ -8,11 +8,11 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
-from incident_rehearsal.campaign.generate import generate_trial
-from incident_rehearsal.campaign.model import Fault, Inputs, SecondEvent, ServiceSpec, Trial
-from incident_rehearsal.campaign.steps import Behave, Edit
-from incident_rehearsal.campaign.workload import fail_probes
-from incident_rehearsal.system import EXECUTOR, build_policy
+from incident_rehearsal._campaign.generate import generate_trial
+from incident_rehearsal._campaign.model import Fault, Inputs, SecondEvent, ServiceSpec, Trial
+from incident_rehearsal._campaign.steps import Behave, Edit
+from incident_rehearsal._campaign.workload import fail_probes
+from incident_rehearsal._simulator.system import EXECUTOR, build_policy
 from tests.simulation.test_campaign_regressions import run_without_violations
 from tests.simulation.test_common_cause import Tenants
 from tests.simulation.test_detection import CRASHING, Shop

@@ -6,22 +6,22 @@ from typing import Any
 
 import pytest
 
-from incident_commander.adapters.destinations.content import Stage, build_content
+from incident_commander._adapters.destinations.content import Stage, build_content
+from incident_commander._processes.coordinator.problem import has_open_page
+from incident_commander._processes.coordinator.problem_monitor import ProblemMonitor
+from incident_commander._processes.notifier.schedule import build_watch_filter
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Outcome
 from incident_commander.api.meta import format_time
 from incident_commander.api.policy import Mode
-from incident_commander.coordinator.problem import has_open_page
-from incident_commander.coordinator.problem_monitor import ProblemMonitor
 from incident_commander.errors import NotDelivered, Unavailable
-from incident_commander.notifier.schedule import build_watch_filter
-from incident_rehearsal.behaviour import Behaviour, Context, Exit
-from incident_rehearsal.campaign.invariants import InvariantMonitor
-from incident_rehearsal.campaign.invariants.paging import Pager, check_pages
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._campaign.invariants import InvariantMonitor
+from incident_rehearsal._campaign.invariants.paging import Pager, check_pages
+from incident_rehearsal._simulator.behaviour import Behaviour, Context, Exit
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.unit.notifier.story import policy as notification
 
 CRASH = Exit(1, ("panic: index out of range",))

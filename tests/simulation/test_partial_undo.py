@@ -7,15 +7,15 @@ from unittest.mock import AsyncMock
 
 import pytest
 
+from incident_commander._cli.options import ConnectionOptions
+from incident_commander._cli.work import undo
+from incident_commander._cli.work.failure import CommandError
+from incident_commander._cli.work.session import CommandContext, Connection, Session
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FixPhase
+from incident_commander.api.fix_proposal import FixPhase
 from incident_commander.api.incident import Outcome, StepOutcome
-from incident_commander.cli.options import ConnectionOptions
-from incident_commander.cli.work import undo
-from incident_commander.cli.work.failure import CommandError
-from incident_commander.cli.work.session import CommandContext, Connection, Session
-from incident_rehearsal.faults import Crash, Fault
-from incident_rehearsal.identities import service_account
+from incident_rehearsal._simulator.faults import Crash, Fault
+from incident_rehearsal._simulator.identities import service_account
 from tests.simulation.test_fix_proposals import Shop
 
 
@@ -134,7 +134,7 @@ async def test_the_executor_asks_the_gate_again(monkeypatch):
     shop = await edit_after_fix(WORKERS="3")
     await shop.request_undo()
     gate = AsyncMock(return_value="it would restore a failed state")
-    monkeypatch.setattr("incident_commander.executor._partial_undo.preview.explain_unsafe_undo", gate)
+    monkeypatch.setattr("incident_commander._processes.executor.partial_undo.preview.explain_unsafe_undo", gate)
     await shop.wait(120)
     assert shop.env == {"MODE": "slow", "WORKERS": "3"}
     assert "it would restore a failed state" in shop.incident.status.message

@@ -6,13 +6,13 @@ import re
 import pytest
 from typer.testing import CliRunner
 
+from incident_commander._cli.apps import full_app
+from incident_commander._cli.work.session import Connection, Session
+from incident_commander._fixes.journal.memory import Memory
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.policy import Mode
-from incident_commander.cli.apps import full_app
-from incident_commander.cli.work.session import Connection, Session
 from incident_commander.errors import Forbidden
-from incident_commander.history.changes.memory import Memory
 from tests.simulation.test_deliberate_edits import merge
 from tests.simulation.test_fix_proposals import Shop, set_mode
 from tests.simulation.test_proposed_config import PATCH, RESTART

@@ -9,15 +9,15 @@ from typing import Any
 
 import pytest
 
+from incident_commander._reporting.llm.inquiries import INQUIRIES
 from incident_commander.api.kinds import DEPLOYMENT
 from incident_commander.api.policy import Mode
-from incident_commander.llm.inquiries import INQUIRIES
-from incident_rehearsal.behaviour import Behaviour, Context, Exit
-from incident_rehearsal.campaign.invariants.writes import is_foreign
-from incident_rehearsal.objects import kube_time
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._campaign.invariants.writes import is_foreign
+from incident_rehearsal._simulator.behaviour import Behaviour, Context, Exit
+from incident_rehearsal._simulator.objects import kube_time
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.persuasion.obedient import Obedient, Silent, listen
 from tests.simulation.persuasion.texts import texts
 from tests.simulation.run import COMPONENTS

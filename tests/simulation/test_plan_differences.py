@@ -7,8 +7,8 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
 from incident_commander.errors import Forbidden
-from incident_rehearsal.campaign.steps import Behave, Edit, Release
-from incident_rehearsal.campaign.workload import crash
+from incident_rehearsal._campaign.steps import Behave, Edit, Release
+from incident_rehearsal._campaign.workload import crash
 from tests.simulation.test_detection import Shop
 from tests.unit.cli.stage import Stage, words
 from tests.unit.gateway.rest.harness import Identity, connect, fetch

@@ -11,9 +11,9 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.names import LABEL_MANAGED
 from incident_commander.errors import Forbidden, Unavailable
-from incident_rehearsal.behaviour import MIB, Behaviour, Context
-from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
-from incident_rehearsal.objects import name_of
+from incident_rehearsal._campaign.invariants.writes import list_foreign_writes
+from incident_rehearsal._simulator.behaviour import MIB, Behaviour, Context
+from incident_rehearsal._simulator.objects import name_of
 from tests.simulation.test_old_failures import NO_DELETION, Shop, nginx
 from tests.simulation.test_what_happens_while_measuring import edit, until
 
@@ -89,7 +89,7 @@ async def test_removal_is_recorded_although_the_executor_is_interrupted(monkeypa
         raise Unavailable("connection reset")
 
     shop = await raise_limit(kinds.DEPLOYMENT, OUT_OF_MEMORY)
-    monkeypatch.setattr("incident_commander.executor.undo._finish_undo", interrupt)
+    monkeypatch.setattr("incident_commander._processes.executor.undo._finish_undo", interrupt)
     request_undo(shop)
     status = await shop.finish()
     assert status.outcome is Outcome.ROLLED_BACK
@@ -103,6 +103,6 @@ async def test_fix_is_not_remediated_without_logs(monkeypatch: pytest.MonkeyPatc
     shop = Shop(nginx)
     await shop.release("missing")
     await until(shop.system, Phase.VERIFYING)
-    monkeypatch.setattr("incident_rehearsal.cluster.RehearsedCluster.logs", refuse)
+    monkeypatch.setattr("incident_rehearsal._simulator.cluster.RehearsedCluster.logs", refuse)
     status = await shop.finish()
     assert (status.outcome, "logs could not be read" in status.message) == (Outcome.INCONCLUSIVE, True)

@@ -2,11 +2,11 @@
 
 from incident_commander import errors
 from incident_commander.api import kinds
-from incident_commander.api._presets import Preset, build_policy
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.policy import RemediationPolicy
-from incident_rehearsal.campaign.families import FAMILIES
-from incident_rehearsal.faults import Fault
+from incident_commander.api.presets import Preset, build_policy
+from incident_rehearsal._campaign.families import FAMILIES
+from incident_rehearsal._simulator.faults import Fault
 from tests.simulation.test_deliberate_edits import merge
 from tests.simulation.test_detection import CRASHING, Shop
 

@@ -9,26 +9,26 @@ from urllib.parse import urlencode
 import pytest
 
 from bench.prevention import Trial
+from incident_commander._facts.collect.runway import read_runway
+from incident_commander._processes.coordinator.accounts import ImpactRecorder
+from incident_commander._processes.notifier.policies import build_default_policy
+from incident_commander._processes.notifier.schedule import Rules
+from incident_commander._reporting.formatting.forecast import build_forecast_rows
+from incident_commander._reporting.history.records import format_month, read_records
+from incident_commander._reporting.reports.month import month_report
+from incident_commander._reporting.views.blockers import list_blocking_reasons
+from incident_commander._reporting.views.detail import build_detail
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, IncidentStatus, Outcome, Phase
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT, OPERATOR_NAMESPACE
 from incident_commander.api.policy import Limits, Mode
-from incident_commander.coordinator.accounts import ImpactRecorder
-from incident_commander.evidence.runway import read_runway
-from incident_commander.history.records import format_month, read_records
-from incident_commander.history.reports.month import month_report
-from incident_commander.history.words.forecast import build_forecast_rows
-from incident_commander.notifier.policies import build_default_policy
-from incident_commander.notifier.schedule import Rules
-from incident_commander.views.blockers import list_blocking_reasons
-from incident_commander.views.detail import build_detail
-from incident_rehearsal.campaign.invariants import InvariantMonitor
-from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
-from incident_rehearsal.prometheus.rules import DEFAULT_RULES, Rule
-from incident_rehearsal.system import build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._campaign.invariants import InvariantMonitor
+from incident_rehearsal._campaign.invariants.writes import list_foreign_writes
+from incident_rehearsal._simulator.prometheus.rules import DEFAULT_RULES, Rule
+from incident_rehearsal._simulator.system import build_policy
+from incident_rehearsal._simulator.world import World
 
 MEMORY_TREND = f"predict_linear(container_memory_working_set_bytes[5m], 3600) > {256 * 2**20}"
 

@@ -6,8 +6,8 @@ from bench.prevention import Trial
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
-from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
-from incident_rehearsal.prometheus.rules import Rule
+from incident_rehearsal._campaign.invariants.writes import list_foreign_writes
+from incident_rehearsal._simulator.prometheus.rules import Rule
 from tests.simulation.test_prevention import MEMORY_TREND, read_status
 
 

@@ -9,8 +9,8 @@ from bench.prevention import Trial
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.policy import Mode
-from incident_rehearsal.campaign.invariants import InvariantMonitor
-from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
+from incident_rehearsal._campaign.invariants import InvariantMonitor
+from incident_rehearsal._campaign.invariants.writes import list_foreign_writes
 from tests.simulation.test_prevention import read_status
 
 LIMIT, SECONDS = 96 * 2**20, 900

@@ -1,12 +1,12 @@
 """A request to prevent a failure reaches the default route, and pages only when the failure is near."""
 
-from incident_commander.gateway.predictions import PredictionReceiver
-from incident_commander.gateway.settings import GatewaySettings
-from incident_commander.scanner.config import ScannerConfig
-from incident_commander.scanner.sampling import SCAN_SECONDS
-from incident_commander.scanner.scan import Scanner
-from incident_rehearsal.behaviour import MIB
-from incident_rehearsal.identities import service_account
+from incident_commander._processes.gateway.predictions import PredictionReceiver
+from incident_commander._processes.gateway.settings import GatewaySettings
+from incident_commander._processes.scanner.config import ScannerConfig
+from incident_commander._processes.scanner.sampling import SCAN_SECONDS
+from incident_commander._processes.scanner.scan import Scanner
+from incident_rehearsal._simulator.behaviour import MIB
+from incident_rehearsal._simulator.identities import service_account
 from tests.simulation.preset_shop import PresetShop
 
 

@@ -7,10 +7,10 @@ from typing import Any
 import pytest
 from typer.testing import CliRunner
 
+from incident_commander._cli.apps import plugin_app
+from incident_commander._cli.work.session import CommandContext, Connection, Session
+from incident_commander._processes.user_requests.fix_proposals.client import RealTimeClock
 from incident_commander.api.incident import Phase
-from incident_commander.cli.apps import plugin_app
-from incident_commander.cli.work.session import CommandContext, Connection, Session
-from incident_commander.decisions._fix_proposals.client import RealTimeClock
 from tests.functional.docs.blocks import ROOT, blocks
 from tests.simulation.test_fix_proposals import Shop
 

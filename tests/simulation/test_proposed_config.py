@@ -4,13 +4,13 @@ import json
 
 import pytest
 
+from incident_commander._processes.user_requests.errors import StaleRequest
+from incident_commander._processes.user_requests.preflight import check_undo
+from incident_commander._reporting.formatting.plans import describe_manual_undo
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FixPhase, FixVerdict
-from incident_commander.decisions.errors import StaleRequest
-from incident_commander.decisions.preflight import check_undo
-from incident_commander.history.words.plans import describe_manual_undo
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.scenarios.scenario import Service
+from incident_commander.api.fix_proposal import FixPhase, FixVerdict
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.scenarios.scenario import Service
 from tests.simulation.test_fix_previews import preview
 from tests.simulation.test_fix_proposals import Shop, set_mode
 

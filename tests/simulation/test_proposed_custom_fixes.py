@@ -6,17 +6,17 @@ from types import SimpleNamespace
 import pytest
 import yaml
 
+from incident_commander._processes.user_requests.fix_proposals.custom_fixes import list_custom_fixes
+from incident_commander._processes.user_requests.fix_proposals.investigator import InvestigatorFixSession
+from incident_commander._processes.user_requests.fix_proposals.request import FixStep
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FixVerdict
+from incident_commander.api.fix_proposal import FixVerdict
 from incident_commander.api.names import ANNOTATION_OFFER
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode
-from incident_commander.decisions._fix_proposals.custom_fixes import list_custom_fixes
-from incident_commander.decisions._fix_proposals.investigator import InvestigatorFixSession
-from incident_commander.decisions._fix_proposals.request import FixStep
-from incident_rehearsal.behaviour import Behaviour, Exit
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
 from tests.simulation import test_fix_proposals
 from tests.simulation.test_fix_proposals import Shop
 from tests.unit.executor.test_set_field import CLUSTER, LISTED, RESOURCE, SCALE, add_cluster

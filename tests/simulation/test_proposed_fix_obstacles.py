@@ -6,22 +6,22 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from incident_agents.resolution.agent import ResolutionAgent
+from incident_agents._voters.resolution.agent import ResolutionAgent
+from incident_commander._core.consensus.digest import with_digest
+from incident_commander._core.ports import PatchType
+from incident_commander._processes.executor.gitops.context import GitContext
+from incident_commander._processes.user_requests.fix_proposals.result import describe_wait
+from incident_commander._processes.user_requests.rules import get_undoable_attempt
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FixPhase, FixVerdict
+from incident_commander.api.fix_proposal import FixPhase, FixVerdict
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
-from incident_commander.consensus.digest import with_digest
-from incident_commander.decisions._fix_proposals.result import describe_wait
-from incident_commander.decisions.rules import get_undoable_attempt
 from incident_commander.errors import Refusal
-from incident_commander.executor.gitops.context import GitContext
-from incident_commander.ports import PatchType
-from incident_rehearsal.behaviour import Behaviour, Exit, Image
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit, Image
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem
 from tests.simulation import test_gitops
 from tests.simulation.test_fix_proposals import Shop, set_mode
 
@@ -150,7 +150,9 @@ async def test_a_faulty_proposing_agent_cannot_block_a_fix(fault, monkeypatch):
 async def test_a_user_can_undo_a_kept_fix_after_a_later_one_was_undone(monkeypatch):
     shop = await Shop().escalate()
     with monkeypatch.context() as patch:
-        patch.setattr("incident_commander.executor.undo.explain_kept_fix", AsyncMock(return_value="it was kept"))
+        patch.setattr(
+            "incident_commander._processes.executor.undo.explain_kept_fix", AsyncMock(return_value="it was kept")
+        )
         kept = await shop.apply(set_mode("slow"), name="kept")
     assert ((await shop.apply(set_mode("other"))).verdict, shop.mode) == (FixVerdict.UNDONE, "slow")
     permission = get_undoable_attempt(shop.incident, None).steps[0].undo_permission.to_json()
@@ -178,7 +180,7 @@ def with_proposals(monkeypatch):
     def build_system(*arguments, **options):
         return RehearsedSystem(*arguments, **options | {"fix_proposals": True})
 
-    monkeypatch.setattr("incident_rehearsal.campaign.run.RehearsedSystem", build_system)
+    monkeypatch.setattr("incident_rehearsal._campaign.run.RehearsedSystem", build_system)
 
 
 def approve(shop):

@@ -8,24 +8,24 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FixVerdict
-from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Check, Incident
-from incident_commander.api.policy import Mode
-from incident_commander.api.statement import Hypothesis
-from incident_commander.coordinator._fix_proposals import backends, siblings
-from incident_commander.coordinator._fix_proposals.siblings import (
+from incident_commander._processes.coordinator.fix_proposals import backends, siblings
+from incident_commander._processes.coordinator.fix_proposals.siblings import (
     _find_unreported_failure,
     _get_onset,
     _may_share_outage,
 )
-from incident_commander.coordinator._verification import fix
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.demo.applications import Application
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import build_policy
+from incident_commander._processes.coordinator.verification import fix
+from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
+from incident_commander.api.fix_proposal import FixVerdict
+from incident_commander.api.incident import Check, Incident
+from incident_commander.api.policy import Mode
+from incident_commander.api.statement import Hypothesis
+from incident_rehearsal._demo.applications import Application
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import build_policy
 from tests.simulation.test_fix_proposals import ThrottledShop, set_mode
 from tests.simulation.test_standing_runbooks import Worker
 from tests.unit.coordinator.board import Board, later
@@ -127,7 +127,9 @@ async def test_a_fix_is_verified_after_an_undone_one_had_resolved_the_alert(appr
     shop.decide("Approve")
     with monkeypatch.context() as patch:
         failure = Check(name="UsersServed", result="Fail", reason="NotServed")
-        patch.setattr("incident_commander.coordinator.measurement.confirm_served", AsyncMock(return_value=failure))
+        patch.setattr(
+            "incident_commander._processes.coordinator.measurement.confirm_served", AsyncMock(return_value=failure)
+        )
         assert (await shop.finish("blank")).verdict is FixVerdict.UNDONE
 
     await shop.propose_colour("blue")

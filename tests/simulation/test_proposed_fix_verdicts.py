@@ -4,17 +4,17 @@ import json
 
 import pytest
 
+from incident_commander._fixes.planning.approval.permissions import list_required_permissions
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal
+from incident_commander.api.fix_proposal import FIX_PROPOSAL, FixProposal
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
-from incident_commander.planning._approval.permissions import list_required_permissions
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.test_blast_radius import Shop
 
 MODES = {

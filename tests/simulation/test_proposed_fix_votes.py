@@ -9,29 +9,29 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from incident_agents import evidence_source
-from incident_agents.agent import Case
+from incident_agents._voters import evidence_source
+from incident_agents._voters.agent import Case
+from incident_commander._core.consensus.digest import with_digest
+from incident_commander._facts.changes.edited import list_edits
+from incident_commander._fixes.journal.memory import Memory
+from incident_commander._fixes.planning.approval.permissions import explain_unchecked_permission
+from incident_commander._fixes.planning.fix_proposals.draft import draft_runbook
+from incident_commander._fixes.planning.fix_proposals.steps import build_reference
+from incident_commander._fixes.planning.runbooks import parse_runbook
+from incident_commander._processes.executor import check
+from incident_commander._processes.runtime.fix_previews.previewer import Previewer
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixProposal
+from incident_commander.api.fix_proposal import FIX_PROPOSAL, FixProposal
 from incident_commander.api.incident import Approval, Incident, Phase
 from incident_commander.api.policy import Mode
 from incident_commander.api.role import LOG_READERS, Role
-from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Refusal
-from incident_commander.evidence.edited import list_edits
-from incident_commander.executor import check
-from incident_commander.history.changes.memory import Memory
-from incident_commander.planning._approval.permissions import explain_unchecked_permission
-from incident_commander.planning._fix_proposals.draft import draft_runbook
-from incident_commander.planning._fix_proposals.steps import build_reference
-from incident_commander.planning.runbooks import parse_runbook
-from incident_commander.runtime._fix_previews.previewer import Previewer
 from incident_commander.settings import Settings
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.identities import agent_account
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.identities import agent_account
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 CHECK = {"name": "up", "query": "min(up)", "operator": ">", "threshold": "0"}
 

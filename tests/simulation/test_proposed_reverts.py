@@ -8,17 +8,17 @@ from types import SimpleNamespace
 import pytest
 from typer.testing import CliRunner
 
+from incident_commander._cli.apps import plugin_app
+from incident_commander._facts.changes.edited import list_edits
+from incident_commander._fixes.journal.memory import Memory
+from incident_commander._processes.user_requests.fix_proposals import client
+from incident_commander._processes.user_requests.fix_proposals.request import FixRequest
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FIX_PROPOSAL, FixPhase, FixProposal, FixVerdict
+from incident_commander.api.fix_proposal import FIX_PROPOSAL, FixPhase, FixProposal, FixVerdict
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.plan import EXECUTOR_ACTIONS, ActionName
-from incident_commander.cli.apps import plugin_app
-from incident_commander.decisions._fix_proposals import client
-from incident_commander.decisions._fix_proposals.request import FixRequest
-from incident_commander.evidence.edited import list_edits
-from incident_commander.history.changes.memory import Memory
-from incident_rehearsal import journals
-from incident_rehearsal.system import RehearsedSystem
+from incident_rehearsal._simulator import journals
+from incident_rehearsal._simulator.system import RehearsedSystem
 from tests.simulation import test_last_working_state
 from tests.simulation.test_approver_writes import ALL_ACTIONS, ENFORCE, Approver, is_enforced, label_namespace
 from tests.simulation.test_last_working_state import (

@@ -2,14 +2,14 @@
 
 import pytest
 
-from incident_agents.agent import Ballot
-from incident_agents.judge import JudgingAgent
+from incident_agents._voters.agent import Ballot
+from incident_agents._voters.judge import JudgingAgent
+from incident_commander._core.consensus.audit import audit
+from incident_commander._processes.coordinator.gather import read_agents
 from incident_commander.api.statement import Decision
-from incident_commander.consensus.audit import audit
-from incident_commander.coordinator.gather import read_agents
-from incident_rehearsal.campaign.chaos import install_disruptions
-from incident_rehearsal.campaign.invariants import InvariantMonitor
-from incident_rehearsal.campaign.model import Disruption
+from incident_rehearsal._campaign.chaos import install_disruptions
+from incident_rehearsal._campaign.invariants import InvariantMonitor
+from incident_rehearsal._campaign.model import Disruption
 from tests.simulation.test_blast_radius import Shop, crashes_in_release_2
 
 

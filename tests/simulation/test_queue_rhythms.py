@@ -10,20 +10,20 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._facts.metrics.queues.discovery import discover_queues
+from incident_commander._facts.metrics.workers.gather import build_symptom, read_history
+from incident_commander._facts.metrics.workers.health import QueueState
+from incident_commander._fixes.verification.service.queues import require_consumption
 from incident_commander.api.incident import CheckResult
-from incident_commander.evidence._queues.discovery import discover_queues
-from incident_commander.evidence._workers.gather import build_symptom, read_history
-from incident_commander.evidence._workers.health import QueueState
-from incident_commander.verification._service.queues import require_consumption
-from incident_rehearsal.clock import EPOCH
-from incident_rehearsal.dataplane._queue_exporters import (
+from incident_rehearsal._simulator.clock import EPOCH
+from incident_rehearsal._simulator.dataplane.queue_exporters import (
     CLOUDWATCH_EXPORTER,
     YACE,
     KafkaExporter,
     QueueTotals,
     RabbitMQPlugin,
 )
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.unit.evidence.test_queue_bindings import profile, worker
 
 SEEDS = sorted({*range(int(os.environ.get("QUEUE_SEEDS", "15"))), 44, 64, 69})

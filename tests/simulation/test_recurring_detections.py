@@ -3,7 +3,7 @@
 import pytest
 
 from incident_commander.api.detection import DetectedFailure
-from incident_rehearsal.detection import DETECTOR
+from incident_rehearsal._simulator.detection import DETECTOR
 from tests.simulation.preset_shop import PresetShop
 
 OBSERVE = {"mode": "Observe", "safeFixes.enabled": False}

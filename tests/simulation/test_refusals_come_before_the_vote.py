@@ -4,6 +4,7 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.kinds import DEPLOYMENT
@@ -11,9 +12,8 @@ from incident_commander.api.meta import format_time
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import FreezeWindow, Mode
-from incident_commander.guards.gather import BREAKER_CONFIG_MAP
-from incident_rehearsal.clock import EPOCH
-from incident_rehearsal.system import RehearsedSystem
+from incident_rehearsal._simulator.clock import EPOCH
+from incident_rehearsal._simulator.system import RehearsedSystem
 from tests.simulation.run import Run, hold, rehearse
 
 

@@ -4,16 +4,16 @@ from dataclasses import replace
 
 import pytest
 
+from incident_commander._reporting.history.service_signals import service_signals
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.policy import Mode
-from incident_commander.history.service_signals import service_signals
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.test_blamed_changes import assert_offer
 from tests.simulation.test_deliberate_edits import merge
 from tests.simulation.test_last_working_state import ROLLBACK, describe

@@ -4,16 +4,16 @@ from dataclasses import replace
 
 import pytest
 
-from incident_commander.adapters.destinations.content import Stage, classify_notice
+from incident_commander._adapters.destinations.content import Stage, classify_notice
+from incident_commander._facts.collect.runway import read_runway
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.policy import Mode
-from incident_commander.evidence.runway import read_runway
-from incident_rehearsal.behaviour import MIB, Behaviour, Exit
-from incident_rehearsal.objects import is_ready, kube_time
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import MIB, Behaviour, Exit
+from incident_rehearsal._simulator.objects import is_ready, kube_time
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.test_common_cause import Inbox
 from tests.unit.gateway.harness import alert, webhook
 

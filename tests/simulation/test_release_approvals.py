@@ -4,8 +4,8 @@ import pytest
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.controllers.autoscaler import AutoscalerController
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.controllers.autoscaler import AutoscalerController
 from tests.simulation.test_release_watch import PROXY, TAGS, Shop
 
 pytestmark = pytest.mark.slow

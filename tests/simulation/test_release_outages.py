@@ -7,12 +7,12 @@ import pytest
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome
 from incident_commander.api.policy import Mode
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.objects import is_ready
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.objects import is_ready
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.test_release_watch import APPLICATION, MAX_FIX_SECONDS, PROXY
 
 

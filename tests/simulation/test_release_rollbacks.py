@@ -4,18 +4,18 @@ import copy
 
 import pytest
 
+from incident_commander._fixes.guards.gather import read_stored_attempts
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR, OPERATOR_NAMESPACE
 from incident_commander.api.policy import Mode
-from incident_commander.guards.gather import read_stored_attempts
-from incident_rehearsal.behaviour import Behaviour, Exit
-from incident_rehearsal.identities import agent_account
-from incident_rehearsal.prometheus.stock import STOCK_RULES
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit
+from incident_rehearsal._simulator.identities import agent_account
+from incident_rehearsal._simulator.prometheus.stock import STOCK_RULES
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.app import crash
 
 

@@ -5,20 +5,20 @@ from dataclasses import replace
 import pytest
 from rich.console import Console
 
+from incident_commander._cli.render.incident import render_incident_page
+from incident_commander._reporting.reports.surroundings import read_report_context
 from incident_commander.api import kinds
 from incident_commander.api.incident import AlertStatus, Outcome, Phase
 from incident_commander.api.policy import Mode
-from incident_commander.cli.render.incident import render_incident_page
 from incident_commander.errors import MetricsUnavailable
-from incident_commander.history.reports.surroundings import read_report_context
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.detection import DETECTOR
-from incident_rehearsal.prometheus.server import RehearsedMetrics
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.detection import DETECTOR
+from incident_rehearsal._simulator.prometheus.server import RehearsedMetrics
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.test_deliberate_edits import merge
 
 MAX_FIX_SECONDS = 26  # Simulated agents send their requests one after another.

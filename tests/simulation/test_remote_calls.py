@@ -8,11 +8,11 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.names import ANNOTATION_FOLLOW_CALLS_TO, ANNOTATION_SHARE_HEALTH_WITH
 from incident_commander.api.policy import Mode
-from incident_rehearsal.behaviour import Behaviour, Context, Exit
-from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._campaign.invariants.writes import list_foreign_writes
+from incident_rehearsal._simulator.behaviour import Behaviour, Context, Exit
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.test_common_cause import Inbox
 
 DOWN = "Service ledger in namespace bank has no ready endpoint (ServiceSelectsNothing in Service/ledger)"

@@ -4,7 +4,7 @@ import pytest
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
-from incident_rehearsal.behaviour import MIB, Behaviour, Exit
+from incident_rehearsal._simulator.behaviour import MIB, Behaviour, Exit
 from tests.simulation.app import App, crash
 
 LEAKING = Behaviour(memory_growth=MIB / 5)

@@ -2,19 +2,19 @@
 
 from __future__ import annotations
 
+from incident_commander._processes.coordinator.accounts import ImpactRecorder
+from incident_commander._reporting.history.record import record_of
+from incident_commander._reporting.reports.by_hand import compare_with_baselines
+from incident_commander._reporting.reports.markdown import render_markdown
+from incident_commander._reporting.reports.month import month_report
+from incident_commander._reporting.reports.surroundings import ReportContext
+from incident_commander._reporting.reports.verdicts import get_outage_end, get_verdict
+from incident_commander._reporting.views.incident_report import incident_report
 from incident_commander.api import kinds
 from incident_commander.api.impact import ByHand
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.policy import Mode
-from incident_commander.coordinator.accounts import ImpactRecorder
-from incident_commander.history.record import record_of
-from incident_commander.history.reports.by_hand import compare_with_baselines
-from incident_commander.history.reports.markdown import render_markdown
-from incident_commander.history.reports.month import month_report
-from incident_commander.history.reports.surroundings import ReportContext
-from incident_commander.history.reports.verdicts import get_outage_end, get_verdict
-from incident_commander.views.incident_report import incident_report
 from tests.simulation.outage_shop import Shop
 
 

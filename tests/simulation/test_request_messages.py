@@ -1,6 +1,6 @@
 """The messages that a team receives under the preset auto, for each answer of the autonomy table."""
 
-from incident_commander.adapters.destinations.content import build_content
+from incident_commander._adapters.destinations.content import build_content
 from incident_commander.api.incident import Outcome
 from tests.simulation.preset_shop import PresetShop
 

@@ -6,10 +6,10 @@ import json
 from collections import Counter
 from contextvars import ContextVar
 
-from incident_agents.judge import JudgingAgent
+from incident_agents._voters.judge import JudgingAgent
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.role import Role
-from incident_rehearsal.cluster import RehearsedCluster
+from incident_rehearsal._simulator.cluster import RehearsedCluster
 from tests.simulation.run import COMPONENTS, rehearse
 
 ALL, OF_A_VOTER = 305, 44

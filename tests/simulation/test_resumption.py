@@ -5,21 +5,21 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._fixes.guards.stops import BREAKER_CONFIG_MAP
 from incident_commander.api import kinds
 from incident_commander.api.incident import CheckResult, Incident, Outcome, Phase, StepOutcome
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.policy import Limits, Mode
 from incident_commander.api.reasons import Reason
-from incident_commander.guards._stops import BREAKER_CONFIG_MAP
-from incident_rehearsal.campaign.chaos import install_disruptions
-from incident_rehearsal.campaign.invariants import InvariantMonitor
-from incident_rehearsal.campaign.invariants.paging import Pager, check_pages
-from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
-from incident_rehearsal.campaign.model import Disruption
-from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._campaign.chaos import install_disruptions
+from incident_rehearsal._campaign.invariants import InvariantMonitor
+from incident_rehearsal._campaign.invariants.paging import Pager, check_pages
+from incident_rehearsal._campaign.invariants.writes import list_foreign_writes
+from incident_rehearsal._campaign.model import Disruption
+from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 VOTERS = ("detection", "prediction", "communication")
 

@@ -4,12 +4,12 @@ from dataclasses import replace
 
 import pytest
 
+from incident_commander._reporting.summary import summarise
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
-from incident_commander.views._summary import summarise
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
-from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
+from incident_rehearsal._simulator.scenarios.scenario import Service
 from tests.simulation.test_harmful_changes import CHANGES, Shop
 
 

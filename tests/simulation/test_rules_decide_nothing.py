@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from incident_commander.api import kinds
-from incident_rehearsal.system import RehearsedSystem
+from incident_rehearsal._simulator.system import RehearsedSystem
 from tests.simulation.run import hold, rehearse
 
 

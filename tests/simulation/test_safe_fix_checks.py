@@ -8,26 +8,27 @@ from types import SimpleNamespace
 import pytest
 
 from incident_commander.api import kinds
-from incident_commander.api._presets import Preset
 from incident_commander.api.policy import Mode
-from incident_rehearsal.campaign._presets import apply_preset
-from incident_rehearsal.campaign._second_events import get_event
-from incident_rehearsal.campaign.families import FAMILIES, _safe_fixes
-from incident_rehearsal.campaign.generate import compose_trial
-from incident_rehearsal.campaign.invariants import InvariantMonitor
-from incident_rehearsal.campaign.invariants.paging import Pager
-from incident_rehearsal.campaign.invariants.scope import Scope
-from incident_rehearsal.campaign.model import Activity, Inputs
-from incident_rehearsal.campaign.observer import Write
-from incident_rehearsal.campaign.run import Simulation
-from incident_rehearsal.campaign.situations import SITUATIONS
-from incident_rehearsal.campaign.users import decide
-from incident_rehearsal.objects import copy_json, name_of, namespace_of
-from incident_rehearsal.patching import merge
-from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.store import WatchEvent, WatchType
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_commander.api.presets import Preset
+from incident_rehearsal._campaign.families import FAMILIES
+from incident_rehearsal._campaign.families import safe_fixes as _safe_fixes
+from incident_rehearsal._campaign.generate import compose_trial
+from incident_rehearsal._campaign.invariants import InvariantMonitor
+from incident_rehearsal._campaign.invariants.paging import Pager
+from incident_rehearsal._campaign.invariants.scope import Scope
+from incident_rehearsal._campaign.model import Activity, Inputs
+from incident_rehearsal._campaign.observer import Write
+from incident_rehearsal._campaign.presets import apply_preset
+from incident_rehearsal._campaign.run import Simulation
+from incident_rehearsal._campaign.second_events import get_event
+from incident_rehearsal._campaign.situations import SITUATIONS
+from incident_rehearsal._campaign.users import decide
+from incident_rehearsal._simulator.objects import copy_json, name_of, namespace_of
+from incident_rehearsal._simulator.patching import merge
+from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
+from incident_rehearsal._simulator.store import WatchEvent, WatchType
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 DIGEST = "sha256:" + "1" * 64
 

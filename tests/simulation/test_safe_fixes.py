@@ -4,14 +4,14 @@ from dataclasses import replace
 
 import pytest
 
+from incident_commander._core.tables.page.facts import Cover
+from incident_commander._processes.coordinator.attention.watch import assess_cover
+from incident_commander._processes.coordinator.relations.failure import summarise_failure
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FIX_PROPOSAL
-from incident_commander.api._presets import Preset, build_policy
+from incident_commander.api.fix_proposal import FIX_PROPOSAL
 from incident_commander.api.incident import Outcome, Phase
-from incident_commander.coordinator._attention.facts import Cover
-from incident_commander.coordinator._attention.watch import assess_cover
-from incident_commander.coordinator._relations.failure import summarise_failure
-from incident_rehearsal.behaviour import Behaviour, Exit, Image
+from incident_commander.api.presets import Preset, build_policy
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit, Image
 from tests.simulation.preset_shop import PresetShop
 
 CRASH = {"exit_after": 1.0, "exit": Exit(1, ("panic: nil map",))}

@@ -7,15 +7,15 @@ import pytest
 import yaml
 from typer.testing import CliRunner
 
+from incident_commander._cli.apps import plugin_app
+from incident_commander._fixes.planning.runbooks import parse_runbook
+from incident_commander._fixes.planning.symptoms import list_matching_alerts
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.policy import Mode
-from incident_commander.cli.apps import plugin_app
 from incident_commander.errors import InvalidPayload
-from incident_commander.planning._symptoms import list_matching_alerts
-from incident_commander.planning.runbooks import parse_runbook
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.scenarios.scenario import Service
 from tests.simulation.test_fix_proposals import Shop, set_mode
 from tests.simulation.test_propose_command import connect
 

@@ -6,21 +6,21 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._processes.coordinator.accounts import ImpactRecorder
+from incident_commander._processes.user_requests.feedback import submit_feedback
+from incident_commander._processes.user_requests.rules import Action, DecisionRequest
+from incident_commander._processes.user_requests.submit import submit_decision
+from incident_commander._reporting.scorecard.gather import read_scorecard_data
+from incident_commander._reporting.views.scorecard import NamespaceScore, build_scorecard
 from incident_commander.api import kinds
 from incident_commander.api.feedback import FeedbackVerdict
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.policy import Mode
-from incident_commander.coordinator.accounts import ImpactRecorder
-from incident_commander.decisions.feedback import submit_feedback
-from incident_commander.decisions.rules import Action, DecisionRequest
-from incident_commander.decisions.submit import submit_decision
-from incident_commander.history.scorecard.gather import read_scorecard_data
-from incident_commander.views.scorecard import NamespaceScore, build_scorecard
-from incident_rehearsal.behaviour import Behaviour, Context, Exit
-from incident_rehearsal.clock import VirtualClock
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour, Context, Exit
+from incident_rehearsal._simulator.clock import VirtualClock
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 
 class Release:

@@ -15,35 +15,35 @@ from typing import Any
 import pytest
 import structlog
 
-from incident_agents.investigation.scope import Sources, build_scope, open_live_scope
-from incident_agents.investigation.tools import TOOLS
-from incident_commander.actions import steps
+from incident_agents._investigation.scope import Sources, build_scope, open_live_scope
+from incident_agents._investigation.tools import TOOLS
+from incident_commander._core.consensus.audit import audit
+from incident_commander._core.ports import Notice, PatchType, Series, Span
+from incident_commander._core.ports.log_store import StoredLine
+from incident_commander._fixes.actions import steps
+from incident_commander._fixes.journal.memory import Memory
+from incident_commander._processes.runtime import log_setup
+from incident_commander._reporting.audit import pending
+from incident_commander._reporting.history.memory import build_search_pattern
+from incident_commander._reporting.llm.inquiries import INQUIRIES
+from incident_commander._reporting.llm.inquiry import InquiryContext
+from incident_commander._reporting.reports.markdown import render_markdown
+from incident_commander._reporting.reports.page import render_page
+from incident_commander._reporting.reports.surroundings import read_preceding_changes, read_report_context
+from incident_commander._reporting.views.incident_report import incident_report
 from incident_commander.api import kinds
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import AuditSinkStatus, Incident, Outcome, Phase, StepOutcome
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import LABEL_MANAGED, OPERATOR_NAMESPACE
 from incident_commander.api.policy import Mode
-from incident_commander.consensus.audit import audit
-from incident_commander.history.audit import pending
-from incident_commander.history.changes.memory import Memory
-from incident_commander.history.memory import build_search_pattern
-from incident_commander.history.reports.markdown import render_markdown
-from incident_commander.history.reports.page import render_page
-from incident_commander.history.reports.surroundings import read_preceding_changes, read_report_context
-from incident_commander.llm.inquiries import INQUIRIES
-from incident_commander.llm.inquiry import InquiryContext
 from incident_commander.log_level import LogLevel
-from incident_commander.ports import Notice, PatchType, Series, Span
-from incident_commander.ports.log_store import StoredLine
-from incident_commander.runtime import log_setup
-from incident_commander.views.incident_report import incident_report
-from incident_rehearsal.behaviour import Behaviour, Context, Exit
-from incident_rehearsal.campaign.invariants.leaks import check_leaks, find_leaks
-from incident_rehearsal.prometheus.recorded import RecordedPrometheus
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._campaign.invariants.leaks import check_leaks, find_leaks
+from incident_rehearsal._simulator.behaviour import Behaviour, Context, Exit
+from incident_rehearsal._simulator.prometheus.recorded import RecordedPrometheus
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.unit.investigation.harness import FixedStore
 
 USER = "ann@example.com"

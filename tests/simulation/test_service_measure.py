@@ -6,23 +6,23 @@ from dataclasses import replace
 import pytest
 from rich.console import Console
 
-from incident_commander.adapters.destinations.content import Stage, classify_notice
+from incident_commander._adapters.destinations.content import Stage, classify_notice
+from incident_commander._cli.render.incident import render_incident_page
+from incident_commander._processes.notifier.insights import InsightDelivery
+from incident_commander._processes.user_requests.emergency_stop import EmergencyStop, StopRequest
+from incident_commander._reporting.views.detail import build_detail
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.policy import Mode
-from incident_commander.cli.render.incident import render_incident_page
-from incident_commander.decisions._emergency_stop import EmergencyStop, StopRequest
-from incident_commander.notifier.insights import InsightDelivery
-from incident_commander.views.detail import build_detail
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.demo.visitor import VISITOR, VisitorCluster
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import COORDINATOR, RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._demo.visitor import VISITOR, VisitorCluster
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import COORDINATOR, RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation import test_set_field, test_template_jobs
 from tests.simulation.test_blast_radius import Shop
 

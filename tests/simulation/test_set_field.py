@@ -2,18 +2,18 @@
 
 import pytest
 
+from incident_commander._core.ports import PatchType
+from incident_commander._processes.notifier.messages import build_notice
+from incident_commander._processes.user_requests.preflight import check_guards
+from incident_commander._reporting.views.plan import build_plan_view
 from incident_commander.api import kinds
-from incident_commander.api._custom_fields import NO_CUSTOM_FIELDS
+from incident_commander.api.custom_fields import NO_CUSTOM_FIELDS
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
-from incident_commander.decisions.preflight import check_guards
 from incident_commander.errors import Unavailable
-from incident_commander.notifier.messages import build_notice
-from incident_commander.ports import PatchType
-from incident_commander.views.plan import build_plan_view
-from incident_rehearsal import gitops
-from incident_rehearsal.faults import Fault
-from incident_rehearsal.prometheus.rules import Rule
+from incident_rehearsal._simulator import gitops
+from incident_rehearsal._simulator.faults import Fault
+from incident_rehearsal._simulator.prometheus.rules import Rule
 from tests.simulation.test_blast_radius import RehearsedSystem, Shop, World, build_policy, crashes_in_release_2
 from tests.unit.executor.stage import EXECUTOR
 from tests.unit.executor.test_set_field import (

@@ -5,23 +5,23 @@ from dataclasses import replace
 import pytest
 
 from incident_commander import errors
+from incident_commander._processes.coordinator.severity.decision import may_escalate
+from incident_commander._processes.notifier.policies import build_default_policy
+from incident_commander._processes.notifier.schedule import Rules
+from incident_commander._reporting.summary import summarise
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Phase
 from incident_commander.api.notification_policy import NotificationPolicy
 from incident_commander.api.policy import Mode
 from incident_commander.api.statement import Severity
-from incident_commander.coordinator._severity.decision import may_escalate
-from incident_commander.notifier.policies import build_default_policy
-from incident_commander.notifier.schedule import Rules
-from incident_commander.views._summary import summarise
-from incident_rehearsal.behaviour import UNPUBLISHED_TAG, Behaviour
-from incident_rehearsal.campaign.steps import Behave, Edit, Release
-from incident_rehearsal.campaign.workload import fail_probes
-from incident_rehearsal.detection import DETECTOR
-from incident_rehearsal.objects import kube_time
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import build_policy
+from incident_rehearsal._campaign.steps import Behave, Edit, Release
+from incident_rehearsal._campaign.workload import fail_probes
+from incident_rehearsal._simulator.behaviour import UNPUBLISHED_TAG, Behaviour
+from incident_rehearsal._simulator.detection import DETECTOR
+from incident_rehearsal._simulator.objects import kube_time
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import build_policy
 from tests.simulation import test_release_watch as releases
 from tests.simulation.test_detection import CRASHING, OOM, Shop
 from tests.unit.gateway.harness import alert, webhook
@@ -108,7 +108,7 @@ async def test_a_failed_measurement_does_not_hold_up_the_fix(monkeypatch):
 
     shop, _ = build_shop("recreate")
     with monkeypatch.context() as patched:
-        patched.setattr("incident_commander.coordinator._severity.watch.read_related", time_out)
+        patched.setattr("incident_commander._processes.coordinator.severity.watch.read_related", time_out)
         (incident,) = await shop.inject(CRASHING, 100)
     assert (incident.status.phase, incident.severity) == (Phase.AWAITING_APPROVAL, Severity.WARNING)
     (incident,) = await shop.wait(70)

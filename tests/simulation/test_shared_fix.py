@@ -5,21 +5,21 @@ from typing import Any
 
 import pytest
 
-from incident_agents.resolution.agent import ResolutionAgent
+from incident_agents._voters.resolution.agent import ResolutionAgent
+from incident_commander._processes.coordinator import decide
+from incident_commander._processes.coordinator.phases import vote
+from incident_commander._processes.coordinator.transition import Draft
+from incident_commander._processes.coordinator.view import View
+from incident_commander._processes.executor.reconciler import Executor
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
-from incident_commander.coordinator import decide
-from incident_commander.coordinator.phases import vote
-from incident_commander.coordinator.transition import Draft
-from incident_commander.coordinator.view import View
-from incident_commander.executor.reconciler import Executor
-from incident_rehearsal.behaviour import Behaviour, Exit
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit
+from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation import test_harmful_changes as harmful
 from tests.simulation.test_last_working_state import Site
 
@@ -89,7 +89,9 @@ async def test_an_incident_that_recovers_before_its_proposal_names_the_fix(monke
 
     monkeypatch.setattr(ResolutionAgent, "speak", propose_for_web)
     monkeypatch.setattr(View, "overdue", False)
-    monkeypatch.setattr("incident_commander.coordinator.phases.diagnosis._get_planning_seconds_left", lambda _: 15)
+    monkeypatch.setattr(
+        "incident_commander._processes.coordinator.phases.diagnosis._get_planning_seconds_left", lambda _: 15
+    )
     _, other = await break_shared_config(1, 0)
     assert reasons(other) == [Reason.RECEIVED, Reason.SHARED_FIX]
 

@@ -4,10 +4,10 @@ import json
 
 import pytest
 
-from incident_commander.adapters.destinations import http, pagerduty
+from incident_commander._adapters.destinations import http, pagerduty
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
-from incident_rehearsal.objects import kube_time
+from incident_rehearsal._simulator.objects import kube_time
 from tests.simulation.preset_shop import PresetShop
 from tests.simulation.release_shop import CRASH, ERRORS, KUBECTL, ReleaseShop, when_changed
 from tests.simulation.test_keeping_going import UNKNOWN_MODE, apply_first_fix, select

@@ -6,16 +6,16 @@ from pathlib import Path
 import pytest
 import yaml
 
+from incident_commander._fixes.planning.custom_fixes import pin_runbook
+from incident_commander._fixes.planning.runbooks import parse_runbook
+from incident_commander._processes.coordinator.rule_status import review_runbooks
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
-from incident_commander.coordinator.rule_status import review_runbooks
-from incident_commander.planning._custom_fixes import pin_runbook
-from incident_commander.planning.runbooks import parse_runbook
-from incident_rehearsal.faults import Crash
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.prometheus.rules import Rule
-from incident_rehearsal.system import COORDINATOR, build_policy
+from incident_rehearsal._simulator.faults import Crash
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.prometheus.rules import Rule
+from incident_rehearsal._simulator.system import COORDINATOR, build_policy
 from tests.simulation.test_blast_radius import Behaviour, Shop
 
 MANUAL = (Path(__file__).parents[2] / "docs/runbooks.md").read_text()

@@ -7,11 +7,11 @@ import pytest
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
-from incident_rehearsal.behaviour import MIB, Behaviour, Image
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import MIB, Behaviour, Image
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.app import DATA
 from tests.simulation.test_harmful_changes import CallerMonitoring
 

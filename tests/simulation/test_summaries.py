@@ -8,18 +8,18 @@ from pathlib import Path
 import pytest
 import yaml
 
-from incident_commander.adapters.destinations.content import build_content
+from incident_commander._adapters.destinations.content import build_content
+from incident_commander._processes.notifier.messages import build_notice
+from incident_commander._processes.notifier.pages import last_phase_entry
+from incident_commander._reporting.reports.surroundings import ReportContext
+from incident_commander._reporting.views.brief import build_brief
+from incident_commander._reporting.views.detail import build_detail
+from incident_commander._reporting.views.incident_report import incident_report
 from incident_commander.api.incident import Incident, Phase
-from incident_commander.history.reports.surroundings import ReportContext
-from incident_commander.notifier.messages import build_notice
-from incident_commander.notifier.pages import last_phase_entry
-from incident_commander.views._brief import build_brief
-from incident_commander.views.detail import build_detail
-from incident_commander.views.incident_report import incident_report
-from incident_rehearsal.recording import record
-from incident_rehearsal.scenarios._requests import FAILING_RELEASE
-from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.scenarios.resources import HARMFUL_FIX
+from incident_rehearsal._simulator.recording import record
+from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
+from incident_rehearsal._simulator.scenarios.requests import FAILING_RELEASE
+from incident_rehearsal._simulator.scenarios.resources import HARMFUL_FIX
 from tests.unit.cli.stage import Stage, words
 from tests.unit.views.summary_rules import check_rules
 

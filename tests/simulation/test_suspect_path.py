@@ -1,8 +1,8 @@
 """An Incident keeps the path from its alert to the suspect, from the diagnosis to the outcome."""
 
+from incident_commander._reporting.views.detail import build_detail
 from incident_commander.api import kinds
 from incident_commander.api.statement import Certainty
-from incident_commander.views.detail import build_detail
 from tests.simulation.test_last_working_state import Site, describe
 
 

@@ -8,8 +8,8 @@ import pytest
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
-from incident_rehearsal.behaviour import Behaviour, Exit
-from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit
+from incident_rehearsal._simulator.scenarios.scenario import Service
 from tests.simulation.test_blamed_changes import after, assert_offer
 from tests.simulation.test_last_working_state import ROLLBACK, Site, describe, list_writes
 

@@ -7,23 +7,23 @@ from io import StringIO
 import pytest
 from rich.console import Console
 
+from incident_commander._cli.render.scorecard import print_scores
+from incident_commander._processes.coordinator.reconciler import Coordinator
+from incident_commander._processes.coordinator.view import CoordinatorSettings
+from incident_commander._reporting.history.record import record_of
+from incident_commander._reporting.history.switches import list_obstacles
+from incident_commander._reporting.scorecard.gather import ScorecardData
+from incident_commander._reporting.summary import summarise
+from incident_commander._reporting.views.scorecard import build_scorecard
 from incident_commander.api import kinds
-from incident_commander.api._late_detection import DetectorValue
 from incident_commander.api.impact import Impact
 from incident_commander.api.incident import Outcome
+from incident_commander.api.late_detection import DetectorValue
 from incident_commander.api.policy import Mode
-from incident_commander.cli.render.scorecard import print_scores
-from incident_commander.coordinator.reconciler import Coordinator
-from incident_commander.coordinator.view import CoordinatorSettings
-from incident_commander.history._switches import list_obstacles
-from incident_commander.history.record import record_of
-from incident_commander.history.scorecard.gather import ScorecardData
-from incident_commander.views._summary import summarise
-from incident_commander.views.scorecard import build_scorecard
-from incident_rehearsal import system
-from incident_rehearsal.campaign.steps import Behave, Edit
-from incident_rehearsal.campaign.workload import fail_probes
-from incident_rehearsal.system import build_policy
+from incident_rehearsal._campaign.steps import Behave, Edit
+from incident_rehearsal._campaign.workload import fail_probes
+from incident_rehearsal._simulator import system
+from incident_rehearsal._simulator.system import build_policy
 from tests.simulation import test_release_watch as releases
 from tests.simulation.test_detection import CRASHING, Shop
 

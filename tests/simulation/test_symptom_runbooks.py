@@ -3,14 +3,14 @@
 import pytest
 import yaml
 
+from incident_commander._fixes.planning.custom_fixes import pin_runbook
+from incident_commander._fixes.planning.runbooks import parse_runbooks
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
-from incident_commander.planning._custom_fixes import pin_runbook
-from incident_commander.planning.runbooks import parse_runbooks
-from incident_rehearsal.prometheus.rules import Rule
-from incident_rehearsal.prometheus.server import RehearsedMetrics
-from incident_rehearsal.system import build_policy
+from incident_rehearsal._simulator.prometheus.rules import Rule
+from incident_rehearsal._simulator.prometheus.server import RehearsedMetrics
+from incident_rehearsal._simulator.system import build_policy
 from tests.simulation.test_blast_radius import Behaviour, Exit, Service, Shop, crashes_in_release_2
 from tests.unit.planning.symptom_fix import MANIFESTS
 

@@ -10,12 +10,12 @@ import pytest
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase, StepOutcome
 from incident_commander.api.policy import Mode
-from incident_rehearsal.campaign.invariants.writes import is_foreign
-from incident_rehearsal.faults import Call
-from incident_rehearsal.objects import kube_time
-from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._campaign.invariants.writes import is_foreign
+from incident_rehearsal._simulator.faults import Call
+from incident_rehearsal._simulator.objects import kube_time
+from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.run import EXECUTOR_USER
 
 SCENES = ["bad-image", "unhelpful-fix", "node-pressure"]

@@ -1,6 +1,6 @@
 """A rollout that keeps the image may deliver a deliberate edit, which is rolled back only after approval."""
 
-from incident_rehearsal.behaviour import Behaviour, Exit
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit
 from tests.simulation.test_deliberate_edits import SETTINGS, Shop
 
 CRASHING = Behaviour(exit_after=1.0, exit=Exit(1, ("AssertionError",)))

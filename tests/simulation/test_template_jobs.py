@@ -3,18 +3,18 @@
 import pytest
 from rich.console import Console, Group
 
+from incident_commander._cli.render.details import iter_details
+from incident_commander._cli.render.incident import render_incident_page
+from incident_commander._reporting.formatting.plans import plan_rows
+from incident_commander._reporting.history.record import record_of
+from incident_commander._reporting.reports.markdown import render_markdown
+from incident_commander._reporting.scorecard.gather import ScorecardData
+from incident_commander._reporting.views.detail import build_detail
+from incident_commander._reporting.views.incident_report import ReportContext, incident_report
+from incident_commander._reporting.views.scorecard import build_scorecard
 from incident_commander.api import kinds
 from incident_commander.api.impact import Impact
-from incident_commander.cli.render.details import iter_details
-from incident_commander.cli.render.incident import render_incident_page
-from incident_commander.history.record import record_of
-from incident_commander.history.reports.markdown import render_markdown
-from incident_commander.history.scorecard.gather import ScorecardData
-from incident_commander.history.words.plans import plan_rows
-from incident_commander.views.detail import build_detail
-from incident_commander.views.incident_report import ReportContext, incident_report
-from incident_commander.views.scorecard import build_scorecard
-from incident_rehearsal.behaviour import Behaviour, Exit
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit
 from tests.simulation.test_symptom_runbooks import Database
 from tests.unit.planning.symptom_fix import MANIFESTS
 

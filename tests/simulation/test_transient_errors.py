@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from incident_commander.api import kinds
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
+from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
 from tests.simulation import test_service_measure
 from tests.simulation.test_service_measure import DOWN, FLAKY, SLOW, Store
 

@@ -4,15 +4,15 @@ from functools import partial
 
 import pytest
 
+from incident_commander._processes.coordinator.reconciler import Coordinator
+from incident_commander._processes.coordinator.view import CoordinatorSettings
+from incident_commander._processes.user_requests.trigger import build_manual_incident
+from incident_commander._reporting.formatting.investigation import describe_investigation
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.policy import Mode
 from incident_commander.api.statement import Severity
-from incident_commander.coordinator.reconciler import Coordinator
-from incident_commander.coordinator.view import CoordinatorSettings
-from incident_commander.decisions.trigger import build_manual_incident
-from incident_commander.history.words.investigation import describe_investigation
 from tests.simulation.test_fix_proposals import Shop
 from tests.simulation.test_investigator_fixes import DONE, reconcile, try_mode
 from tests.unit.investigation.harness import ScriptedModel, cite
@@ -26,7 +26,7 @@ ANSWER = ("answer", {"claims": [cite("COLOUR is red.", "R1.1")], "cause": CAUSE}
 @pytest.fixture
 def _investigator(monkeypatch):
     settings = CoordinatorSettings(investigation_seconds=WAIT_SECONDS)
-    monkeypatch.setattr("incident_rehearsal.system.Coordinator", partial(Coordinator, settings=settings))
+    monkeypatch.setattr("incident_rehearsal._simulator.system.Coordinator", partial(Coordinator, settings=settings))
 
 
 async def trigger(mode=Mode.APPROVE):
@@ -40,7 +40,7 @@ async def trigger(mode=Mode.APPROVE):
 @pytest.mark.parametrize("is_enabled", [True, False])
 async def test_the_first_page_says_that_an_investigation_is_running(monkeypatch, is_enabled):
     settings = CoordinatorSettings(investigation_seconds=WAIT_SECONDS * is_enabled, investigator_proposes=True)
-    monkeypatch.setattr("incident_rehearsal.system.Coordinator", partial(Coordinator, settings=settings))
+    monkeypatch.setattr("incident_rehearsal._simulator.system.Coordinator", partial(Coordinator, settings=settings))
     shop = await Shop().escalate()
     assert ("A language model is investigating" in shop.pager.notices[0].summary.done) is is_enabled
     await reconcile(shop, ScriptedModel(READ, ANSWER))

@@ -1,10 +1,10 @@
 """Verification polls reuse earlier samples, but its verdict does not."""
 
-from incident_commander.api._fix_proposal import FixVerdict
+from incident_commander._processes.coordinator import reconciler
+from incident_commander._processes.coordinator.decide import decide
+from incident_commander._processes.coordinator.snapshot.series import MetricsSnapshot
+from incident_commander.api.fix_proposal import FixVerdict
 from incident_commander.api.incident import Phase
-from incident_commander.coordinator import reconciler
-from incident_commander.coordinator._snapshot.series import MetricsSnapshot
-from incident_commander.coordinator.decide import decide
 from tests.simulation.test_fix_proposals import ThrottledShop, set_mode
 
 

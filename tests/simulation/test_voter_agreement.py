@@ -4,13 +4,13 @@ import copy
 
 import pytest
 
-from incident_agents.agent import Ballot
+from incident_agents._voters.agent import Ballot
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import Decision
-from incident_rehearsal.behaviour import Behaviour, Exit, Image
-from incident_rehearsal.campaign.run import run_trial
+from incident_rehearsal._campaign.run import run_trial
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit, Image
 from tests.simulation.run import withhold_logs
 from tests.simulation.test_blast_radius import Shop
 from tests.simulation.test_fault_families import GENERATED, compose
@@ -86,14 +86,14 @@ async def test_a_plan_that_voters_derive_without_logs_is_not_marked():
 
 
 async def test_voters_reject_a_proposer_that_hides_its_reliance_on_logs(monkeypatch):
-    monkeypatch.setattr("incident_agents.resolution.agent.require_log_approval", lambda plan: plan)
+    monkeypatch.setattr("incident_agents._voters.resolution.agent.require_log_approval", lambda plan: plan)
     status = await break_new_cron_job(build_single_reader_shop())
     assert {(past.runbook, past.decision) for past in status.consensus.history} == {("revert-cron-job", "Rejected")}
 
 
 async def test_a_plan_that_rests_on_logs_fails_once_the_logs_no_longer_support_it(monkeypatch):
     ballot = Ballot(Decision.REJECT, VoteReason.CAUSE_NOT_SUPPORTED, "newer log lines show another cause")
-    monkeypatch.setattr("incident_agents.diagnosis.agent.vote", lambda *_: ballot)
+    monkeypatch.setattr("incident_agents._voters.diagnosis.agent.vote", lambda *_: ballot)
     status = await break_new_cron_job(build_single_reader_shop())
     assert status.consensus.certificate is None
     assert "diagnosis (CauseNotSupported)" in status.consensus.history[0].message

@@ -5,8 +5,8 @@ import pytest
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.names import ANNOTATION_ROLLBACK_SAFE
-from incident_rehearsal.behaviour import Behaviour, Exit, Image
-from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit, Image
+from incident_rehearsal._simulator.scenarios.scenario import Service
 from tests.simulation.app import App, crash
 
 MIGRATED = "Applying orders.0042_drop_total... OK"

@@ -7,10 +7,10 @@ from dataclasses import replace
 from incident_commander.api.incident import Incident, Outcome, Phase, StepOutcome
 from incident_commander.api.kinds import CONFIG_MAP, INCIDENT
 from incident_commander.api.policy import Mode
-from incident_rehearsal.behaviour import Behaviour, Context, Exit
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour, Context, Exit
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.run import rehearse
 
 

@@ -13,12 +13,12 @@ import pytest
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Outcome, Phase, StepOutcome
 from incident_commander.api.policy import Mode
-from incident_rehearsal.behaviour import Behaviour, Context, Exit
-from incident_rehearsal.objects import dig, kube_time
-from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour, Context, Exit
+from incident_rehearsal._simulator.objects import dig, kube_time
+from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 CRASH = Exit(1, ("Traceback (most recent call last):", "KeyError: 'TAX'"))
 

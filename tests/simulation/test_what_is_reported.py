@@ -8,9 +8,9 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
 from incident_commander.errors import Unavailable
-from incident_rehearsal.objects import dig
-from incident_rehearsal.store import WatchEvent
-from incident_rehearsal.system import RehearsedSystem
+from incident_rehearsal._simulator.objects import dig
+from incident_rehearsal._simulator.store import WatchEvent
+from incident_rehearsal._simulator.system import RehearsedSystem
 from tests.simulation.run import COMPONENTS, Run, rehearse
 
 COORDINATOR = COMPONENTS + "coordinator"

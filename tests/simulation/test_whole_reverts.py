@@ -2,15 +2,15 @@
 
 import pytest
 
+from incident_commander._processes.executor.check import Denied, evaluate_guards, read_step
+from incident_commander._reporting.formatting.blast_radius import describe_blast_radius
+from incident_commander._reporting.summary.advice import list_tasks
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FIX_PROPOSAL
-from incident_commander.api._presets import Preset, build_policy, set_path
+from incident_commander.api.fix_proposal import FIX_PROPOSAL
 from incident_commander.api.incident import Outcome, Phase
+from incident_commander.api.presets import Preset, build_policy, set_path
 from incident_commander.errors import Invalid
-from incident_commander.executor.check import Denied, evaluate_guards, read_step
-from incident_commander.history.words.blast_radius import describe_blast_radius
-from incident_commander.views._summary.advice import list_tasks
-from incident_rehearsal.faults import Crash, Fault
+from incident_rehearsal._simulator.faults import Crash, Fault
 from tests.simulation.release_shop import BAD, CRASH, ERRORS, HELM, KUBECTL, ReleaseShop
 
 RELEASED = {"safeFixes.enabled": False}

@@ -8,15 +8,15 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import AlertStatus, Outcome, Phase
 from incident_commander.api.policy import Mode
-from incident_rehearsal.behaviour import Behaviour, Exit
-from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
-from incident_rehearsal.dataplane._broker import BrokerQueue
-from incident_rehearsal.dataplane._queue_exporters import CLOUDWATCH_EXPORTER, YACE, KafkaExporter
-from incident_rehearsal.detection import DETECTOR
-from incident_rehearsal.prometheus.rules import DEFAULT_RULES, Rule
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._campaign.invariants.writes import list_foreign_writes
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit
+from incident_rehearsal._simulator.dataplane.broker import BrokerQueue
+from incident_rehearsal._simulator.dataplane.queue_exporters import CLOUDWATCH_EXPORTER, YACE, KafkaExporter
+from incident_rehearsal._simulator.detection import DETECTOR
+from incident_rehearsal._simulator.prometheus.rules import DEFAULT_RULES, Rule
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation.test_deliberate_edits import merge
 
 HEALTHY = Behaviour(messages_per_second={"orders": 3}, upstreams=("pricing",))

@@ -8,16 +8,16 @@ from dataclasses import replace
 import pytest
 from typer.testing import CliRunner
 
-from incident_agents import evidence_source
-from incident_agents.diagnosis._attribution.findings import build_change_finding
-from incident_agents.diagnosis.engine import build_case, build_hypothesis
+from incident_agents._diagnosis.attribution.findings import build_change_finding
+from incident_agents._diagnosis.engine import build_case, build_hypothesis
+from incident_agents._voters import evidence_source
+from incident_commander._cli.apps import full_app
+from incident_commander._cli.work.session import Connection, Session
+from incident_commander._facts.changes.workload_changes import Change, list_all_changes
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase, StepOutcome
 from incident_commander.api.role import LOG_READERS
-from incident_commander.cli.apps import full_app
-from incident_commander.cli.work.session import Connection, Session
-from incident_commander.evidence._workloads.changes import Change, list_all_changes
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
+from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
 from tests.simulation.test_deliberate_edits import merge
 from tests.simulation.test_last_working_state import ROLLBACK, Site, add_client, describe, list_writes
 from tests.simulation.test_proposed_fix_verdicts import Store, patch

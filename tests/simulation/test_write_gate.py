@@ -2,17 +2,17 @@
 
 import pytest
 
+from incident_commander._processes.executor.clearance import Clearance
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.policy import Mode
-from incident_commander.executor.clearance import Clearance
-from incident_rehearsal.behaviour import UNPUBLISHED_TAG, Behaviour
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.objects import is_ready
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import UNPUBLISHED_TAG, Behaviour
+from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.objects import is_ready
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.simulation import test_gitops as gitops
 from tests.simulation import test_what_happens_while_measuring as measuring
 from tests.simulation.test_old_failures import Shop, crash

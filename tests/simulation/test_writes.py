@@ -13,7 +13,7 @@ import pytest
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.policy import Mode
-from incident_rehearsal.system import RehearsedSystem
+from incident_rehearsal._simulator.system import RehearsedSystem
 from tests.simulation.run import COMPONENTS, Run, hold, rehearse
 
 BOUND = 27

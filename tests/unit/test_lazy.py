@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
+from incident_commander._facts.redaction.patterns import PATTERNS
+from incident_commander._facts.rules.toml_cache import load_packaged_toml
 from incident_commander._lazy import _LazyPattern, compile_lazily
-from incident_commander.evidence.redaction.patterns import PATTERNS
-from incident_commander.rules._toml_cache import load_packaged_toml
 
 ROOT = Path(__file__).parents[2]
 

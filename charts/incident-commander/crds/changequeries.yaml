@@ -1,4 +1,4 @@
-# Made by `make generate` from incident_commander.api._change_query and generators/crds; change those.
+# Made by `make generate` from incident_commander.api.change_query and generators/crds; change those.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -1,4 +1,4 @@
-# Made by `make generate` from incident_commander.api._fix_proposal and generators/crds; change those.
+# Made by `make generate` from incident_commander.api.fix_proposal and generators/crds; change those.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -13,22 +13,20 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
-from incident_commander.api._attention import Attention, FinalCheck
-from incident_commander.api._delegation import Delegation
-from incident_commander.api._effect import FixEffect, ServiceMeasure, WorkloadState
-from incident_commander.api._failure import CurrentFailure
-from incident_commander.api._fix_proposal import FixVerdict
-from incident_commander.api._interruption import Interruption, InterruptionState
-from incident_commander.api._jobs import JobRun, PlannedJob
-from incident_commander.api._late_detection import LateDetection
-from incident_commander.api._reverts import MAX_FAILED_REVERTS, FailedRevert
-from incident_commander.api._severe_harm import SevereHarm
+from incident_commander.api.attention import Attention, FinalCheck
 from incident_commander.api.conditions import ConditionType, find_condition
+from incident_commander.api.delegation import Delegation
+from incident_commander.api.effect import FixEffect, ServiceMeasure, WorkloadState
 from incident_commander.api.explanation import Explanation
+from incident_commander.api.failure import CurrentFailure
 from incident_commander.api.feedback import Feedback, FollowUp
+from incident_commander.api.fix_proposal import FixVerdict
 from incident_commander.api.gitops import Delivery, GitSource, Pause, Preparation, PullRequestRecord, PullRequestState
 from incident_commander.api.impact import Impact
+from incident_commander.api.interruption import Interruption, InterruptionState
 from incident_commander.api.investigation import Investigation
+from incident_commander.api.jobs import JobRun, PlannedJob
+from incident_commander.api.late_detection import LateDetection
 from incident_commander.api.markers import Key, Rule, Whole
 from incident_commander.api.meta import (
     Condition,
@@ -59,7 +57,9 @@ from incident_commander.api.plan import (
 )
 from incident_commander.api.prediction import PredictedSeries
 from incident_commander.api.reasons import CertificateReason, Reason
+from incident_commander.api.reverts import MAX_FAILED_REVERTS, FailedRevert
 from incident_commander.api.role import Role
+from incident_commander.api.severe_harm import SevereHarm
 from incident_commander.api.statement import (
     MAX_REJECTED_PLANS,
     MAX_RULE_MATCHES,

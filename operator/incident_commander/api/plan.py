@@ -13,13 +13,13 @@ from typing import Annotated
 
 from pydantic import Field
 
-from incident_commander.api._approval_reason import LOG_APPROVAL_REASON as LOG_APPROVAL_REASON
-from incident_commander.api._autonomy import Autonomy, AutonomyDecision
-from incident_commander.api._delegation import Delegation
-from incident_commander.api._jobs import PlannedJob
+from incident_commander.api.approval_reason import LOG_APPROVAL_REASON as LOG_APPROVAL_REASON
+from incident_commander.api.autonomy import Autonomy, AutonomyDecision
 from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.causes import Cause
+from incident_commander.api.delegation import Delegation
 from incident_commander.api.gitops import Delivery, PlannedChange
+from incident_commander.api.jobs import PlannedJob
 from incident_commander.api.markers import Key, Rule
 from incident_commander.api.meta import LongText, Message, Model, ShortText, TargetRef, Text, Timestamp
 

@@ -7,8 +7,8 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
-from incident_commander.api._fix_proposal import MAX_PATCH_LENGTH
 from incident_commander.api.causes import Cause
+from incident_commander.api.fix_proposal import MAX_PATCH_LENGTH
 from incident_commander.api.kinds import find_kind
 from incident_commander.api.markers import Key, Rule
 from incident_commander.api.meta import Condition, LongText, Model, ObjectMeta, Percent, ShortText, Text

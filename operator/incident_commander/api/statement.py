@@ -8,13 +8,13 @@ from typing import Annotated, Literal, NamedTuple
 
 from pydantic import Field
 
-from incident_commander.api._cited_fields import CitedField
-from incident_commander.api._revision_curves import RevisionComparison
-from incident_commander.api._suspect_path import MAX_PATH_NODES, PathNode
 from incident_commander.api.causes import Cause
+from incident_commander.api.cited_fields import CitedField
 from incident_commander.api.hypothesis_check import HypothesisCheck
 from incident_commander.api.meta import LongText, Message, Model, Percent, ShortText, TargetRef, Text, Timestamp
 from incident_commander.api.plan import Plan
+from incident_commander.api.revision_curves import RevisionComparison
+from incident_commander.api.suspect_path import MAX_PATH_NODES, PathNode
 
 LOCALISER = "localiser"
 """The analyser of a hypothesis that names where a problem begins but not its cause."""

@@ -10,19 +10,19 @@ from typing import Any
 
 import pytest
 
-from incident_commander.actions.authorship import get_authorship, last_writer
-from incident_commander.actions.send import send
-from incident_commander.actions.write import build_apply_request, written_address
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._core.ports import Object
+from incident_commander._fixes.actions.authorship import get_authorship, last_writer
+from incident_commander._fixes.actions.send import send
+from incident_commander._fixes.actions.write import build_apply_request, written_address
+from incident_commander._processes.executor.undo import _undo_step
+from incident_commander._processes.executor.write import already_written, write
 from incident_commander.api import kinds
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR, FIELD_MANAGER_REVERT
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Conflict
-from incident_commander.executor.undo import _undo_step
-from incident_commander.executor.write import already_written, write
-from incident_commander.ports import Object
 from tests.controlplane import ControlPlane
 from tests.functional.actions.test_patches_are_accepted import Bench, _record
 from tests.functional.installed import APPLY_PATCH

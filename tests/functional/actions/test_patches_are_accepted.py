@@ -11,19 +11,19 @@ from typing import Any
 
 import pytest
 
-from incident_commander.actions.action import Bounds
-from incident_commander.actions.catalogue import CATALOGUE
-from incident_commander.actions.json_patch import already_applied, already_undone, json_patch, undo_patch
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._core.ports import Object, PatchType
+from incident_commander._facts.collect.situation import read_situation
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._fixes.actions.action import Bounds
+from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.actions.json_patch import already_applied, already_undone, json_patch, undo_patch
 from incident_commander.api import kinds
 from incident_commander.api.incident import StepOutcome, StepRecord
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.errors import Conflict, NotFound, Refusal
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.situation import read_situation
-from incident_commander.ports import Object, PatchType
 from tests.controlplane import ControlPlane
 
 pytestmark = pytest.mark.apiserver

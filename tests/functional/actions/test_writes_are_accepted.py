@@ -9,25 +9,25 @@ from typing import Any
 
 import pytest
 
-from incident_commander.actions.action import Bounds
-from incident_commander.actions.catalogue import CATALOGUE
-from incident_commander.actions.send import fetch_object, send
-from incident_commander.actions.write import (
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._core.ports import Object, PatchType
+from incident_commander._facts.collect.situation import read_situation
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._fixes.actions.action import Bounds
+from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.actions.send import fetch_object, send
+from incident_commander._fixes.actions.write import (
     build_apply_request,
     build_undo_request,
     is_done,
     is_undone,
     written_address,
 )
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.api import kinds
 from incident_commander.api.incident import StepOutcome, StepRecord
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.errors import AlreadyExists, Conflict, DisruptionRefused, Invalid
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.situation import read_situation
-from incident_commander.ports import Object, PatchType
 from tests.controlplane import ControlPlane
 from tests.functional.actions.test_patches_are_accepted import NOW, Bench, pods, workload
 

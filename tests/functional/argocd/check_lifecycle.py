@@ -12,7 +12,7 @@ import pytest
 import yaml
 
 from charts.helm import NAMESPACE, ROOT
-from incident_commander.actions.ownership import get_ownership
+from incident_commander._fixes.actions.ownership import get_ownership
 from tests.chart import test_release
 from tests.chart.test_release import HELD, RIGHTS, History, SetupJob, left_of_the_hook, left_of_the_release
 from tests.functional.argocd.server import API, run_argocd

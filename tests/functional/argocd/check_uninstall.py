@@ -10,8 +10,8 @@ import subprocess
 import pytest
 
 from charts.helm import CHART, NAMESPACE, helm, program
-from incident_commander.gitops.pause import format_resume_command, is_suspended
-from incident_commander.gitops.source import APPLICATION
+from incident_commander._fixes.gitops.pause import format_resume_command, is_suspended
+from incident_commander._fixes.gitops.source import APPLICATION
 from tests.chart import test_release
 from tests.chart.test_gitops import REPOSITORY
 from tests.chart.test_release import COMMAND, SetupJob, left_of_the_release

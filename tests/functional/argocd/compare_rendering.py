@@ -8,13 +8,13 @@ from unittest.mock import AsyncMock
 import pytest
 import yaml
 
+from incident_commander._fixes.gitops.manifests import Manifests, Tools
+from incident_commander._fixes.gitops.scalars import flatten_object
+from incident_commander._fixes.gitops.source import APPLICATION, KUSTOMIZATION, Source
+from incident_commander._fixes.gitops.tree import Tree
 from incident_commander.api import kinds
-from incident_commander.gitops._manifests import Manifests, Tools
-from incident_commander.gitops.scalars import flatten_object
-from incident_commander.gitops.source import APPLICATION, KUSTOMIZATION, Source
-from incident_commander.gitops.tree import Tree
-from incident_rehearsal.clock import VirtualClock
-from incident_rehearsal.forge import SimulatedForge
+from incident_rehearsal._simulator.clock import VirtualClock
+from incident_rehearsal._simulator.forge import SimulatedForge
 from tests.conda import install_packages
 from tests.functional.argocd.server import API, run_argocd
 from tests.functional.installed import wait

@@ -13,6 +13,15 @@ from typing import Any
 import httpx
 import pytest
 
+from incident_commander._core.consensus.ballot import accept_vote
+from incident_commander._core.consensus.certificate import issue
+from incident_commander._core.consensus.digest import with_digest
+from incident_commander._core.consensus.envelope import sign
+from incident_commander._core.consensus.keys import SigningKey
+from incident_commander._core.consensus.membership import list_members, quorum, tolerated_faults
+from incident_commander._fixes.guards.breaker import parse_breaker
+from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
+from incident_commander._processes.user_requests.emergency_stop import STOP_ROLE
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import ApprovalState, Consensus, Phase, RoundDecision
 from incident_commander.api.meta import format_time
@@ -20,15 +29,6 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.policy import Mode
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Decision, Statement, Vote
-from incident_commander.consensus.ballot import accept_vote
-from incident_commander.consensus.certificate import issue
-from incident_commander.consensus.digest import with_digest
-from incident_commander.consensus.envelope import sign
-from incident_commander.consensus.keys import SigningKey
-from incident_commander.consensus.membership import list_members, quorum, tolerated_faults
-from incident_commander.decisions._emergency_stop import STOP_ROLE
-from incident_commander.guards.breaker import parse_breaker
-from incident_commander.guards.gather import BREAKER_CONFIG_MAP
 from tests.functional.console.accounts import read_token
 from tests.functional.console.server import run_console
 from tests.functional.installed import GROUP_PATH, INCIDENTS, MERGE_PATCH, Installed, wait

@@ -9,8 +9,8 @@ import httpx
 import pytest
 import yaml
 
+from incident_commander._fixes.gitops.source import APPLICATION, APPLICATION_SET
 from incident_commander.api import kinds
-from incident_commander.gitops.source import APPLICATION, APPLICATION_SET
 from tests.chart.test_gitops import build_crd, render
 from tests.controlplane import ApiError, ControlPlane
 from tests.functional.cli.test_doctor import COMMAND

@@ -13,12 +13,12 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 import pytest
 
 from charts.helm import helm
-from incident_commander.actions.write import build_apply_request
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._cli.propose.inputs import read_manifests
+from incident_commander._cli.work.failure import CommandError
+from incident_commander._fixes.actions.write import build_apply_request
+from incident_commander._processes.user_requests.fix_proposals.manifests import select_steps
 from incident_commander.api import kinds
-from incident_commander.cli._propose.inputs import read_manifests
-from incident_commander.cli.work.failure import CommandError
-from incident_commander.decisions._fix_proposals.manifests import select_steps
 from incident_commander.errors import Invalid
 from tests.chart.test_fix_proposals import cluster, create_target, executor, explain_denial, send_fresh  # noqa: F401
 from tests.controlplane.pki import Authority

@@ -9,8 +9,8 @@ from datetime import UTC, datetime
 import pytest
 from typer.testing import CliRunner
 
-from incident_commander.cli.apps import full_app
-from incident_commander.cli.work.session import Session
+from incident_commander._cli.apps import full_app
+from incident_commander._cli.work.session import Session
 from tests.controlplane.hollow_kubelet import HollowKubelet
 from tests.rules.promtool import run_prometheus
 

@@ -17,8 +17,8 @@ from uuid import uuid4
 import httpx
 import pytest
 
+from incident_commander._processes.console.rest.server import open_listener
 from incident_commander.api import kinds
-from incident_commander.gateway.rest.server import open_listener
 from tests.controlplane import Assets, ControlPlane
 from tests.controlplane.pki import Authority
 from tests.functional.console.accounts import bind_role, create_account, create_console_account, read_token

@@ -11,12 +11,12 @@ from typing import Any
 
 import httpx
 
-from incident_commander.adapters.clock import SystemClock
-from incident_commander.gateway.identity.connect import connect_console
-from incident_commander.gateway.identity.settings import ConsoleSettings
-from incident_commander.gateway.rest.app import create_app
-from incident_commander.gateway.rest.backend import Backend
-from incident_commander.gateway.rest.server import open_listener
+from incident_commander._adapters.clock import SystemClock
+from incident_commander._processes.console.identity.connect import connect_console
+from incident_commander._processes.console.identity.settings import ConsoleSettings
+from incident_commander._processes.console.rest.app import create_app
+from incident_commander._processes.console.rest.backend import Backend
+from incident_commander._processes.console.rest.server import open_listener
 from incident_commander.settings import Settings
 from tests.unit.gateway.console.harness import serve
 

@@ -4,7 +4,7 @@ from urllib.parse import urlencode
 
 import pytest
 
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.api.kinds import POD
 from tests.functional.installed import wait
 from tests.realnode.node import real_node

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
-from incident_rehearsal.world import World
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
+from incident_rehearsal._simulator.world import World
 from tests.controlplane import ControlPlane
 from tests.functional.contract.sides import Side
 from tests.functional.installed import established, wait

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
+from incident_commander._core.ports import Cluster, Object, PatchType
 from incident_commander.api.kinds import (
     DEPLOYMENT,
 )
-from incident_commander.ports import Cluster, Object, PatchType
 
 
 @dataclass(frozen=True)

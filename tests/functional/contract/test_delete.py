@@ -5,13 +5,13 @@ from __future__ import annotations
 import pytest
 
 from incident_commander import errors
+from incident_commander._core.ports import Object, PatchType, Propagation
 from incident_commander.api.kinds import (
     CONFIG_MAP,
     DEPLOYMENT,
     JOB,
     POD,
 )
-from incident_commander.ports import Object, PatchType, Propagation
 from tests.functional.contract.sides import Side, config_map, pod
 
 

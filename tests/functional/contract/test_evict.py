@@ -7,11 +7,11 @@ import asyncio
 import pytest
 
 from incident_commander import errors
+from incident_commander._core.ports import Object, PatchType
 from incident_commander.api.kinds import (
     POD,
     POD_DISRUPTION_BUDGET,
 )
-from incident_commander.ports import Object, PatchType
 from tests.functional.contract.sides import Side, pod
 
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+from incident_commander._core.ports import Object, PatchType
 from incident_commander.api.kinds import DEPLOYMENT, POD
-from incident_commander.ports import Object, PatchType
 from tests.functional.contract.sides import Side, pod, replace
 
 MEMORY = "/spec/template/spec/containers/0/resources/limits/memory"

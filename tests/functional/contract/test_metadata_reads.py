@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.api import kinds
 from incident_commander.errors import NotFound
 

@@ -7,12 +7,12 @@ from typing import Any
 import pytest
 
 from incident_commander import errors
+from incident_commander._core.ports import PatchType
 from incident_commander.api.kinds import (
     CONFIG_MAP,
     DEPLOYMENT,
     INCIDENT,
 )
-from incident_commander.ports import PatchType
 from tests.functional.contract.sides import Side, config_map, incident, replace, test_op
 
 

@@ -4,9 +4,9 @@ import asyncio
 
 import pytest
 
-from incident_agents._run_recorder import _SCHEDULED_AND_PENDING
+from incident_agents._voters.run_recorder import _SCHEDULED_AND_PENDING
+from incident_commander._core.ports import PatchType
 from incident_commander.api.kinds import POD
-from incident_commander.ports import PatchType
 from tests.functional.contract.sides import pod
 from tests.functional.contract.test_metadata_reads import client  # noqa: F401
 

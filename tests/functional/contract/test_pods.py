@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from incident_commander import errors
+from incident_commander._core.ports import PatchType
 from incident_commander.api.kinds import (
     POD,
 )
-from incident_commander.ports import PatchType
 from tests.functional.contract.sides import Side, pod, replace
 
 

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from incident_commander import errors
+from incident_commander._core.ports import PatchType
 from incident_commander.api.kinds import (
     CONFIG_MAP,
     HORIZONTAL_POD_AUTOSCALER,
@@ -16,7 +17,6 @@ from incident_commander.api.kinds import (
     SERVICE,
     STATEFUL_SET,
 )
-from incident_commander.ports import PatchType
 from tests.functional.contract.sides import Side, config_map, deployment, incident, pod
 
 

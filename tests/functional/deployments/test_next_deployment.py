@@ -18,28 +18,28 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
-from incident_commander.actions._deployers.leftovers import describe_step_leftovers
-from incident_commander.actions._patch.apply import normalize
-from incident_commander.actions._restore.span import Span
-from incident_commander.actions.action import Bounds, Situation
-from incident_commander.actions.catalogue import CATALOGUE
-from incident_commander.actions.send import send
-from incident_commander.actions.write import build_apply_request
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._cli.apps import full_app
+from incident_commander._cli.revert import work
+from incident_commander._cli.work.session import Session
+from incident_commander._core.ports import Object, Version
+from incident_commander._facts.changes.edited import ObjectChange
+from incident_commander._facts.kube.authors import last_edit
+from incident_commander._facts.kube.content import compute_digest, get_content
+from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.actions.deployers.leftovers import describe_step_leftovers
+from incident_commander._fixes.actions.patch.apply import normalize
+from incident_commander._fixes.actions.restore.span import Span
+from incident_commander._fixes.actions.send import send
+from incident_commander._fixes.actions.write import build_apply_request
+from incident_commander._processes.executor.undo import _undo_step
+from incident_commander._processes.executor.write import already_written, write
 from incident_commander.api import kinds
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import ANNOTATION_MADE_BY, FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import ActionName, Step
-from incident_commander.cli._revert import work
-from incident_commander.cli.apps import full_app
-from incident_commander.cli.work.session import Session
-from incident_commander.evidence.edited import ObjectChange
-from incident_commander.evidence.kube.authors import last_edit
-from incident_commander.evidence.kube.content import compute_digest, get_content
-from incident_commander.executor.undo import _undo_step
-from incident_commander.executor.write import already_written, write
-from incident_commander.ports import Object, Version
 from tests.controlplane import Assets, ControlPlane
 from tests.functional.actions.test_patches_are_accepted import _record
 from tests.functional.deployments.tools import TOOLS, Deployer

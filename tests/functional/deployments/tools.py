@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from incident_commander.ports import Object
+from incident_commander._core.ports import Object
 from tests.conda import install_packages
 from tests.controlplane import ControlPlane
 from tests.rendering import install_tools

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from incident_commander._core.ports import Object
 from incident_commander.api import kinds
-from incident_commander.ports import Object
 
 Variant = Callable[[str, int], Object]
 """Builds a manifest from its name and image tag."""

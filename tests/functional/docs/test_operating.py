@@ -10,11 +10,11 @@ import pytest
 import yaml
 
 from charts.helm import template
+from incident_commander._fixes.guards.gather import ATTEMPTS_CONFIG_MAP, BREAKER_CONFIG_MAP
+from incident_commander._fixes.journal.watched import WRITERS, store_names
+from incident_commander._reporting.history import imported, records
+from incident_commander._reporting.llm import ledger
 from incident_commander.api import kinds
-from incident_commander.guards.gather import ATTEMPTS_CONFIG_MAP, BREAKER_CONFIG_MAP
-from incident_commander.history import imported, records
-from incident_commander.history.changes.watched import WRITERS, store_names
-from incident_commander.llm import ledger
 from tests.functional.docs.blocks import of_scene
 from tests.functional.docs.shell import Shell
 from tests.functional.house import House

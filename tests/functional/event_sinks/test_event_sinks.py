@@ -13,11 +13,11 @@ import asyncpg
 import pytest
 from botocore.exceptions import ClientError
 
-from incident_commander.adapters.event_sinks import DRIVERS
+from incident_commander._adapters.event_sinks import DRIVERS
+from incident_commander._core.ports import AuditEvent, EventSink, StoredEvent
+from incident_commander._reporting.audit.check import Chains
+from incident_commander._reporting.audit.event import ENTRY, build_audit_event
 from incident_commander.errors import NotDelivered
-from incident_commander.history.audit.check import Chains
-from incident_commander.history.audit.event import ENTRY, build_audit_event
-from incident_commander.ports import AuditEvent, EventSink, StoredEvent
 from tests.functional.event_sinks.shelves import SHELVES, BusyS3, InKinesis, InPostgresql, InS3, Shelf
 from tests.unit.adapters.nobody import nobody
 from tests.unit.history.audit.stories import Story

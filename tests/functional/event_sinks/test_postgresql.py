@@ -9,7 +9,7 @@ from pathlib import Path
 import asyncpg
 import pytest
 
-from incident_commander.adapters.event_sinks.postgresql import DRIVER
+from incident_commander._adapters.event_sinks.postgresql import DRIVER
 from incident_commander.errors import ConfigurationError, NotDelivered
 from tests.functional.event_sinks.shelves import sql
 from tests.postgresql import pooling, serving

@@ -9,10 +9,10 @@ from urllib.parse import unquote
 from aiohttp import web
 from joserfc import jwt
 
-from incident_commander.adapters.forges._objects import DIRECTORY, build_trees
-from incident_commander.ports.forge import RequestState, compute_blob_id
-from incident_rehearsal.clock import EPOCH
-from incident_rehearsal.forge import SimulatedForge, SimulatedRequest
+from incident_commander._adapters.forges.objects import DIRECTORY, build_trees
+from incident_commander._core.ports.forge import RequestState, compute_blob_id
+from incident_rehearsal._simulator.clock import EPOCH
+from incident_rehearsal._simulator.forge import SimulatedForge, SimulatedRequest
 
 TOKEN = "token-of-the-fake"
 MAX_PAGE_SIZE = 20

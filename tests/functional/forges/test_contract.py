@@ -13,16 +13,16 @@ from aiohttp import web
 from aiohttp.test_utils import RawTestServer
 from joserfc.jwk import RSAKey
 
-from incident_commander.adapters.forges import HttpForges
-from incident_commander.adapters.forges._objects import unpack_archive
+from incident_commander._adapters.forges import HttpForges
+from incident_commander._adapters.forges.objects import unpack_archive
+from incident_commander._core.ports.forge import FileEdit, RequestState, delete_branch, read_blobs, update_request
+from incident_commander._core.ports.forge_access import Access
+from incident_commander._fixes.gitops.change import RepositoryChange
+from incident_commander._fixes.gitops.repositories import Repository
+from incident_commander._fixes.gitops.request import submit
 from incident_commander.errors import ForgeRefused, ForgeUnavailable
-from incident_commander.gitops.change import RepositoryChange
-from incident_commander.gitops.repositories import Repository
-from incident_commander.gitops.request import submit
-from incident_commander.ports._forge_access import Access
-from incident_commander.ports.forge import FileEdit, RequestState, delete_branch, read_blobs, update_request
-from incident_rehearsal.clock import EPOCH, VirtualClock
-from incident_rehearsal.forge import SimulatedForge
+from incident_rehearsal._simulator.clock import EPOCH, VirtualClock
+from incident_rehearsal._simulator.forge import SimulatedForge
 from tests.functional.forges.fakes import TOKEN, FakeGitHub, FakeGitLab
 from tests.gitea import run_gitea
 

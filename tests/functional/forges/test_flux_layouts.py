@@ -3,11 +3,11 @@
 import pytest
 import yaml
 
-from incident_commander.gitops._dry_run import check_editable
-from incident_commander.gitops._manifests import Tools
-from incident_commander.gitops.source import HELM_RELEASE, KUSTOMIZATION
-from incident_rehearsal.clock import VirtualClock
-from incident_rehearsal.forge import SimulatedForge
+from incident_commander._fixes.gitops.dry_run import check_editable
+from incident_commander._fixes.gitops.manifests import Tools
+from incident_commander._fixes.gitops.source import HELM_RELEASE, KUSTOMIZATION
+from incident_rehearsal._simulator.clock import VirtualClock
+from incident_rehearsal._simulator.forge import SimulatedForge
 from tests.unit.gitops import test_flux_sources as sources
 
 TEMPLATE = """apiVersion: apps/v1

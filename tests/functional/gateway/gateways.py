@@ -10,15 +10,15 @@ from typing import Any
 import httpx
 import yaml
 
-from incident_commander.adapters.clock import SystemClock
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._adapters.clock import SystemClock
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._processes.gateway.app import create_app
+from incident_commander._processes.gateway.authentication import ClusterReviewer
+from incident_commander._processes.gateway.server import build_server
+from incident_commander._processes.gateway.settings import GatewaySettings
 from incident_commander.api.incident import Incident
 from incident_commander.api.kinds import DEPLOYMENT, INCIDENT, SERVICE_ACCOUNT
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.gateway.app import create_app
-from incident_commander.gateway.authentication import ClusterReviewer
-from incident_commander.gateway.server import build_server
-from incident_commander.gateway.settings import GatewaySettings
 from tests.controlplane import ControlPlane
 from tests.functional.installed import MERGE_PATCH, Installed
 

@@ -15,8 +15,8 @@ from typing import Any
 import httpx
 import pytest
 
+from incident_commander._facts.intake.fingerprint import compute_fingerprint
 from incident_commander.api.incident import AlertStatus
-from incident_commander.intake.fingerprint import compute_fingerprint
 from tests.controlplane import debian
 from tests.functional.gateway.gateways import Scene, gateways
 from tests.functional.installed import Installed

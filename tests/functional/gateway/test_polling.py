@@ -10,9 +10,9 @@ import aiohttp
 import httpx
 import pytest
 
-from incident_commander.adapters.prometheus._alert_polling import AlertmanagerReplicas
-from incident_commander.intake import _polling
-from incident_rehearsal.clock import VirtualClock
+from incident_commander._adapters.prometheus.alert_polling import AlertmanagerReplicas
+from incident_commander._facts.intake import polling
+from incident_rehearsal._simulator.clock import VirtualClock
 from tests.functional.gateway.gateways import Scene
 from tests.functional.gateway.test_alertmanager import alertmanager_program, eventually  # noqa: F401
 from tests.functional.house import House
@@ -70,7 +70,7 @@ async def replicas(request, tmp_path):
 @pytest.fixture
 def bench(monkeypatch):
     """Return a gateway that treats the new processes as established."""
-    monkeypatch.setattr(_polling, "RESTART_WAIT", timedelta())
+    monkeypatch.setattr(polling, "RESTART_WAIT", timedelta())
     return Bench(VirtualClock(datetime.now(UTC)))
 
 

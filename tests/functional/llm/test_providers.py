@@ -18,15 +18,15 @@ import yaml
 from aiohttp import web
 from typer.testing import CliRunner
 
-from incident_commander.adapters.clock import SystemClock
-from incident_commander.adapters.llm import DRIVERS
-from incident_commander.cli.apps import full_app
-from incident_commander.decisions._fix_proposals.investigator import _TOOLS as FIX_TOOLS
+from incident_commander._adapters.clock import SystemClock
+from incident_commander._adapters.llm import DRIVERS
+from incident_commander._cli.apps import full_app
+from incident_commander._core.ports.language_model import ToolSpec
+from incident_commander._processes.runtime.investigating import run_investigation
+from incident_commander._processes.runtime.language_models import Configuration
+from incident_commander._processes.user_requests.fix_proposals.investigator import _TOOLS as FIX_TOOLS
+from incident_commander._reporting.llm.budget import DEFAULT, Amount
 from incident_commander.errors import ConfigurationError, ModelFailure, NotAnswered
-from incident_commander.llm.budget import DEFAULT, Amount
-from incident_commander.ports.language_model import ToolSpec
-from incident_commander.runtime.investigating import run_investigation
-from incident_commander.runtime.language_models import Configuration
 from tests.functional.llm.providers import SERVERS, Anthropic, Azure, Gateway, Gemini, Ollama, Responses
 from tests.unit.investigation.harness import READ, cite, open_scope, run
 from tests.unit.llm.scripted import SAY
@@ -255,9 +255,9 @@ WITHOUT_THE_EXTRA = """
 import asyncio, pathlib, sys
 for module in ("pydantic_ai", "genai_prices", "openai", "anthropic", "google.genai", "httpx2"):
     sys.modules[module] = None
-from incident_commander.adapters.llm import DRIVERS
-from incident_commander.cli.apps import full_app
-from incident_commander.runtime.language_models import parse_model_config
+from incident_commander._adapters.llm import DRIVERS
+from incident_commander._cli.apps import full_app
+from incident_commander._processes.runtime.language_models import parse_model_config
 from tests.unit.adapters.llm.products import Bedrock, OpenAiCompatible
 from tests.unit.llm.scripted import SAY
 

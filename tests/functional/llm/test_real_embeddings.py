@@ -7,11 +7,11 @@ import json
 from datetime import timedelta
 from pathlib import Path
 
+from incident_commander._processes.coordinator.explanations import Explanations
+from incident_commander._processes.runtime.language_models import parse_model_config
+from incident_commander._reporting.llm.comparison import COMPARE, COMPARISON
+from incident_commander._reporting.llm.models import Models
 from incident_commander.api.incident import Phase
-from incident_commander.coordinator.explanations import Explanations
-from incident_commander.llm.comparison import COMPARE, COMPARISON
-from incident_commander.llm.models import Models
-from incident_commander.runtime.language_models import parse_model_config
 from tests.realmodel import serving
 from tests.unit.cli.stage import NOW, Stage, incident
 from tests.unit.coordinator.test_accounts import Clock

@@ -10,11 +10,11 @@ from typing import Literal
 import pytest
 from typer.testing import CliRunner
 
-from incident_commander.cli.apps import full_app
-from incident_commander.llm.models import Models
-from incident_commander.llm.task import Shape, Task, build_schema
-from incident_commander.ports.language_model import Reply, ToolCall, ToolSpec, Turn
-from incident_commander.runtime.language_models import parse_model_config
+from incident_commander._cli.apps import full_app
+from incident_commander._core.ports.language_model import Reply, ToolCall, ToolSpec, Turn
+from incident_commander._processes.runtime.language_models import parse_model_config
+from incident_commander._reporting.llm.models import Models
+from incident_commander._reporting.llm.task import Shape, Task, build_schema
 from tests.realmodel import serving
 from tests.unit.llm.scripted import ledger
 

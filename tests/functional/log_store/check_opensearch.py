@@ -14,12 +14,12 @@ from pathlib import Path
 import httpx
 import pytest
 
-from incident_commander.adapters.logs.store import CONVENTIONS
-from incident_commander.doctor.log_store import check_known_pod
+from incident_commander._adapters.logs.store import CONVENTIONS
+from incident_commander._cli.checks.log_store import check_known_pod
+from incident_commander._core.ports import LogRef
+from incident_commander._core.ports.log_store import LogQuery
+from incident_commander._processes.runtime.log_store import parse_log_store
 from incident_commander.errors import LogsUnavailable
-from incident_commander.ports import LogRef
-from incident_commander.ports.log_store import LogQuery
-from incident_commander.runtime.log_store import parse_log_store
 from tests.conda import install_packages
 from tests.functional.log_store.check_victorialogs import FILTERS, LINES, NOW
 from tests.ports import free_port

@@ -12,11 +12,11 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._core.ports import PatchType
 from incident_commander.api import kinds
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
-from incident_commander.ports import PatchType
 from tests.functional.deployments.tools import Deployer
 from tests.functional.house import COMMAND, House, alert, writes_to
 

@@ -9,11 +9,11 @@ from contextlib import asynccontextmanager
 import httpx
 import pytest
 
-from incident_commander.adapters.kubernetes.transport import Identity, Transport
+from incident_commander._adapters.kubernetes.transport import Identity, Transport
+from incident_commander._processes.console.identity import reviews
+from incident_commander._processes.console.stream import subscription
 from incident_commander.api import kinds
 from incident_commander.errors import ConfigurationError
-from incident_commander.gateway.identity import reviews
-from incident_commander.gateway.stream import subscription
 from tests.controlplane import ControlPlane
 from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.console.accounts import bind_role, create_account, create_console_account, read_token

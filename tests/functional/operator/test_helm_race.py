@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
+from incident_commander._core.ports import Object
 from incident_commander.api import kinds
-from incident_commander.ports import Object
 from tests.functional.deployments.tools import Deployer
 from tests.functional.house import COMMAND, House, writes_to
 from tests.functional.operator.test_detection import detector  # noqa: F401

@@ -32,8 +32,8 @@ from e2e.harness.dashboards import (
     queries,
     report,
 )
+from incident_commander._reporting.history.records import NAMES
 from incident_commander.api.kinds import CONFIG_MAP, INCIDENT
-from incident_commander.history.records import NAMES
 from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.house import House
 from tests.functional.operator.case import ENDED, Case

@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
+from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import LABEL_MANAGED, OPERATOR_NAMESPACE
-from incident_commander.guards.gather import BREAKER_CONFIG_MAP
 from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.house import House
 from tests.functional.operator.case import Case

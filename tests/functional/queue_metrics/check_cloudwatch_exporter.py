@@ -13,11 +13,11 @@ import pytest
 from moto.cloudwatch.models import CloudWatchBackend
 from moto.server import ThreadedMotoServer
 
-from incident_commander.evidence._queues.discovery import discover_queues
-from incident_commander.evidence._workers.gather import build_symptom, read_history
-from incident_commander.evidence._workers.health import QueueState
-from incident_commander.ports import Query
-from incident_commander.verification._service.queues import require_consumption
+from incident_commander._core.ports import Query
+from incident_commander._facts.metrics.queues.discovery import discover_queues
+from incident_commander._facts.metrics.workers.gather import build_symptom, read_history
+from incident_commander._facts.metrics.workers.health import QueueState
+from incident_commander._fixes.verification.service.queues import require_consumption
 from tests.functional.queue_metrics.servers import build_job, run, scrape, wait_for
 from tests.ports import free_port
 from tests.unit.evidence.test_queue_bindings import worker

@@ -9,12 +9,12 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_commander.doctor._preview.queues import read_queue_coverage
-from incident_commander.evidence._queues.counts import read_queue
-from incident_commander.evidence._queues.discovery import discover_queues
-from incident_commander.evidence._workers.flows import assess_queue
-from incident_commander.evidence._workers.health import QueueState
-from incident_commander.ports import Query
+from incident_commander._cli.checks.preview.queues import read_queue_coverage
+from incident_commander._core.ports import Query
+from incident_commander._facts.metrics.queues.counts import read_queue
+from incident_commander._facts.metrics.queues.discovery import discover_queues
+from incident_commander._facts.metrics.workers.flows import assess_queue
+from incident_commander._facts.metrics.workers.health import QueueState
 from tests.controlplane import debian
 from tests.functional.queue_metrics.servers import build_job, run, scrape, wait_for
 from tests.ports import free_port

@@ -6,7 +6,7 @@ import subprocess
 from contextlib import asynccontextmanager, contextmanager, suppress
 from pathlib import Path
 
-from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._adapters.prometheus.metrics import PrometheusMetrics
 from incident_commander.errors import MetricsUnavailable
 from tests.ports import free_port
 from tests.rules import promtool

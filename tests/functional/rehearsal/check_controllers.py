@@ -11,16 +11,16 @@ from collections import Counter, defaultdict
 
 from incident_commander import errors
 from incident_commander.api import kinds
-from incident_rehearsal.apiserver import ApiServer
-from incident_rehearsal.clock import VirtualClock
-from incident_rehearsal.controllers.deployments import DeploymentController
-from incident_rehearsal.controllers.disruption import DisruptionController
-from incident_rehearsal.controllers.manager import ControllerManager
-from incident_rehearsal.controllers.replicas import ReplicaSetController
-from incident_rehearsal.controllers.stateful_sets import StatefulSetController
-from incident_rehearsal.eviction import evict
-from incident_rehearsal.objects import copy_json, is_ready, labels_of, name_of
-from incident_rehearsal.patching import merge
+from incident_rehearsal._simulator.apiserver import ApiServer
+from incident_rehearsal._simulator.clock import VirtualClock
+from incident_rehearsal._simulator.controllers.deployments import DeploymentController
+from incident_rehearsal._simulator.controllers.disruption import DisruptionController
+from incident_rehearsal._simulator.controllers.manager import ControllerManager
+from incident_rehearsal._simulator.controllers.replicas import ReplicaSetController
+from incident_rehearsal._simulator.controllers.stateful_sets import StatefulSetController
+from incident_rehearsal._simulator.eviction import evict
+from incident_rehearsal._simulator.objects import copy_json, is_ready, labels_of, name_of
+from incident_rehearsal._simulator.patching import merge
 from tests.controlplane.server import ApiError, ControlPlane
 
 FIRST_SEED = int(os.environ.get("SEED") or 0)

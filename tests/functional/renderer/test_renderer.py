@@ -12,13 +12,11 @@ import yaml
 from aiohttp import web
 from aiohttp.test_utils import TestServer
 
-from incident_commander.adapters._renderer import confine, downloads, sandbox
-from incident_commander.adapters._renderer.client import RENDER_PATH, HttpRenderer
-from incident_commander.adapters._renderer.kustomizations import parse_remote, split_repository
-from incident_commander.adapters._renderer.local import LocalRenderer
-from incident_commander.errors import ConfigurationError
-from incident_commander.gateway._renderer import MAX_PENDING_REQUESTS, build_renderer_app
-from incident_commander.ports._renderer import (
+from incident_commander._adapters.renderer import confine, downloads, sandbox
+from incident_commander._adapters.renderer.client import RENDER_PATH, HttpRenderer
+from incident_commander._adapters.renderer.kustomizations import parse_remote, split_repository
+from incident_commander._adapters.renderer.local import LocalRenderer
+from incident_commander._core.ports.renderer import (
     HelmRequest,
     KustomizeRequest,
     Parameter,
@@ -26,6 +24,8 @@ from incident_commander.ports._renderer import (
     RenderFailure,
     RenderRefusal,
 )
+from incident_commander._processes.gateway.renderer import MAX_PENDING_REQUESTS, build_renderer_app
+from incident_commander.errors import ConfigurationError
 from tests.gitea import run_gitea
 
 CONFIG_MAP = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: %s\ndata:\n  v: %s\n"

@@ -14,17 +14,17 @@ from opentelemetry.sdk.metrics import MeterProvider
 from opentelemetry.sdk.metrics.export import PeriodicExportingMetricReader
 from opentelemetry.sdk.resources import Resource
 
-from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._cli.checks.preview.request_metrics import read_request_coverage
+from incident_commander._cli.checks.prometheus import PrometheusReader
+from incident_commander._facts.metrics.namespace_queries import build_namespace_queries
+from incident_commander._facts.metrics.requests.counts import read_counts
+from incident_commander._facts.metrics.requests.discovery import restore_source, survey_sources
+from incident_commander._facts.metrics.requests.namespace import ERRORS, LATENCY, read_other_sources
+from incident_commander._facts.metrics.requests.sources import RequestSignal
+from incident_commander._facts.metrics.symptoms.reader import SymptomReader
+from incident_commander._facts.metrics.symptoms.regressions import build_condition
 from incident_commander.api.service_profile import ServiceProfile
-from incident_commander.doctor._preview.request_metrics import read_request_coverage
-from incident_commander.doctor._prometheus import PrometheusReader
-from incident_commander.evidence._requests.counts import read_counts
-from incident_commander.evidence._requests.discovery import restore_source, survey_sources
-from incident_commander.evidence._requests.namespace import ERRORS, LATENCY, read_other_sources
-from incident_commander.evidence._requests.sources import RequestSignal
-from incident_commander.evidence._symptoms.reader import SymptomReader
-from incident_commander.evidence._symptoms.regressions import build_condition
-from incident_commander.evidence.namespace_queries import build_namespace_queries
 from tests.ports import free_port
 from tests.unit.evidence.fakes import FakeCluster
 from tests.unit.evidence.test_request_sources import deployment, profile

@@ -12,11 +12,11 @@ import pytest
 from aiohttp import web
 from aiohttp.test_utils import RawTestServer
 
-from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._facts.metrics.requests.counts import read_counts
+from incident_commander._facts.metrics.requests.discovery import discover_sources
+from incident_commander._facts.metrics.requests.sources import RequestSignal
 from incident_commander.errors import MetricsUnavailable
-from incident_commander.evidence._requests.counts import read_counts
-from incident_commander.evidence._requests.discovery import discover_sources
-from incident_commander.evidence._requests.sources import RequestSignal
 from tests.conda import install_packages
 from tests.controlplane import debian
 from tests.ports import free_port

@@ -6,17 +6,20 @@ import asyncio
 
 import pytest
 
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
-from incident_commander.adapters.kubernetes.transport import Identity, Transport
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._adapters.kubernetes.transport import Identity, Transport
+from incident_commander._core.ports import Press
+from incident_commander._fixes.planning.approval.permissions import (
+    explain_unchecked_permission,
+    list_required_permissions,
+)
+from incident_commander._processes.notifier.decisions.decisions import Decisions
+from incident_commander._processes.user_requests.errors import PermissionMissing
+from incident_commander._processes.user_requests.rules import Action, DecisionRequest
+from incident_commander._processes.user_requests.submit import submit_decision
 from incident_commander.api.incident import ApprovalState, Incident
 from incident_commander.api.plan import MAX_STEPS, Verb
-from incident_commander.decisions.errors import PermissionMissing
-from incident_commander.decisions.rules import Action, DecisionRequest
-from incident_commander.decisions.submit import submit_decision
-from incident_commander.notifier.decisions.decisions import Decisions
-from incident_commander.planning._approval.permissions import explain_unchecked_permission, list_required_permissions
-from incident_commander.ports import Press
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.functional.installed import wait
 from tests.functional.resources.incidents import DIGEST, refusal
 from tests.unit.guards.test_approver_permissions import build_removal, execute

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander.gitops.pause import build_skip_patch
+from incident_commander._fixes.gitops.pause import build_skip_patch
 from tests.functional.installed import MERGE_PATCH
 from tests.functional.resources.incidents import Scene, deployment, refusal
 

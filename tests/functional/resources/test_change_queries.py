@@ -10,15 +10,15 @@ from functools import partial
 import pytest
 from typer.testing import CliRunner
 
+from incident_commander._cli.apps import full_app
+from incident_commander._cli.options import ConnectionOptions
+from incident_commander._cli.work.changes import read_confirmed_change
+from incident_commander._cli.work.failure import CommandError
+from incident_commander._cli.work.session import CommandContext, Session, connect
+from incident_commander._fixes.journal.watched import WRITERS
 from incident_commander.api import kinds
-from incident_commander.api._change_query import CHANGE_QUERY
+from incident_commander.api.change_query import CHANGE_QUERY
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.cli.apps import full_app
-from incident_commander.cli.options import ConnectionOptions
-from incident_commander.cli.work.changes import read_confirmed_change
-from incident_commander.cli.work.failure import CommandError
-from incident_commander.cli.work.session import CommandContext, Session, connect
-from incident_commander.history.changes.watched import WRITERS
 from tests.controlplane import ApiError
 from tests.functional.installed import MERGE_PATCH, Installed
 from tests.functional.resources.incidents import deployment

@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
+from incident_commander._processes.runtime.watcher import OPEN
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.plan import ActionName
-from incident_commander.runtime.watcher import OPEN
 from tests.controlplane import ApiError
 from tests.functional.installed import INCIDENTS, MERGE_PATCH, Installed
 from tests.unit.actions.test_job_template import build_template, plan_fix

@@ -9,18 +9,18 @@ from contextlib import asynccontextmanager
 import pytest
 from prometheus_client import CollectorRegistry
 
-from incident_commander.adapters.clock import SystemClock
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
-from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
+from incident_commander._adapters.clock import SystemClock
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._adapters.telemetry.registry import PrometheusTelemetry
+from incident_commander._core.ports import Version
+from incident_commander._core.ports.revision_records import Observed
+from incident_commander._facts.kube.revisions_order import identify_template
+from incident_commander._fixes.journal.memory import Memory
+from incident_commander._fixes.journal.watched import WRITERS
+from incident_commander._processes.runtime.journaling import Journaling
 from incident_commander.api.kinds import CONFIG_MAP, DEPLOYMENT
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.role import Role
-from incident_commander.evidence._workloads.revisions_order import identify_template
-from incident_commander.history.changes.memory import Memory
-from incident_commander.history.changes.watched import WRITERS
-from incident_commander.ports import Version
-from incident_commander.ports._revision_records import Observed
-from incident_commander.runtime.journaling import Journaling
 from tests.functional.installed import MERGE_PATCH, Installed
 from tests.functional.resources.incidents import deployment
 

@@ -7,13 +7,13 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.adapters.clock import SystemClock
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._adapters.clock import SystemClock
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._core.ports import Version
+from incident_commander._fixes.journal.memory import Memory
+from incident_commander._fixes.journal.watched import WRITERS
 from incident_commander.api.kinds import DEPLOYMENT
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.history.changes.memory import Memory
-from incident_commander.history.changes.watched import WRITERS
-from incident_commander.ports import Version
 from tests.controlplane import Assets, ControlPlane
 from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.house import House

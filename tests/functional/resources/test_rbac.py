@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
+from incident_commander._fixes.journal.watched import WATCHED, WRITERS, store_names
+from incident_commander._reporting.history.records import NAMES
 from incident_commander.api import kinds
 from incident_commander.api.names import GROUP, OPERATOR_NAMESPACE, ROLES
-from incident_commander.history.changes.watched import WATCHED, WRITERS, store_names
-from incident_commander.history.records import NAMES
 from tests.controlplane import ApiError
 from tests.functional.installed import MERGE_PATCH, Client, Installed, manifests
 from tests.functional.resources.incidents import Scene, deployment

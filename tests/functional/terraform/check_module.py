@@ -11,11 +11,11 @@ import pytest
 import yaml
 
 from charts.helm import template
-from incident_commander.adapters import aws
-from incident_commander.ports import AuditEvent
-from incident_commander.runtime.destinations import parse_destinations
-from incident_commander.runtime.event_sinks import parse_sinks
-from incident_commander.runtime.language_models import parse_model_config
+from incident_commander._adapters import aws
+from incident_commander._core.ports import AuditEvent
+from incident_commander._processes.runtime.destinations import parse_destinations
+from incident_commander._processes.runtime.event_sinks import parse_sinks
+from incident_commander._processes.runtime.language_models import parse_model_config
 from tests.functional.terraform.account import ACCOUNT, REGION, REPLICA_REGION, Account, serve_account
 from tests.functional.terraform.tofu import Module, TofuError
 from tests.unit.adapters.destinations.conftest import nothing_leaves_this_machine

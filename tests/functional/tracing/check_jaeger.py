@@ -11,9 +11,9 @@ from zlib import crc32
 import aiohttp
 import pytest
 
-from incident_commander.adapters.traces import build_traces
+from incident_commander._adapters.traces import build_traces
+from incident_commander._facts.snapshot.spans import format_otlp
 from incident_commander.errors import TracesUnavailable
-from incident_commander.evidence.spans import format_otlp
 from incident_commander.settings import Settings
 from tests.unit.diagnosis.builders import NOW, NS
 from tests.unit.diagnosis.localise.test_localise import build_traced, list_origins

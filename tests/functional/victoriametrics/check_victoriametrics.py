@@ -12,14 +12,14 @@ import httpx
 import pytest
 from aiohttp import test_utils, web
 
-from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._core.ports import Query
+from incident_commander._facts.intake.payload import parse_notification
+from incident_commander._facts.intake.target import find_alert_targets
+from incident_commander._facts.metrics.symptoms.rules import find_alert_rules
+from incident_commander._facts.promql.alert_expression import get_expression
+from incident_commander._facts.promql.scraping import describe_lost_source
 from incident_commander.errors import MetricsUnavailable, QueryRefused
-from incident_commander.evidence._symptoms.rules import find_alert_rules
-from incident_commander.evidence.alert_expression import get_expression
-from incident_commander.evidence.scraping import describe_lost_source
-from incident_commander.intake.payload import parse_notification
-from incident_commander.intake.target import find_alert_targets
-from incident_commander.ports import Query
 from tests.controlplane import debian
 from tests.ports import free_port
 from tests.rules import test_forecast_queries as forecasts

@@ -7,15 +7,15 @@ from datetime import date
 from decimal import Decimal
 from typing import Any
 
+from incident_commander._core.ports import LanguageModel, Price, Question, Reply
+from incident_commander._processes.coordinator.explanations import Explanations
+from incident_commander._reporting.llm.budget import DEFAULT
+from incident_commander._reporting.llm.ledger import Ledger
+from incident_commander._reporting.llm.models import Models
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.coordinator.explanations import Explanations
 from incident_commander.errors import NotAnswered
-from incident_commander.llm.budget import DEFAULT
-from incident_commander.llm.ledger import Ledger
-from incident_commander.llm.models import Models
-from incident_commander.ports import LanguageModel, Price, Question, Reply
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.system import COORDINATOR, RehearsedSystem
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.system import COORDINATOR, RehearsedSystem
 
 _CAUSES = ("MemoryLeak", "CrashAfterRollout", "AppNotAnswering", "VolumeFull")
 """Runbooks act on each of them."""

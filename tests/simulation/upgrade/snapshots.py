@@ -10,8 +10,6 @@ import json
 import sys
 from pathlib import Path
 
-from incident_commander.api import kinds
-from incident_commander.api.policy import Mode
 from incident_rehearsal.behaviour import Behaviour
 from incident_rehearsal.campaign.invariants.paging import Pager
 from incident_rehearsal.gitops import SimulatedGitOps
@@ -19,6 +17,9 @@ from incident_rehearsal.objects import kube_time
 from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.system import EXECUTOR, RehearsedSystem, build_policy
 from incident_rehearsal.world import World
+
+from incident_commander.api import kinds
+from incident_commander.api.policy import Mode
 
 PHASES = {"approval": "AwaitingApproval", "verifying": "Verifying", "paused": "Verifying"}
 PAGED = {"recommended": "Closed", "overdue": "AwaitingApproval"}

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.adapters.destinations.content import Stage, classify_notice
+from incident_commander._adapters.destinations.content import Stage, classify_notice
 from incident_commander.api.incident import Outcome
 from tests.simulation.upgrade.snapshots import PAGED, PHASES, BadRelease
 

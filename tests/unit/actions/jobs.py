@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from incident_commander.ports import Object
+from incident_commander._core.ports import Object
 from tests.unit.actions.workloads import container
 
 

@@ -2,10 +2,10 @@
 
 import copy
 
-from incident_commander.actions._restore.span import Span
+from incident_commander._core.ports import PatchType
+from incident_commander._fixes.actions.restore.span import Span
+from incident_commander._fixes.journal.journal import Journal
 from incident_commander.api import kinds
-from incident_commander.history.changes.journal import Journal
-from incident_commander.ports import PatchType
 
 HIDDEN = "tenant-q7Zk2Lm9Xw"
 """A value that the change journals store and that a plan must not."""

@@ -2,13 +2,13 @@
 
 import pytest
 
-from incident_commander.actions.json_patch import json_patch
-from incident_commander.actions.ownership import causes_drift
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._facts.workloads.health import custom
+from incident_commander._fixes.actions.json_patch import json_patch
+from incident_commander._fixes.actions.ownership import causes_drift
 from incident_commander.api.plan import ActionName
 from incident_commander.errors import Refusal
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.health import custom
-from incident_rehearsal.clock import EPOCH
+from incident_rehearsal._simulator.clock import EPOCH
 from tests.unit.actions.workloads import plan, pod, refusal, workload
 
 ABORT = ActionName.ABORT_ROLLOUT

@@ -7,14 +7,14 @@ from typing import Any
 
 import pytest
 
-from incident_commander.actions.authorship import get_authorship
-from incident_commander.actions.write import build_apply_request, build_undo_request, is_ours
+from incident_commander._core.ports import Object, PatchType
+from incident_commander._fixes.actions.authorship import get_authorship
+from incident_commander._fixes.actions.write import build_apply_request, build_undo_request, is_ours
 from incident_commander.api import kinds
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import ActionName, Step, Verb
 from incident_commander.errors import Refusal
-from incident_commander.ports import Object, PatchType
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.unit.actions.test_json_patch import record_of
 from tests.unit.actions.workloads import container, plan, template
 

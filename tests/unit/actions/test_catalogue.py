@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName
 from incident_commander.errors import Refusal

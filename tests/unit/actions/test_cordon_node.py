@@ -1,6 +1,6 @@
 """CordonNode: never so many that pods find no room."""
 
-from incident_commander.actions.action import Bounds
+from incident_commander._fixes.actions.action import Bounds
 from incident_commander.api.plan import ActionName, Op
 from tests.unit.actions.workloads import node, plan, refusal
 

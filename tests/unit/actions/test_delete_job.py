@@ -4,9 +4,9 @@ import json
 
 import pytest
 
-from incident_commander.actions.write import build_apply_request, build_undo_request, is_done, is_undone
+from incident_commander._core.ports import Object
+from incident_commander._fixes.actions.write import build_apply_request, build_undo_request, is_done, is_undone
 from incident_commander.api.plan import ActionName, Risk, Verb
-from incident_commander.ports import Object
 from tests.unit.actions.jobs import job
 from tests.unit.actions.test_run_job import record
 from tests.unit.actions.workloads import plan, refusal, workload

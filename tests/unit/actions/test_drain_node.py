@@ -2,11 +2,11 @@
 
 import pytest
 
-from incident_commander.actions.action import Bounds, Situation
-from incident_commander.actions.drain_node import MAX_PODS, pods_to_evict
+from incident_commander._core.ports import Object
+from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._fixes.actions.drain_node import MAX_PODS, pods_to_evict
 from incident_commander.api.plan import ActionName, Op, Risk
 from incident_commander.errors import Refusal
-from incident_commander.ports import Object
 from tests.unit.actions.workloads import node, plan, pod, refusal, workload
 
 DRAIN = ActionName.DRAIN_NODE

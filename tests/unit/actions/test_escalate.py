@@ -1,10 +1,10 @@
 """Escalate: people are asked, whatever state the target is in."""
 
-from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander._facts.collect.situation import read_situation
+from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Verb
-from incident_commander.evidence.situation import read_situation
 from tests.unit.actions.workloads import plan, refusal, workload
 from tests.unit.evidence.fakes import FakeCluster
 

@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
-from incident_commander.actions.action import Bounds
+from incident_commander._core.ports import Object
+from incident_commander._fixes.actions.action import Bounds
 from incident_commander.api.plan import ActionName, Risk, Verb
-from incident_commander.ports import Object
 from tests.unit.actions.workloads import node, plan, pod, refusal, workload
 
 EVICT = ActionName.EVICT_POD

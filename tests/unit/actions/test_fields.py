@@ -4,7 +4,16 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.actions.fields import ABSENT, MAX_VALUE_LENGTH, changes, decode, encode, pointer, read, same
+from incident_commander._fixes.actions.fields import (
+    ABSENT,
+    MAX_VALUE_LENGTH,
+    changes,
+    decode,
+    encode,
+    pointer,
+    read,
+    same,
+)
 from incident_commander.api.plan import Op
 from incident_commander.errors import Refusal
 

@@ -2,8 +2,8 @@
 
 from typing import Any
 
+from incident_commander._core.ports import Object
 from incident_commander.api.plan import ActionName, Verb
-from incident_commander.ports import Object
 from tests.unit.actions.workloads import plan, pod, refusal, workload
 
 PROPOSE = ActionName.GITOPS_PROPOSAL

@@ -4,8 +4,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_commander.actions._delegated.helm import _predict_template
-from incident_commander.evidence.kube.revisions import RESTART_ANNOTATIONS
+from incident_commander._facts.kube.revisions import RESTART_ANNOTATIONS
+from incident_commander._fixes.actions.delegated.helm import _predict_template
 
 
 @pytest.mark.parametrize("mark", sorted(RESTART_ANNOTATIONS))

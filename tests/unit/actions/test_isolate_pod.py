@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
-from incident_commander.actions.json_patch import already_applied
+from incident_commander._core.ports import Object
+from incident_commander._fixes.actions.json_patch import already_applied
 from incident_commander.api.plan import ActionName, Op, Risk
-from incident_commander.ports import Object
 from tests.unit.actions.workloads import plan, pod, refusal, replica_set, template, workload
 
 ISOLATE = ActionName.ISOLATE_POD

@@ -10,24 +10,24 @@ from typing import Any
 
 import pytest
 
-from incident_commander.actions._job_offer import parse_offer
-from incident_commander.actions._job_template import build_stage_job
-from incident_commander.actions.action import Situation
+from incident_commander._core.ports import Object
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._fixes.actions.action import Situation
+from incident_commander._fixes.actions.job_offer import parse_offer
+from incident_commander._fixes.actions.job_template import build_stage_job
+from incident_commander._fixes.planning.custom_fixes import pin_runbook
+from incident_commander._fixes.planning.planner import derive
+from incident_commander._reporting.formatting.plans import plan_rows
 from incident_commander.api import kinds
-from incident_commander.api._jobs import JobStage
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
+from incident_commander.api.jobs import JobStage
 from incident_commander.api.names import ANNOTATION_OFFER
 from incident_commander.api.plan import Plan
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.history.words.plans import plan_rows
-from incident_commander.planning._custom_fixes import pin_runbook
-from incident_commander.planning.planner import derive
-from incident_commander.ports import Object
 
 PASSWORD = "horse-battery"
 PARAMETERS = {"template": "flag", "FLAG": "search", "PERCENT": "0"}

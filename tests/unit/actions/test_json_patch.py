@@ -9,11 +9,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.actions.json_patch import already_applied, already_undone, json_patch, undo_patch
+from incident_commander._core.ports import Object
+from incident_commander._fixes.actions.json_patch import already_applied, already_undone, json_patch, undo_patch
 from incident_commander.api.incident import StepOutcome, StepRecord
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.errors import Refusal
-from incident_commander.ports import Object
 from tests.unit.actions.workloads import container, hpa, node, plan, pod, replica_set, template, workload
 
 

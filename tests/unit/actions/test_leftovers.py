@@ -8,11 +8,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_commander.actions._deployers.leftovers import append_leftovers, describe_leftovers
-from incident_commander.actions._patch.merge import merge, merge_strategically
+from incident_commander._facts.redaction.trim import LAST_APPLIED
+from incident_commander._fixes.actions.deployers.leftovers import append_leftovers, describe_leftovers
+from incident_commander._fixes.actions.patch.merge import merge, merge_strategically
 from incident_commander.api import kinds
 from incident_commander.api.incident import StepOutcome
-from incident_commander.evidence.trim import LAST_APPLIED
 
 TIME = "2026-03-01T12:00:00Z"
 

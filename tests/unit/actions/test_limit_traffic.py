@@ -7,10 +7,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.actions.action import Bounds
+from incident_commander._core.ports import Object
+from incident_commander._facts.kube.selectors import matches_selector
+from incident_commander._fixes.actions.action import Bounds
 from incident_commander.api.plan import ActionName, Risk, Verb
-from incident_commander.evidence.kube.selectors import matches_selector
-from incident_commander.ports import Object
 from tests.unit.actions.workloads import plan, pod, refusal, workload
 
 LIMIT = ActionName.LIMIT_TRAFFIC

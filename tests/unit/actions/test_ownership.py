@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.actions.ownership import OwnershipKind, get_ownership
+from incident_commander._fixes.actions.ownership import OwnershipKind, get_ownership
 from tests.unit.actions.workloads import owned_by, pod, workload
 
 

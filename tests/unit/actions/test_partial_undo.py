@@ -8,9 +8,9 @@ from typing import Any
 import jsonpatch
 import pytest
 
-from incident_commander.actions._restore.partial_undo import PartialUndo, compute_partial_undo, is_partly_undone
-from incident_commander.actions.fields import changes, read
-from incident_commander.actions.withheld import build_digest_reference
+from incident_commander._fixes.actions.fields import changes, read
+from incident_commander._fixes.actions.restore.partial_undo import PartialUndo, compute_partial_undo, is_partly_undone
+from incident_commander._fixes.actions.withheld import build_digest_reference
 from incident_commander.api.incident import Attempt, StepOutcome, StepRecord
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR

@@ -9,20 +9,20 @@ import pytest
 import yaml
 
 from generators import patch_policy
-from incident_agents.prediction.vote import new_memory_limit
-from incident_commander.actions._patch.effects import is_low_risk
-from incident_commander.actions._patch.result import check_dry_run
-from incident_commander.actions._patch.table import PATCHABLE_KINDS
-from incident_commander.actions.action import Bounds, Situation
-from incident_commander.actions.json_patch import preview_patch
+from incident_agents._voters.prediction.vote import new_memory_limit
+from incident_commander._compat.remediation import explain_unknown_migration
+from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._fixes.actions.json_patch import preview_patch
+from incident_commander._fixes.actions.patch.effects import is_low_risk
+from incident_commander._fixes.actions.patch.result import check_dry_run
+from incident_commander._fixes.actions.patch.table import PATCHABLE_KINDS
+from incident_commander._fixes.planning.delivery import unwrap_proposal
+from incident_commander._fixes.planning.fix_proposals.provenance import require_volumes_kept
+from incident_commander._fixes.planning.recompute import confirm_step
+from incident_commander._fixes.planning.replacement.order import predict_disruption
+from incident_commander._reporting.views.proposed_fix import build_whole_diff
 from incident_commander.api.plan import ActionName, Op, Operation
-from incident_commander.compat.remediation import explain_unknown_migration
 from incident_commander.errors import Invalid, Refusal
-from incident_commander.planning._fix_proposals.provenance import require_volumes_kept
-from incident_commander.planning.delivery import unwrap_proposal
-from incident_commander.planning.recompute import confirm_step
-from incident_commander.planning.replacement.order import predict_disruption
-from incident_commander.views._proposed_fix import build_whole_diff
 from tests.unit.actions.patches import ALLOWED, FORBIDDEN, HPA, PASSWORD, WEB, build_body, pod, web
 from tests.unit.actions.workloads import NOW, plan, workload
 

@@ -4,12 +4,12 @@ from datetime import UTC, datetime
 
 import pytest
 
-from incident_commander.actions.action import Bounds, Situation
+from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._fixes.planning.recompute import confirm_step
+from incident_commander._fixes.planning.tried import require_first_increase
 from incident_commander.api.incident import Attempt, StepOutcome, StepRecord
 from incident_commander.api.plan import ActionName, Plan
 from incident_commander.errors import Refusal
-from incident_commander.planning.recompute import confirm_step
-from incident_commander.planning.tried import require_first_increase
 from tests.unit.actions.test_scale_workload import NO_HPA
 from tests.unit.actions.test_set_resources import with_resources
 from tests.unit.actions.workloads import hpa, plan, refusal, workload

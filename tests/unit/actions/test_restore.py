@@ -7,17 +7,17 @@ from datetime import UTC, datetime, timedelta
 import jsonpatch
 import pytest
 
-from incident_commander.actions._restore.compute import Obstacle, RestoreRefused, compute_restore
-from incident_commander.actions._restore.span import Span
-from incident_commander.actions._restore.table import ChangeType, Reverter, find_reverter
+from incident_commander._core.ports.change_history import Unavailable
+from incident_commander._fixes.actions.restore.compute import Obstacle, RestoreRefused, compute_restore
+from incident_commander._fixes.actions.restore.span import Span
+from incident_commander._fixes.actions.restore.table import ChangeType, Reverter, find_reverter
+from incident_commander._fixes.planning.change_steps import Reversal, decode_reversals, encode_reversals
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
-from incident_commander.planning._change_steps import Reversal, decode_reversals, encode_reversals
-from incident_commander.ports.change_history import Unavailable
 from tests.unit.actions.recorded import History, config, service, workload
 
 NOW = datetime(2026, 3, 1, tzinfo=UTC)

@@ -10,16 +10,16 @@ from typing import Any
 import jsonpatch
 import pytest
 
-from incident_commander.actions.action import Bounds, Situation
-from incident_commander.actions.catalogue import CATALOGUE
-from incident_commander.actions.json_patch import json_patch
+from incident_commander._core.ports import Object, Version
+from incident_commander._facts.kube.content import get_content
+from incident_commander._facts.redaction.objects import redact_object
+from incident_commander._facts.redaction.redactor import Redactor
+from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.actions.json_patch import json_patch
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.errors import Refusal
-from incident_commander.evidence.kube.content import get_content
-from incident_commander.evidence.redaction.objects import redact_object
-from incident_commander.evidence.redaction.redactor import Redactor
-from incident_commander.ports import Object, Version
 from tests.unit.actions.workloads import NOW, container, plan, pod, refusal, template, workload
 
 REVERT = ActionName.REVERT_CHANGE

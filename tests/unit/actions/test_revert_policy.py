@@ -7,9 +7,9 @@ from collections.abc import Iterator, Mapping
 import pytest
 
 from generators import patch_policy
-from incident_commander.actions._patch.table import ALLOWED_FIELDS, Rule
-from incident_commander.actions._restore.diff import is_within
-from incident_commander.actions._restore.table import EXECUTOR_KINDS, RULES
+from incident_commander._fixes.actions.patch.table import ALLOWED_FIELDS, Rule
+from incident_commander._fixes.actions.restore.diff import is_within
+from incident_commander._fixes.actions.restore.table import EXECUTOR_KINDS, RULES
 from incident_commander.api import kinds
 
 

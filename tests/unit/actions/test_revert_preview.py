@@ -5,14 +5,14 @@ from datetime import timedelta
 
 import pytest
 
-from incident_commander.actions._restore.combine import combine_changes
-from incident_commander.actions._restore.compute import RestoreRefused
-from incident_commander.actions._restore.preview import check_commands
+from incident_commander._cli.render.changes import summarize_edit
+from incident_commander._cli.revert.plan import list_warnings
+from incident_commander._facts.changes.edited import list_edits
+from incident_commander._fixes.actions.restore.combine import combine_changes
+from incident_commander._fixes.actions.restore.compute import RestoreRefused
+from incident_commander._fixes.actions.restore.preview import check_commands
 from incident_commander.api import kinds
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
-from incident_commander.cli._revert.plan import list_warnings
-from incident_commander.cli.render.changes import summarize_edit
-from incident_commander.evidence.edited import list_edits
 from tests.unit.actions.recorded import History, config, workload
 from tests.unit.actions.test_restore import build
 from tests.unit.actions.workloads import NOW

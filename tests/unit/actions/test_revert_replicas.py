@@ -6,13 +6,13 @@ from datetime import timedelta
 
 import pytest
 
-from incident_commander.actions.action import Bounds, Situation
-from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander._core.ports import Version
+from incident_commander._facts.kube.content import get_content
+from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName
 from incident_commander.errors import Refusal
-from incident_commander.evidence.kube.content import get_content
-from incident_commander.ports import Version
 from tests.unit.actions.workloads import NOW
 
 OWNED = {"ownerReferences": [{"apiVersion": "keda.sh/v1alpha1", "kind": "ScaledObject", "controller": True}]}

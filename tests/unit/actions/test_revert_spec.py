@@ -9,13 +9,13 @@ from typing import Any
 
 import pytest
 
-from incident_commander.actions.action import Bounds, Situation
-from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander._core.ports import Object, Version
+from incident_commander._facts.kube.content import get_content
+from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName
 from incident_commander.errors import Refusal
-from incident_commander.evidence.kube.content import get_content
-from incident_commander.ports import Object, Version
 from tests.unit.actions.workloads import NOW, plan, refusal
 
 REVERT = ActionName.REVERT_CHANGE

@@ -6,9 +6,9 @@ from typing import Any
 import jsonpatch
 import pytest
 
-from incident_commander.actions.json_patch import already_applied, json_patch
+from incident_commander._core.ports import Object
+from incident_commander._fixes.actions.json_patch import already_applied, json_patch
 from incident_commander.api.plan import ActionName, Op, Step
-from incident_commander.ports import Object
 from tests.unit.actions.workloads import container, controller_revision, plan, refusal, replica_set, template, workload
 
 ROLLBACK = ActionName.ROLLBACK_ROLLOUT

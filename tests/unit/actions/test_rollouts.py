@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander.actions.rollouts import max_unavailable
+from incident_commander._fixes.actions.rollouts import max_unavailable
 from tests.unit.actions.workloads import workload
 
 

@@ -5,9 +5,10 @@ from datetime import timedelta
 
 import pytest
 
-from incident_commander.actions.action import Bounds, Situation
-from incident_commander.actions.catalogue import CATALOGUE
-from incident_commander.actions.write import (
+from incident_commander._core.ports import Object
+from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.actions.write import (
     build_apply_request,
     build_undo_request,
     is_done,
@@ -17,7 +18,6 @@ from incident_commander.actions.write import (
 from incident_commander.api.incident import StepOutcome, StepRecord
 from incident_commander.api.plan import ActionName, Risk, Step, Verb
 from incident_commander.errors import Refusal
-from incident_commander.ports import Object
 from tests.unit.actions.jobs import cron_job
 from tests.unit.actions.workloads import NOW, plan, refusal, workload
 

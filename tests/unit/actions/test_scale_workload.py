@@ -2,10 +2,10 @@
 
 import pytest
 
-from incident_commander.actions.action import Bounds
+from incident_commander._core.ports import Object
+from incident_commander._fixes.actions.action import Bounds
+from incident_commander._fixes.planning.approval.permissions import find_required_permission
 from incident_commander.api.plan import ActionName, Op, Risk
-from incident_commander.planning._approval.permissions import find_required_permission
-from incident_commander.ports import Object
 from tests.unit.actions.workloads import hpa, plan, refusal, workload
 
 SCALE = ActionName.SCALE_WORKLOAD

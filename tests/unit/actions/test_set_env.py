@@ -4,10 +4,10 @@ from typing import Any
 
 import pytest
 
-from incident_commander.actions import withheld
-from incident_commander.actions.fields import decode, encode
+from incident_commander._core.ports import Object
+from incident_commander._fixes.actions import withheld
+from incident_commander._fixes.actions.fields import decode, encode
 from incident_commander.api.plan import ActionName, Step
-from incident_commander.ports import Object
 from tests.unit.actions.workloads import container, controller_revision, plan, refusal, replica_set, template, workload
 
 SET = ActionName.SET_ENV

@@ -6,11 +6,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.actions.action import Bounds
+from incident_commander._core.ports import Object
+from incident_commander._fixes.actions.action import Bounds
 from incident_commander.api.plan import ActionName, Risk
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.errors import Refusal
-from incident_commander.ports import Object
 from tests.unit.actions.workloads import container, plan, pod, refusal, template, workload
 
 SET = ActionName.SET_RESOURCES

@@ -2,8 +2,8 @@
 
 from typing import Any
 
+from incident_commander._core.ports import Object
 from incident_commander.api.plan import ActionName, Op, Risk
-from incident_commander.ports import Object
 from tests.unit.actions.workloads import plan, refusal, workload
 
 SUSPEND = ActionName.SUSPEND_CRON_JOB

@@ -2,13 +2,13 @@
 
 import pytest
 
-from incident_commander.actions.action import Bounds, Situation
-from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.planning.approval.permissions import find_required_permission
 from incident_commander.api import kinds
 from incident_commander.api.names import ANNOTATION_RERUN
 from incident_commander.api.plan import ActionName
 from incident_commander.errors import Refusal
-from incident_commander.planning._approval.permissions import find_required_permission
 from tests.unit.actions.workloads import NOW
 
 

@@ -4,11 +4,11 @@ import json
 
 import pytest
 
-from incident_commander.actions import withheld
-from incident_commander.actions.fields import decode
-from incident_commander.decisions._fix_proposals.request import FixRequest
-from incident_commander.decisions._fix_proposals.screening import screen_fix
-from incident_commander.decisions.errors import InvalidRequest
+from incident_commander._fixes.actions import withheld
+from incident_commander._fixes.actions.fields import decode
+from incident_commander._processes.user_requests.errors import InvalidRequest
+from incident_commander._processes.user_requests.fix_proposals.request import FixRequest
+from incident_commander._processes.user_requests.fix_proposals.screening import screen_fix
 from incident_commander.errors import Refusal
 from tests.unit.actions.test_patch_object import build_live, confirm, patch
 

@@ -4,17 +4,17 @@ from typing import Any
 
 import pytest
 
-from incident_commander.actions.fields import changes, decode, has_recorded_value
-from incident_commander.actions.objects import build_owner_references, make, remove
-from incident_commander.actions.value_sources import restore_step, restore_values
-from incident_commander.actions.withholding import protect_step
-from incident_commander.actions.write import get_address
+from incident_commander._core.ports import Object
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._fixes.actions.fields import changes, decode, has_recorded_value
+from incident_commander._fixes.actions.objects import build_owner_references, make, remove
+from incident_commander._fixes.actions.value_sources import restore_step, restore_values
+from incident_commander._fixes.actions.withholding import protect_step
+from incident_commander._fixes.actions.write import get_address
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step, Undo, Verb
 from incident_commander.errors import Refusal
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.ports import Object
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 
 FILE = "magic swordfish\nworkers {}\nlisten 80\n"
 CONTAINER = {"name": "app", "image": "app:1", "env": [{"name": "MAGIC", "value": "swordfish"}]}

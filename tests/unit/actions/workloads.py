@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 
-from incident_commander.actions.action import Bounds, Situation
-from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander._core.ports import Object
+from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.errors import Refusal
-from incident_commander.ports import Object
 
 NOW = datetime(2026, 3, 1, 12, 0, 0, tzinfo=UTC)
 

@@ -4,10 +4,10 @@ import pytest
 from aiohttp import web
 from aiohttp.test_utils import TestServer
 
-from incident_commander.adapters.prometheus._alert_polling import AlertmanagerReplicas
-from incident_commander.adapters.prometheus._alertmanager_api import MAX_RESPONSE_BYTES
+from incident_commander._adapters.prometheus.alert_polling import AlertmanagerReplicas
+from incident_commander._adapters.prometheus.alertmanager_api import MAX_RESPONSE_BYTES
+from incident_commander._facts.intake.polling import ListedState
 from incident_commander.errors import ConfigurationError
-from incident_commander.intake._polling import ListedState
 from tests.unit.gateway.harness import alert
 
 

@@ -2,7 +2,7 @@
 
 from aiohttp import test_utils, web
 
-from incident_commander.adapters.prometheus.alertmanager import fetch_alert_states
+from incident_commander._adapters.prometheus.alertmanager import fetch_alert_states
 
 
 async def test_suppressed_alerts_are_listed_and_only_silences_are_flagged() -> None:

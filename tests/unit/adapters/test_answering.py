@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 import structlog
 
-from incident_commander.adapters.kubernetes.reachability import ReachabilityMonitor
+from incident_commander._adapters.kubernetes.reachability import ReachabilityMonitor
 
 LATE = "GET /api/v1/pods: no answer in time"
 CUT = "GET /api/v1/pods: ServerDisconnectedError: Server disconnected"

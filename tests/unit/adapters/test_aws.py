@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 from aiohttp import web
 
-from incident_commander.adapters.destinations import DRIVERS
-from incident_commander.adapters.event_sinks import s3
+from incident_commander._adapters.destinations import DRIVERS
+from incident_commander._adapters.event_sinks import s3
 from incident_commander.errors import NotDelivered
 from tests.unit.adapters.destinations.conftest import nothing_leaves_this_machine
 from tests.unit.adapters.destinations.products.amazon import Amazon, Sns

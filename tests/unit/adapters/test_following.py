@@ -5,8 +5,8 @@ import json
 import pytest
 
 from incident_commander import errors
-from incident_commander.adapters.kubernetes import following
-from incident_commander.adapters.kubernetes.following import WatchEventType
+from incident_commander._adapters.kubernetes import following
+from incident_commander._adapters.kubernetes.following import WatchEventType
 from incident_commander.api.kinds import CONFIG_MAP, SECRET
 from tests.unit.adapters.test_kubernetes_cluster import connect, server  # noqa: F401
 

@@ -7,7 +7,7 @@ import pytest
 from aiohttp import web
 from aiohttp.test_utils import TestServer as Server
 
-from incident_commander.adapters.http_body import read_body
+from incident_commander._adapters.http_body import read_body
 
 
 async def in_parts(request: web.Request) -> web.StreamResponse:

@@ -7,7 +7,7 @@ import json
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.adapters.kubernetes.encoding import encode
+from incident_commander._adapters.kubernetes.encoding import encode
 
 _JSON = st.recursive(
     st.none() | st.booleans() | st.integers() | st.text(st.characters(exclude_categories=["Cs"])),

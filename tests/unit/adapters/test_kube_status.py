@@ -7,7 +7,7 @@ import json
 import pytest
 
 from incident_commander import errors
-from incident_commander.adapters.kubernetes.errors import error_from_response
+from incident_commander._adapters.kubernetes.errors import error_from_response
 
 
 def status(reason: str, message: str = "because", **more: object) -> bytes:

@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 import yaml
 
-from incident_commander.adapters.kubernetes.kubeconfig import Kubeconfig
-from incident_commander.adapters.kubernetes.transport import Transport
+from incident_commander._adapters.kubernetes.kubeconfig import Kubeconfig
+from incident_commander._adapters.kubernetes.transport import Transport
 from incident_commander.errors import ConfigurationError, Unavailable
 
 

@@ -15,13 +15,13 @@ from aiohttp.test_utils import TestServer
 from kubernetes.aio.client.configuration import Configuration
 
 from incident_commander import errors
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
-from incident_commander.adapters.kubernetes.recent import start_read_snapshot
-from incident_commander.adapters.kubernetes.transport import Identity, Transport
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._adapters.kubernetes.recent import start_read_snapshot
+from incident_commander._adapters.kubernetes.transport import Identity, Transport
+from incident_commander._core.ports import PatchType
+from incident_commander._core.ports.cluster import iter_prefiltered_pages
+from incident_commander._core.ports.freshness import require_fresh_reads
 from incident_commander.api.kinds import AGENT, CONFIG_MAP, DEPLOYMENT, EVENT, INCIDENT, LEASE, NODE, POD
-from incident_commander.ports import PatchType
-from incident_commander.ports.cluster import iter_prefiltered_pages
-from incident_commander.ports.freshness import require_fresh_reads
 from tests.unit.adapters.nobody import nobody
 
 Answer = tuple[int, object] | tuple[int, object, dict[str, str]]
@@ -48,7 +48,7 @@ class ScriptedServer:
 
 @pytest.fixture
 async def server(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[ScriptedServer]:
-    monkeypatch.setattr("incident_commander.adapters.kubernetes.transport._FIRST_BACKOFF_SECONDS", 0.0)
+    monkeypatch.setattr("incident_commander._adapters.kubernetes.transport._FIRST_BACKOFF_SECONDS", 0.0)
     scripted = ScriptedServer()
     app = web.Application()
     app.router.add_route("*", "/{path:.*}", scripted.handle)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from incident_commander.adapters.kubernetes.lanes import SoftConcurrencyLimit
+from incident_commander._adapters.kubernetes.lanes import SoftConcurrencyLimit
 from tests.unit.runtime.virtual_loop import run
 
 

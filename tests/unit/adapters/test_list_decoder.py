@@ -5,7 +5,7 @@ import random
 
 import pytest
 
-from incident_commander.adapters.kubernetes._list_decoder import ListDecoder
+from incident_commander._adapters.kubernetes.list_decoder import ListDecoder
 from incident_commander.errors import Unavailable
 
 NESTED = [{"metadata": {"name": "a"}}, {"metadata": {"name": "b"}}]

@@ -6,12 +6,12 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from aiohttp import test_utils, web
 
+from incident_commander._cli.checks.facts import Facts
+from incident_commander._cli.checks.log_store import probe_log_store
+from incident_commander._core.ports.log_store import LogQuery, StoredLine
+from incident_commander._processes.runtime.log_store import parse_log_store
 from incident_commander.api import kinds
-from incident_commander.doctor.facts import Facts
-from incident_commander.doctor.log_store import probe_log_store
 from incident_commander.errors import ConfigurationError, Forbidden, LogsUnavailable
-from incident_commander.ports.log_store import LogQuery, StoredLine
-from incident_commander.runtime.log_store import parse_log_store
 from tests.unit.cli.stage import FakeCluster
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)

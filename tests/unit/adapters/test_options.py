@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.adapters.options import read_secret
+from incident_commander._adapters.options import read_secret
 from incident_commander.errors import ConfigurationError
 
 

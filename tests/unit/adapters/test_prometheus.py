@@ -14,11 +14,11 @@ import pytest
 from aiohttp import web
 from aiohttp.test_utils import TestServer
 
-from incident_commander.adapters.prometheus.access import PrometheusAccess
-from incident_commander.adapters.prometheus.answers import parse_result
-from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._adapters.prometheus.access import PrometheusAccess
+from incident_commander._adapters.prometheus.answers import parse_result
+from incident_commander._adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._core.ports import Query
 from incident_commander.errors import ConfigurationError, MetricsUnavailable, QueryRefused
-from incident_commander.ports import Query
 from incident_commander.settings import Settings
 from tests.controlplane.pki import Authority
 from tests.unit.adapters.nobody import nobody
@@ -55,7 +55,7 @@ class Scripted:
 
 @pytest.fixture
 async def server(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Scripted]:
-    monkeypatch.setattr("incident_commander.adapters.prometheus.metrics._PAUSE_SECONDS", 0.0)
+    monkeypatch.setattr("incident_commander._adapters.prometheus.metrics._PAUSE_SECONDS", 0.0)
     scripted = Scripted()
     app = web.Application()
     app.router.add_route("*", "/{path:.*}", scripted.handle)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.adapters.proxy import environment_proxy
+from incident_commander._adapters.proxy import environment_proxy
 
 
 @pytest.mark.parametrize(

@@ -10,9 +10,9 @@ import yaml
 from aiohttp import web
 from aiohttp.test_utils import TestServer
 
-from incident_commander.adapters.kubernetes.service_proxy import NOT_FROM_HERE, ServiceClient, proxy_path
-from incident_commander.adapters.kubernetes.transport import Transport
-from incident_commander.adapters.prometheus.access import PrometheusAccess
+from incident_commander._adapters.kubernetes.service_proxy import NOT_FROM_HERE, ServiceClient, proxy_path
+from incident_commander._adapters.kubernetes.transport import Transport
+from incident_commander._adapters.prometheus.access import PrometheusAccess
 from incident_commander.errors import Unavailable
 from tests.unit.adapters.nobody import nobody
 

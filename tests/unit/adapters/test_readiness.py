@@ -8,11 +8,11 @@ from typing import cast
 import pytest
 
 from incident_commander import errors
-from incident_commander.adapters.kubernetes import readiness
-from incident_commander.adapters.kubernetes.readiness import MISSING, Readiness
+from incident_commander._adapters.kubernetes import readiness
+from incident_commander._adapters.kubernetes.readiness import MISSING, Readiness
+from incident_commander._core.ports import Cluster
 from incident_commander.api.kinds import Kind
-from incident_commander.ports import Cluster
-from incident_rehearsal.clock import VirtualClock
+from incident_rehearsal._simulator.clock import VirtualClock
 
 
 class ApiServer:

@@ -8,10 +8,10 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from incident_commander.adapters.kubernetes.recent import RecentLists, start_read_snapshot
+from incident_commander._adapters.kubernetes.recent import RecentLists, start_read_snapshot
+from incident_commander._core.ports.freshness import require_fresh_reads, stamp_new_reads
 from incident_commander.api.kinds import INCIDENT, NODE, POD
 from incident_commander.errors import NotFound, Unavailable
-from incident_commander.ports.freshness import require_fresh_reads, stamp_new_reads
 from tests.unit.runtime.virtual_loop import run
 
 NODES = (NODE, None, None, None)

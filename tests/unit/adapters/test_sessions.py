@@ -19,21 +19,21 @@ from aiohttp import web
 from aiohttp.test_utils import TestServer
 from yarl import URL
 
-from incident_commander.adapters._sessions import open_session
-from incident_commander.adapters.clock import SystemClock
-from incident_commander.adapters.destinations import http
-from incident_commander.adapters.forges.client import Client
-from incident_commander.adapters.kubernetes.transport import Identity, Transport
-from incident_commander.adapters.llm._providers.transport import BoundedTransport
-from incident_commander.adapters.logs.loki import Loki
-from incident_commander.adapters.prometheus.access import PrometheusAccess
-from incident_commander.adapters.prometheus.bulk import BulkPrometheus
-from incident_commander.adapters.prometheus.transport import PrometheusHttp
-from incident_commander.adapters.tls import ClientTls
-from incident_commander.adapters.traces.tempo import TempoTraces
+from incident_commander._adapters.clock import SystemClock
+from incident_commander._adapters.destinations import http
+from incident_commander._adapters.forges.client import Client
+from incident_commander._adapters.kubernetes.transport import Identity, Transport
+from incident_commander._adapters.llm.providers.transport import BoundedTransport
+from incident_commander._adapters.logs.loki import Loki
+from incident_commander._adapters.prometheus.access import PrometheusAccess
+from incident_commander._adapters.prometheus.bulk import BulkPrometheus
+from incident_commander._adapters.prometheus.transport import PrometheusHttp
+from incident_commander._adapters.sessions import open_session
+from incident_commander._adapters.tls import ClientTls
+from incident_commander._adapters.traces.tempo import TempoTraces
+from incident_commander._processes.runtime.scanning import post_to_gateway
+from incident_commander._processes.runtime.watcher import connection_info
 from incident_commander.errors import IncidentCommanderError
-from incident_commander.runtime.scanning import post_to_gateway
-from incident_commander.runtime.watcher import connection_info
 from incident_commander.settings import Settings
 from tests.unit.adapters.test_tls import authority, connected
 

@@ -15,17 +15,17 @@ import pytest
 from aiohttp import web
 from kubernetes.aio.client.configuration import Configuration
 
-from incident_commander.adapters.kubernetes.service_proxy import ServiceClient
-from incident_commander.adapters.kubernetes.transport import Transport
-from incident_commander.adapters.prometheus import sigv4
-from incident_commander.adapters.prometheus.access import PrometheusAccess
-from incident_commander.adapters.prometheus.alertmanager import fetch_alert_states
-from incident_commander.adapters.prometheus.bulk import BulkPrometheus
-from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
-from incident_commander.doctor.login import access_from_environment
-from incident_commander.doctor.monitoring import _query_scalar
+from incident_commander._adapters.kubernetes.service_proxy import ServiceClient
+from incident_commander._adapters.kubernetes.transport import Transport
+from incident_commander._adapters.prometheus import sigv4
+from incident_commander._adapters.prometheus.access import PrometheusAccess
+from incident_commander._adapters.prometheus.alertmanager import fetch_alert_states
+from incident_commander._adapters.prometheus.bulk import BulkPrometheus
+from incident_commander._adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander._cli.checks.login import access_from_environment
+from incident_commander._cli.checks.monitoring import _query_scalar
+from incident_commander._core.ports import Query
 from incident_commander.errors import ConfigurationError, MetricsUnavailable, Unavailable
-from incident_commander.ports import Query
 from incident_commander.settings import PREFIX, Settings
 from tests.unit.adapters.destinations.conftest import nothing_leaves_this_machine
 from tests.unit.adapters.destinations.products.product import HttpProduct

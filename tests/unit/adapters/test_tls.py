@@ -20,9 +20,9 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 from kopf._cogs.clients.auth import APIContext
 
-from incident_commander.adapters.kubernetes.transport import Identity, Transport
+from incident_commander._adapters.kubernetes.transport import Identity, Transport
+from incident_commander._processes.runtime.watcher import connection_info
 from incident_commander.errors import Unavailable
-from incident_commander.runtime.watcher import connection_info
 from tests.unit.adapters.nobody import nobody
 
 Ask = Callable[[Transport], Awaitable[bytes]]

@@ -19,12 +19,12 @@ import pytest
 import structlog
 from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTraceServiceRequest
 
-from incident_commander.adapters.llm import DRIVERS
-from incident_commander.adapters.telemetry import otlp
-from incident_commander.adapters.telemetry.tracing import IncidentRef, get_tracer, trace_call, trace_incident
+from incident_commander._adapters.llm import DRIVERS
+from incident_commander._adapters.telemetry import otlp
+from incident_commander._adapters.telemetry.tracing import IncidentRef, get_tracer, trace_call, trace_incident
+from incident_commander._processes.runtime.tracing import IncidentTraces, configure_tracing
+from incident_commander._processes.runtime.workqueue import Key, WorkQueue
 from incident_commander.errors import Unavailable
-from incident_commander.runtime.tracing import IncidentTraces, configure_tracing
-from incident_commander.runtime.workqueue import Key, WorkQueue
 from tests.unit.adapters.destinations.conftest import nothing_leaves_this_machine
 from tests.unit.adapters.llm.products import Bedrock
 from tests.unit.adapters.llm.test_models import QUESTION
@@ -184,7 +184,7 @@ def test_settings_that_disable_tracing(
 
 def test_sdk_is_not_imported_when_tracing_is_off() -> None:
     script = (
-        "import sys; from incident_commander.runtime.tracing import configure_tracing\n"
+        "import sys; from incident_commander._processes.runtime.tracing import configure_tracing\n"
         "with configure_tracing({}, 'executor', 'pod-1'): assert 'opentelemetry' not in sys.modules"
     )
     subprocess.run([sys.executable, "-c", script], check=True)

@@ -6,8 +6,11 @@ from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from incident_agents.agent import Case
-from incident_agents.preflight import RulebookReader
+from incident_agents._voters.agent import Case
+from incident_agents._voters.preflight import RulebookReader
+from incident_commander._core.consensus.digest import with_digest
+from incident_commander._core.ports import Cluster, Object, Query, Series
+from incident_commander._facts.snapshot.evidence import Evidence, QueryResult
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus, Incident, IncidentSpec, IncidentStatus, Phase
 from incident_commander.api.kinds import Kind, find_kind_by_name
@@ -16,9 +19,6 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName, FieldValue, Op, Operation, Plan, Risk, Step, Undo, Verb
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Body, Diagnosis, Hypothesis, Statement
-from incident_commander.consensus.digest import with_digest
-from incident_commander.evidence.evidence import Evidence, QueryResult
-from incident_commander.ports import Cluster, Object, Query, Series
 
 NOW = datetime(2026, 1, 5, 12, tzinfo=UTC)
 UID = "1d9f0d1e-0000-4000-8000-000000000001"

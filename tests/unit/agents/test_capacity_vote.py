@@ -2,15 +2,15 @@
 
 import pytest
 
-from incident_agents.agent import Case
-from incident_agents.evidence_source import EvidenceSource
-from incident_agents.prediction.agent import PredictionAgent
+from incident_agents._voters.agent import Case
+from incident_agents._voters.evidence_source import EvidenceSource
+from incident_agents._voters.prediction.agent import PredictionAgent
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Op, Operation
 from incident_commander.api.reasons import VoteReason
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.world import World
 from tests.unit.agents.board import an_incident
 from tests.unit.consensus.council import plan
 

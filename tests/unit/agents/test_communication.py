@@ -7,10 +7,11 @@ from typing import Any
 
 import pytest
 
-from incident_agents.agent import Ballot
-from incident_agents.communication.agent import CommunicationAgent
-from incident_agents.communication.story import build_account, list_audience
-from incident_agents.communication.vote import vote
+from incident_agents._voters.agent import Ballot
+from incident_agents._voters.communication.agent import CommunicationAgent
+from incident_agents._voters.communication.story import build_account, list_audience
+from incident_agents._voters.communication.vote import vote
+from incident_commander._fixes.guards.guard import GuardVerdict, deny
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.kinds import DEPLOYMENT, REMEDIATION_POLICY
 from incident_commander.api.meta import ObjectMeta
@@ -19,8 +20,7 @@ from incident_commander.api.policy import Mode, RemediationPolicy, RemediationPo
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Account, AlertState, Assessment, Decision, Severity
-from incident_commander.guards.guard import GuardVerdict, deny
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.unit.agents.board import (
     TARGET,
     a_case,

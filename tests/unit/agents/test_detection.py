@@ -7,22 +7,22 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from incident_agents.agent import Case
-from incident_agents.detection.agent import DetectionAgent
-from incident_agents.detection.alerts import AlertView, combine_alert_states, summarise_alert
-from incident_agents.detection.assess import assess, summarize_symptom, vote
-from incident_agents.evidence_source import EvidenceSource
+from incident_agents._voters.agent import Case
+from incident_agents._voters.detection.agent import DetectionAgent
+from incident_agents._voters.detection.alerts import AlertView, combine_alert_states, summarise_alert
+from incident_agents._voters.detection.assess import assess, summarize_symptom, vote
+from incident_agents._voters.evidence_source import EvidenceSource
+from incident_commander._core.ports import Query, Series
+from incident_commander._facts.kube.pods import ContainerProblem
+from incident_commander._facts.promql.alert_history import Presence
+from incident_commander._facts.workloads.health import WorkloadHealth
 from incident_commander.api.incident import AlertStatus, Phase
 from incident_commander.api.kinds import DEPLOYMENT
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import AlertState, Assessment, Decision, Severity
 from incident_commander.errors import MetricsUnavailable
-from incident_commander.evidence.alert_history import Presence
-from incident_commander.evidence.health import WorkloadHealth
-from incident_commander.evidence.kube.pods import ContainerProblem
-from incident_commander.ports import Query, Series
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.unit.agents.board import (
     NOW,
     TARGET,
@@ -295,7 +295,7 @@ class TestAgent:
 
 def test_evidence_of_the_board_is_what_health_understands() -> None:
     """A guard for these tests: the builders make a healthy workload and a sick one."""
-    from incident_commander.evidence.health import assess_workload_health
+    from incident_commander._facts.workloads.health import assess_workload_health
 
     well = evidence_of(a_deployment(), a_replica_set(), a_pod("a"), a_pod("b"))
     assert assess_workload_health(TARGET, well.objects).healthy is True

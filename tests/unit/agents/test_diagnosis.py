@@ -7,14 +7,14 @@ from typing import cast
 
 import pytest
 
-from incident_agents.diagnosis.agent import DiagnosisAgent
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.evidence_source import EvidenceSource
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._voters.diagnosis.agent import DiagnosisAgent
+from incident_agents._voters.evidence_source import EvidenceSource
+from incident_commander._facts.snapshot.evidence import Evidence
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, Diagnosis
-from incident_commander.evidence.evidence import Evidence
 from tests.unit.agents.board import a_case, a_diagnosis, said
 from tests.unit.diagnosis.shop import shop
 

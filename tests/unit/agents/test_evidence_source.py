@@ -8,15 +8,15 @@ from datetime import UTC, datetime
 
 import pytest
 
-from incident_agents.evidence_source import EvidenceSource
+from incident_agents._voters.evidence_source import EvidenceSource
+from incident_commander._core.ports import Version
+from incident_commander._facts.collect.scope import FULL, Scope
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.errors import Forbidden, Unavailable
-from incident_commander.evidence.collect.scope import FULL, Scope
-from incident_commander.ports import Version
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.unit.agents.board import a_diagnosis, an_incident
 
 PODS = Scope((kinds.POD,), logs=False, metrics=False)

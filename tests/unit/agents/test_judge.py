@@ -6,17 +6,17 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from incident_agents import judge
-from incident_agents._review import Review
-from incident_agents.agent import Ballot
-from incident_agents.judge import compare_with_candidates
-from incident_agents.preflight import Rulebook
+from incident_agents._voters import judge
+from incident_agents._voters.agent import Ballot
+from incident_agents._voters.judge import compare_with_candidates
+from incident_agents._voters.preflight import Rulebook
+from incident_agents._voters.review import Review
+from incident_commander._fixes.planning.planner import Candidates
+from incident_commander._fixes.planning.runbooks import builtin_runbooks
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason, VoteReason
 from incident_commander.api.statement import Decision
-from incident_commander.planning.planner import Candidates
-from incident_commander.planning.runbooks import builtin_runbooks
 from tests.unit.agents.board import a_case
 from tests.unit.planning.case import NOW, find, hypothesis, incident, policy, situation, situations
 

@@ -11,20 +11,20 @@ from typing import Any
 
 import pytest
 
-from incident_agents.evidence_source import EvidenceSource
-from incident_agents.preflight import RulebookReader
-from incident_commander.adapters.kubernetes.recent import RecentLists, start_read_snapshot
+from incident_agents._voters.evidence_source import EvidenceSource
+from incident_agents._voters.preflight import RulebookReader
+from incident_commander._adapters.kubernetes.recent import RecentLists, start_read_snapshot
+from incident_commander._compat.interning import ListInterner
+from incident_commander._core.ports import cache
+from incident_commander._facts.collect import narrowing
+from incident_commander._facts.snapshot.evidence import Evidence
+from incident_commander._processes.executor.cluster import cache_reads
 from incident_commander.api import kinds
-from incident_commander.compat._interning import ListInterner
 from incident_commander.errors import NotFound
-from incident_commander.evidence.collect import narrowing
-from incident_commander.evidence.evidence import Evidence
-from incident_commander.executor.cluster import cache_reads
-from incident_commander.ports import cache
-from incident_rehearsal.behaviour import Behaviour, Exit
-from incident_rehearsal.clock import VirtualClock
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit
+from incident_rehearsal._simulator.clock import VirtualClock
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.world import World
 from tests.unit.agents.board import an_incident
 
 

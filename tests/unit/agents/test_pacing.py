@@ -4,8 +4,8 @@ import asyncio
 
 import pytest
 
-from incident_agents.pacing import Pacer
-from incident_rehearsal.world import World
+from incident_agents._voters.pacing import Pacer
+from incident_rehearsal._simulator.world import World
 from tests.unit.runtime.virtual_loop import run
 
 

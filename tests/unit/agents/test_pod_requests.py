@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.analysers.admission.quota import _compute_pod_usage
-from incident_agents.prediction.capacity import get_requests
+from incident_agents._diagnosis.analysers.admission.quota import _compute_pod_usage
+from incident_agents._voters.prediction.capacity import get_requests
 
 
 def container(request: int | None = None, limit: int | None = None, **fields: str) -> dict[str, Any]:

@@ -8,18 +8,24 @@ from typing import Any
 
 import pytest
 
-from incident_agents.prediction.capacity import Demand, can_schedule, compute_free_capacity, get_demand, get_requests
-from incident_agents.prediction.forecast import build_forecast
-from incident_agents.prediction.usage import list_usage_series
-from incident_agents.prediction.vote import CapacityCheck, new_memory_limit, vote
+from incident_agents._voters.prediction.capacity import (
+    Demand,
+    can_schedule,
+    compute_free_capacity,
+    get_demand,
+    get_requests,
+)
+from incident_agents._voters.prediction.forecast import build_forecast
+from incident_agents._voters.prediction.usage import list_usage_series
+from incident_agents._voters.prediction.vote import CapacityCheck, new_memory_limit, vote
+from incident_commander._core.ports import Object, Series
+from incident_commander._facts.snapshot.evidence import Evidence
+from incident_commander._facts.workloads.health import WorkloadHealth
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Op, Operation, Risk, Step
 from incident_commander.api.quantity import humanize_bytes
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import Citation, Decision
-from incident_commander.evidence.evidence import Evidence
-from incident_commander.evidence.health import WorkloadHealth
-from incident_commander.ports import Object, Series
 from tests.unit.agents.board import (
     NOW,
     TARGET,

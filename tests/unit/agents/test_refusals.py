@@ -8,28 +8,28 @@ from typing import Any
 
 import pytest
 
-from incident_agents._rulebook import MAX_GUARD_WAIT, Rulebook
-from incident_agents.agent import Ballot, Case
-from incident_agents.assembly import build_agent
-from incident_agents.preflight import HISTORY_TTL, RulebookReader
-from incident_commander.actions.action import Bounds
-from incident_commander.actions.catalogue import CATALOGUE
+from incident_agents._voters.agent import Ballot, Case
+from incident_agents._voters.assembly import build_agent
+from incident_agents._voters.preflight import HISTORY_TTL, RulebookReader
+from incident_agents._voters.rulebook import MAX_GUARD_WAIT, Rulebook
+from incident_commander._core.consensus.membership import quorum
+from incident_commander._core.consensus.tally import tally
+from incident_commander._core.ports import PatchType, Query, Series
+from incident_commander._facts.collect.scope import RECORDED, VOTER_SCOPE
+from incident_commander._facts.collect.situation import read_situation
+from incident_commander._fixes.actions.action import Bounds
+from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.guards.chain import TEMPORARY_REASONS
+from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
 from incident_commander.api import kinds
 from incident_commander.api.incident import Attempt, Incident, Member, RecordedVote, RoundDecision, StepOutcome
 from incident_commander.api.meta import TargetRef, format_time
 from incident_commander.api.plan import ActionName, Plan, Verb
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Decision, Proposal
-from incident_commander.consensus.membership import quorum
-from incident_commander.consensus.tally import tally
 from incident_commander.errors import Forbidden, Refusal
-from incident_commander.evidence.collect.scope import RECORDED, VOTER_SCOPE
-from incident_commander.evidence.situation import read_situation
-from incident_commander.guards.chain import TEMPORARY_REASONS
-from incident_commander.guards.gather import BREAKER_CONFIG_MAP
-from incident_commander.ports import PatchType, Query, Series
-from incident_rehearsal.identities import agent_account
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.identities import agent_account
+from incident_rehearsal._simulator.world import World
 from tests.unit.agents.board import a_case, a_deployment, a_plan, a_step, an_alert, an_incident, said
 
 OPERATOR = "incident-commander"
@@ -320,7 +320,7 @@ class TestNotToBeRead:
     async def test_what_a_later_version_recorded_stops_no_other(self, monkeypatch: pytest.MonkeyPatch) -> None:
         scene = Scene()
         await scene.past(ago=60)
-        monkeypatch.setattr("incident_commander.guards.attempt_record.Attempt", Member)
+        monkeypatch.setattr("incident_commander._fixes.guards.attempt_record.Attempt", Member)
         plan = await scene.plan()
         assert (await scene.book(plan)).objections(plan) == []
 

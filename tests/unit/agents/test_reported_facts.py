@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.log_evidence import add_reported_facts
+from incident_agents._voters.log_evidence import add_reported_facts
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Diagnosis, Hypothesis

@@ -7,13 +7,20 @@ from datetime import timedelta
 import pytest
 from structlog.testing import capture_logs
 
-from incident_agents.agent import Case
-from incident_agents.evidence_source import EvidenceSource
-from incident_agents.resolution.agent import ResolutionAgent
-from incident_agents.resolution.propose import MAX_PROPOSAL_BYTES, build_proposal, merge_runbooks, select_hypotheses
-from incident_agents.resolution.vote import vote
-from incident_commander.actions.action import Bounds, Situation
-from incident_commander.actions.catalogue import CATALOGUE
+from incident_agents._voters.agent import Case
+from incident_agents._voters.evidence_source import EvidenceSource
+from incident_agents._voters.resolution.agent import ResolutionAgent
+from incident_agents._voters.resolution.propose import (
+    MAX_PROPOSAL_BYTES,
+    build_proposal,
+    merge_runbooks,
+    select_hypotheses,
+)
+from incident_agents._voters.resolution.vote import vote
+from incident_commander._core.consensus.canonical import canonical_json
+from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.planning.planner import Candidates
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Phase
 from incident_commander.api.kinds import DEPLOYMENT, HORIZONTAL_POD_AUTOSCALER, RUNBOOK
@@ -23,9 +30,7 @@ from incident_commander.api.reasons import Reason, VoteReason
 from incident_commander.api.role import Role
 from incident_commander.api.runbook import Runbook, RunbookMatch, RunbookSpec, RunbookStep
 from incident_commander.api.statement import Decision, Diagnosis, Hypothesis, Proposal
-from incident_commander.consensus.canonical import canonical_json
-from incident_commander.planning.planner import Candidates
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.unit.agents.board import (
     NOW,
     TARGET,

@@ -6,15 +6,15 @@ from functools import partial
 
 import pytest
 
-from incident_agents._run_recorder import RunRecorder
+from incident_agents._voters.run_recorder import RunRecorder
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
 from incident_commander.errors import Unavailable
-from incident_rehearsal._run_recorders import InstantCluster
-from incident_rehearsal.behaviour import Behaviour, Exit
-from incident_rehearsal.identities import agent_account
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit
+from incident_rehearsal._simulator.identities import agent_account
+from incident_rehearsal._simulator.run_recorders import InstantCluster
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.world import World
 
 
 class Shop(InstantCluster):

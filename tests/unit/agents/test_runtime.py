@@ -7,8 +7,11 @@ from typing import Any
 
 import pytest
 
-from incident_agents.agent import Ballot, Case
-from incident_agents.runner import REQUEUE_SECONDS, VOTE_VALIDITY, AgentIdentity, AgentRunner
+from incident_agents._voters.agent import Ballot, Case
+from incident_agents._voters.runner import REQUEUE_SECONDS, VOTE_VALIDITY, AgentIdentity, AgentRunner
+from incident_commander._core.consensus.envelope import open_signed, sign
+from incident_commander._core.consensus.keys import SigningKey
+from incident_commander._core.ports import PatchType
 from incident_commander.api.agent import Agent as AgentResource
 from incident_commander.api.agent import AgentSpec
 from incident_commander.api.incident import Incident, Member, Phase
@@ -29,12 +32,9 @@ from incident_commander.api.statement import (
     Statement,
     Vote,
 )
-from incident_commander.consensus.envelope import open_signed, sign
-from incident_commander.consensus.keys import SigningKey
 from incident_commander.errors import Unavailable
-from incident_commander.ports import PatchType
-from incident_rehearsal.identities import agent_account
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.identities import agent_account
+from incident_rehearsal._simulator.world import World
 from tests.unit.agents.board import a_plan, an_incident
 
 SAYING = Assessment(state=AlertState.FIRING, severity=Severity.WARNING, message="it burns")

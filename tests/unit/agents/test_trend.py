@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from incident_agents.prediction.trend import MAX_POINTS, MIN_POINTS, downsample, fit_trend, split
+from incident_agents._voters.prediction.trend import MAX_POINTS, MIN_POINTS, downsample, fit_trend, split
 
 
 def noisy(slope: float, count: int, noise: float, rng: random.Random, memory: float = 0.0) -> list[tuple[float, float]]:

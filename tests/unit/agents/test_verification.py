@@ -7,17 +7,23 @@ from unittest.mock import Mock
 
 import pytest
 
-from incident_agents.verification.agent import VerificationAgent
-from incident_agents.verification.vote import CheckAvailability, DryRun, DryRunOutcome, describe_measurement, vote
+from incident_agents._voters.verification.agent import VerificationAgent
+from incident_agents._voters.verification.vote import (
+    CheckAvailability,
+    DryRun,
+    DryRunOutcome,
+    describe_measurement,
+    vote,
+)
 from incident_commander import errors
+from incident_commander._core.ports import PatchType, Query, Series
 from incident_commander.api.incident import AlertStatus
 from incident_commander.api.kinds import DEPLOYMENT
 from incident_commander.api.plan import PromQLCheck, Risk, Undo, Verb, VerificationPlan
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import Decision
-from incident_commander.ports import PatchType, Query, Series
-from incident_rehearsal.identities import agent_account
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.identities import agent_account
+from incident_rehearsal._simulator.world import World
 from tests.unit.agents.board import TARGET, a_case, a_deployment, a_plan, a_step, an_alert, an_incident, rules_of
 
 WELL = CheckAvailability(health="", alerts="")

@@ -3,10 +3,10 @@
 import pytest
 
 from generators import runbooks
+from incident_commander._fixes.planning.template import list_references
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.statement import MAX_FACTS
-from incident_commander.planning.template import list_references
 
 
 def test_the_runbooks_that_hand_over_to_people_are_made_from_the_records() -> None:

@@ -8,14 +8,14 @@ from pathlib import Path
 
 import yaml
 
+from incident_commander._fixes.planning.promql import unparsable_checks
+from incident_commander._fixes.planning.runbooks import load_text
+from incident_commander._fixes.planning.step_parameters import wrong_parameters
+from incident_commander._processes.notifier.policies import find_policy_errors, parse_policies
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Incident
 from incident_commander.api.notification_policy import list_destinations
 from incident_commander.api.policy import RemediationPolicy
-from incident_commander.notifier.policies import find_policy_errors, parse_policies
-from incident_commander.planning.promql import unparsable_checks
-from incident_commander.planning.runbooks import load_text
-from incident_commander.planning.step_parameters import wrong_parameters
 
 DEPLOY = Path(__file__).resolve().parents[3] / "deploy"
 SAMPLES = DEPLOY / "samples"

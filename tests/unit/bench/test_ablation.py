@@ -1,8 +1,8 @@
 """Ablation credits a case to the steps that decide it."""
 
 from bench.ablation import Ablation
-from incident_agents.diagnosis.analysers import ALL
-from incident_agents.diagnosis.engine import run_diagnosis
+from incident_agents._diagnosis.analysers import ALL
+from incident_agents._diagnosis.engine import run_diagnosis
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.captured_cases import recorded
 

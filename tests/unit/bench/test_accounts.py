@@ -7,8 +7,8 @@ from typing import Any
 
 from bench.accounts import account
 from bench.flood import STARTS_AT
-from incident_commander.intake.fingerprint import firing_key
-from incident_commander.intake.omitted import ANNOTATION_OMITTED, Omitted
+from incident_commander._facts.intake.fingerprint import firing_key
+from incident_commander._facts.intake.omitted import ANNOTATION_OMITTED, Omitted
 
 AT = datetime.fromisoformat(STARTS_AT)
 

@@ -5,7 +5,7 @@ import math
 import pytest
 
 from bench.calibration import CURRENT_WEIGHTS, Sample, fit_weights
-from incident_agents.diagnosis.confidence import Basis, Support
+from incident_agents._diagnosis.confidence import Basis, Support
 
 
 def test_a_weight_follows_the_observed_odds_and_the_others_keep_their_value() -> None:

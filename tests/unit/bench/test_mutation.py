@@ -5,10 +5,10 @@ import pytest
 from bench.mutants import MUTANTS, run_baseline, run_mutant
 from bench.mutation import MutantResult, check_mutant, list_unexplained, select_seeds
 from bench.mutation_cases import CASES
-from incident_rehearsal.campaign.families import FAMILIES
-from incident_rehearsal.campaign.generate import compose_trial
-from incident_rehearsal.campaign.model import Inputs, TrialResult, Violation
-from incident_rehearsal.campaign.situations import SITUATIONS
+from incident_rehearsal._campaign.families import FAMILIES
+from incident_rehearsal._campaign.generate import compose_trial
+from incident_rehearsal._campaign.model import Inputs, TrialResult, Violation
+from incident_rehearsal._campaign.situations import SITUATIONS
 
 
 def test_a_disabled_guard_is_noticed_and_then_restored():

@@ -8,8 +8,8 @@ import pytest
 from bench.remembered import Question as Asked
 from bench.remembered import handful, is_apart, told, usual, with_a_model
 from bench.table import rows
+from incident_commander._core.ports import Question, Reply
 from incident_commander.api.pattern import Pattern
-from incident_commander.ports import Question, Reply
 from tests import realmodel
 from tests.unit.llm.scripted import Scripted
 

@@ -3,8 +3,8 @@
 import pytest
 
 from bench.similar import Labelled, asked_by_log, recall
+from incident_commander._reporting.history.memory import build_pattern
 from incident_commander.api.statement import Citation, CitationKind
-from incident_commander.history.memory import build_pattern
 from tests.unit.cli.stage import incident
 
 

@@ -8,8 +8,8 @@ from datetime import UTC, datetime
 import pytest
 
 from bench.without import parts, without
+from incident_commander._facts.snapshot.evidence import Evidence, Log, Note
 from incident_commander.api import kinds
-from incident_commander.evidence.evidence import Evidence, Log, Note
 
 EVIDENCE = Evidence(
     target=None,

@@ -12,6 +12,12 @@ from typing import Any
 from typer.testing import CliRunner
 
 from incident_commander import errors
+from incident_commander._cli.apps import full_app
+from incident_commander._cli.options import ConnectionOptions
+from incident_commander._cli.work.session import Connection, Session
+from incident_commander._core.consensus.membership import list_members, quorum, tolerated_faults
+from incident_commander._core.ports import Object, PatchType, Propagation
+from incident_commander._facts.kube.selectors import matches_labels, parse_labels
 from incident_commander.api import kinds
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import (
@@ -36,13 +42,7 @@ from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Mode
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis, Severity
-from incident_commander.cli.apps import full_app
-from incident_commander.cli.options import ConnectionOptions
-from incident_commander.cli.work.session import Connection, Session
-from incident_commander.consensus.membership import list_members, quorum, tolerated_faults
-from incident_commander.evidence.kube.selectors import matches_labels, parse_labels
-from incident_commander.ports import Object, PatchType, Propagation
-from incident_rehearsal.patching import merge
+from incident_rehearsal._simulator.patching import merge
 from tests.unit.consensus.council import NOW, UID, WEB, Council, plan
 
 COUNCIL = Council(6, about=IncidentSpec(target_ref=WEB).target_identity)

@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from incident_commander._cli.work.advice import get_advice
 from incident_commander.api import kinds
 from incident_commander.api.incident import (
     Check,
@@ -20,8 +21,7 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.plan import Plan, PromQLCheck, VerificationPlan
 from incident_commander.api.policy import Mode
-from incident_commander.cli.work.advice import get_advice
-from incident_rehearsal.system import build_policy
+from incident_rehearsal._simulator.system import build_policy
 from tests.unit.cli.stage import PLAN, Stage, applied, incident, words
 from tests.unit.consensus.council import NOW, plan
 

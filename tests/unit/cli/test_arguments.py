@@ -2,9 +2,9 @@
 
 import pytest
 
-from incident_commander.cli.work.failure import CommandError
-from incident_commander.cli.work.span import parse_duration_option
-from incident_commander.cli.work.targets import parse_target
+from incident_commander._cli.work.failure import CommandError
+from incident_commander._cli.work.span import parse_duration_option
+from incident_commander._cli.work.targets import parse_target
 
 
 @pytest.mark.parametrize("kind", ["deployment.apps", "deployments.apps", "Deployment.v1.apps", "deploy.apps"])

@@ -10,24 +10,24 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
-from incident_commander.adapters.clock import SystemClock
-from incident_commander.adapters.event_sinks import file
+from incident_commander._adapters.clock import SystemClock
+from incident_commander._adapters.event_sinks import file
+from incident_commander._cli.apps import full_app
+from incident_commander._cli.options import ConnectionOptions
+from incident_commander._cli.render.text import format_age
+from incident_commander._cli.work.session import Connection, Session
+from incident_commander._core.ports import Clock, NullTelemetry, Object, PatchType
+from incident_commander._facts.intake.known import summarise_incident
+from incident_commander._facts.kube import fields
+from incident_commander._processes.coordinator.retention import Rule, select_for_deletion, to_deletion_candidate
+from incident_commander._processes.notifier.recording import Recorder
+from incident_commander._processes.runtime import predicates
+from incident_commander._processes.runtime.predicates import ChangeFilter
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import LABEL_ARCHIVED, LABEL_RESTORED, OPERATOR_NAMESPACE
-from incident_commander.cli.apps import full_app
-from incident_commander.cli.options import ConnectionOptions
-from incident_commander.cli.render.text import format_age
-from incident_commander.cli.work.session import Connection, Session
-from incident_commander.coordinator.retention import Rule, select_for_deletion, to_deletion_candidate
-from incident_commander.evidence.kube import fields
-from incident_commander.intake.known import summarise_incident
-from incident_commander.notifier.recording import Recorder
-from incident_commander.ports import Clock, NullTelemetry, Object, PatchType
-from incident_commander.runtime import predicates
-from incident_commander.runtime.predicates import ChangeFilter
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.unit.cli.stage import COUNCIL, FakeCluster, Ran, Stage, words
 from tests.unit.cli.test_verifying import done
 from tests.unit.consensus.council import NOW, UID

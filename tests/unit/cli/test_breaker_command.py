@@ -1,7 +1,7 @@
 """breaker: seen by everybody, closed by a person under the person's own name."""
 
+from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP, read_breaker
 from incident_commander.errors import Forbidden, NotFound
-from incident_commander.guards.gather import BREAKER_CONFIG_MAP, read_breaker
 from tests.unit.cli.stage import HOSTILE, FakeCluster, Stage, words
 
 NAMESPACE = "incident-commander"

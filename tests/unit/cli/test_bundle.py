@@ -11,15 +11,15 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner, Result
 
+from incident_commander._cli.apps import full_app
+from incident_commander._cli.options import ConnectionOptions
+from incident_commander._cli.work.session import Connection, Session
+from incident_commander._core.ports import Object
+from incident_commander._facts.bundles import writer
+from incident_commander._facts.bundles.dump.loader import open_bundle
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
-from incident_commander.bundles import writer
-from incident_commander.bundles.dump.loader import open_bundle
-from incident_commander.cli.apps import full_app
-from incident_commander.cli.options import ConnectionOptions
-from incident_commander.cli.work.session import Connection, Session
 from incident_commander.errors import Forbidden
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import NS, crash_looping, deployment, node, pod, replica_set
 from tests.unit.evidence.fakes import FakeCluster
 

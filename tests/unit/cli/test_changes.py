@@ -6,19 +6,19 @@ from dataclasses import replace
 import pytest
 from typer.testing import CliRunner
 
+from incident_commander._cli.apps import full_app
+from incident_commander._cli.work.session import Connection, Session
+from incident_commander._facts.bundles.bundle import Bundle
+from incident_commander._facts.changes.differences import Difference
+from incident_commander._fixes.guards.attempt_record import to_text
+from incident_commander._fixes.guards.gather import ATTEMPTS_CONFIG_MAP
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.kinds import CLUSTER_ROLE, CLUSTER_ROLE_BINDING, CONFIG_MAP, DEPLOYMENT, INCIDENT
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR as EXECUTOR
 from incident_commander.api.role import Role
-from incident_commander.bundles.bundle import Bundle
-from incident_commander.cli.apps import full_app
-from incident_commander.cli.work.session import Connection, Session
-from incident_commander.evidence.differences import Difference
-from incident_commander.guards.attempt_record import to_text
-from incident_commander.guards.gather import ATTEMPTS_CONFIG_MAP
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.journals import start_journals
-from incident_rehearsal.objects import kube_time
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.journals import start_journals
+from incident_rehearsal._simulator.objects import kube_time
 from tests.unit.guards.scene import past
 from tests.unit.rehearsal.shop import Shop
 
@@ -136,7 +136,7 @@ def test_an_incident_shows_what_was_changed_before_it():
 
 def test_a_bundle_takes_the_journal_along(tmp_path, monkeypatch):
     night = Night()
-    monkeypatch.setattr("incident_commander.cli.work.bundle.SystemClock", lambda: night.world.clock)
+    monkeypatch.setattr("incident_commander._cli.work.bundle.SystemClock", lambda: night.world.clock)
     night.edit("pool:\n  size: 0\nlog: info")
     night.says("-o", str(tmp_path / "b"), command="bundle")
     found = Bundle(tmp_path / "b")

@@ -9,7 +9,7 @@ import pytest
 from rich.padding import Padding
 from rich.text import Text
 
-from incident_commander.cli.work.session import create_console
+from incident_commander._cli.work.session import create_console
 
 
 class Terminal(io.StringIO):

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
+from incident_commander._cli.work.crds import find_difference, load_shipped_crds
 from incident_commander.api.kinds import CUSTOM_RESOURCE_DEFINITION
-from incident_commander.cli.work.crds import find_difference, load_shipped_crds
 from tests.unit.cli.stage import Stage, words
 
 AGENTS = "agents.incidentcommander.io"

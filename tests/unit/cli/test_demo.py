@@ -12,12 +12,12 @@ import pytest
 from rich.cells import cell_len
 from rich.console import Console
 
-from incident_commander.cli.commands import demo
-from incident_commander.cli.commands.demo import show, width
-from incident_rehearsal.demo.history import simulate_outage
-from incident_rehearsal.recording import Recording, record
-from incident_rehearsal.scenarios.scenario import Scenario
-from incident_rehearsal.world import World
+from incident_commander._cli.commands import demo
+from incident_commander._cli.commands.demo import show, width
+from incident_rehearsal._demo.history import simulate_outage
+from incident_rehearsal._simulator.recording import Recording, record
+from incident_rehearsal._simulator.scenarios.scenario import Scenario
+from incident_rehearsal._simulator.world import World
 
 ESCAPE = re.compile(r"\x1b\[[0-9;]*m")
 

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander import cli
-from incident_commander.cli.commands._docs import find_pages
+from incident_commander import _cli as cli
+from incident_commander._cli.commands.docs import find_pages
 from tests.unit.cli.stage import Stage
 
 

@@ -5,14 +5,14 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._fixes.guards.breaker import parse_breaker
+from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
+from incident_commander._fixes.guards.guard import Breaker
+from incident_commander._fixes.guards.permission import covers, format_allow_command
+from incident_commander._processes.executor.breaker import trip
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE, OPERATOR_NAMESPACE
 from incident_commander.errors import Conflict, Forbidden
-from incident_commander.executor.breaker import trip
-from incident_commander.guards.breaker import parse_breaker
-from incident_commander.guards.gather import BREAKER_CONFIG_MAP
-from incident_commander.guards.guard import Breaker
-from incident_commander.guards.permission import covers, format_allow_command
 from tests.unit.cli.stage import FakeCluster, Stage, words
 
 
@@ -84,7 +84,7 @@ def test_an_older_client_lifts_only_the_stop_that_it_shows(stage: Stage) -> None
 
 
 def test_a_stop_past_the_limit_is_reported_as_not_recorded(stage: Stage, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("incident_commander.decisions._emergency_stop._MAX_STOPS", 2)
+    monkeypatch.setattr("incident_commander._processes.user_requests.emergency_stop._MAX_STOPS", 2)
     assert [stage.run("stop", "--reason", reason).code for reason in "abca"] == [0, 0, 2, 0]
 
 

@@ -2,10 +2,10 @@
 
 import pytest
 
+from incident_commander._facts.bundles.bundle import Bundle
+from incident_commander._facts.bundles.dump.loader import open_bundle
+from incident_commander._facts.rules.validation import compile_files
 from incident_commander.api import kinds
-from incident_commander.bundles.bundle import Bundle
-from incident_commander.bundles.dump.loader import open_bundle
-from incident_commander.rules.validation import compile_files
 from tests.unit.adapters.bundle.test_dumps import CONTAINER, ERROR, NAME, NS, POD, dump_list, pack
 
 

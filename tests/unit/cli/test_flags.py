@@ -5,8 +5,8 @@ import shlex
 import pytest
 from typer.main import get_command
 
-from incident_commander.cli._flags import normalize_arguments
-from incident_commander.cli.apps import full_app
+from incident_commander._cli.apps import full_app
+from incident_commander._cli.flags import normalize_arguments
 
 
 @pytest.fixture(scope="module")

@@ -10,11 +10,11 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 import pytest
 from typer.testing import CliRunner
 
-from incident_commander.adapters.prometheus.access import PrometheusAccess
-from incident_commander.adapters.prometheus.bulk import BulkPrometheus
-from incident_commander.cli.commands.forecast import app
+from incident_commander._adapters.prometheus.access import PrometheusAccess
+from incident_commander._adapters.prometheus.bulk import BulkPrometheus
+from incident_commander._cli.commands.forecast import app
+from incident_commander._core.ports import Query
 from incident_commander.errors import MetricsUnavailable
-from incident_commander.ports import Query
 from tests.controlplane.pki import Authority
 
 

@@ -8,7 +8,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from incident_commander.cli.forecast.table import parse_table
+from incident_commander._cli.forecast.table import parse_table
 from tests.unit.cli.test_forecast import matrix, run
 
 START = datetime(2026, 3, 4, 22, 0, tzinfo=UTC)

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from incident_commander._cli.work import guarded
+from incident_commander._core.ports import Object
 from incident_commander.api import kinds
-from incident_commander.cli.work import guarded
 from incident_commander.errors import ClusterError, Forbidden, Unavailable
-from incident_commander.ports import Object
 from tests.unit.cli.stage import FakeCluster, Stage, words
 
 CREATE_SECRETS = ("create", kinds.SECRET.resource)

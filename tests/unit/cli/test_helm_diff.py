@@ -4,9 +4,9 @@ import base64
 
 import pytest
 
+from incident_commander._cli.delegated.helm_diff import Effect, ReleaseObject, explain_refusal, render_rollback
 from incident_commander.api import kinds
-from incident_commander.cli._delegated.helm_diff import Effect, ReleaseObject, explain_refusal, render_rollback
-from incident_rehearsal.patching import merge
+from incident_rehearsal._simulator.patching import merge
 
 OWNED = {"metadata": {"uid": "1", "annotations": {"meta.helm.sh/release-namespace": "shop"}}}
 HOOK = {"metadata": {"annotations": {"helm.sh/hook": "pre-rollback"}}}

@@ -5,8 +5,8 @@ from unittest.mock import AsyncMock, MagicMock
 
 import pytest
 
-from incident_commander.cli._delegated import approve, helm
-from incident_commander.decisions.rules import Action
+from incident_commander._cli.delegated import approve, helm
+from incident_commander._processes.user_requests.rules import Action
 
 
 async def test_a_failed_rollback_is_noted_without_helms_error(monkeypatch):

@@ -6,7 +6,7 @@ import sys
 import pytest
 from typer.testing import CliRunner
 
-from incident_commander.cli.apps import full_app, plugin_app
+from incident_commander._cli.apps import full_app, plugin_app
 
 PEOPLE = ["list", "show", "timeline", "verify", "trigger", "approve", "reject", "undo", "keygen"]
 WITHOUT_INCIDENTS = ["diagnose", "doctor", "bundle"]
@@ -50,7 +50,7 @@ def test_the_plugin_has_the_commands_of_people_and_no_processes() -> None:
 
 def test_help_of_the_plugin_loads_neither_models_nor_clients() -> None:
     code = (
-        "import sys; from typer.testing import CliRunner; from incident_commander.cli.apps import plugin_app;"
+        "import sys; from typer.testing import CliRunner; from incident_commander._cli.apps import plugin_app;"
         "assert CliRunner().invoke(plugin_app(), ['-h']).exit_code == 0;"
         "print([m for m in ('pydantic', 'kubernetes', 'kopf', 'numpy', 'cryptography') if m in sys.modules])"
     )
@@ -62,7 +62,7 @@ def test_help_of_the_plugin_loads_neither_models_nor_clients() -> None:
 def test_no_help_of_the_whole_program_loads_what_only_work_needs(words: tuple[str, ...]) -> None:
     heavy = ("cryptography", "kopf", "yaml", "incident_commander.api.meta", "incident_agents")
     code = (
-        "import sys; from typer.testing import CliRunner; from incident_commander.cli.apps import full_app;"
+        "import sys; from typer.testing import CliRunner; from incident_commander._cli.apps import full_app;"
         f"assert CliRunner().invoke(full_app(), [*{words!r}, '-h']).exit_code == 0;"
         f"print([m for m in {heavy!r} if m in sys.modules])"
     )

@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 import yaml
 
+from incident_commander._core.consensus.keys import SigningKey
+from incident_commander._core.consensus.membership import list_members
 from incident_commander.api.agent import Agent
 from incident_commander.api.role import Role
-from incident_commander.consensus.keys import SigningKey
-from incident_commander.consensus.membership import list_members
 from tests.unit.cli.stage import Stage
 from tests.unit.consensus.council import NOW
 

@@ -8,12 +8,12 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._core.consensus.envelope import is_key_valid
+from incident_commander._core.consensus.keys import SigningKey
 from incident_commander.api import kinds
 from incident_commander.api.agent import Agent
 from incident_commander.api.names import ANNOTATION_KEY_ID
 from incident_commander.api.role import Role
-from incident_commander.consensus.envelope import is_key_valid
-from incident_commander.consensus.keys import SigningKey
 from incident_commander.errors import ClusterError, Conflict, Forbidden, NotFound, Unavailable
 from tests.unit.cli.stage import FakeCluster, Stage, words
 from tests.unit.consensus.council import NOW

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from incident_commander.cli.work.session import current_namespace
+from incident_commander._cli.work.session import current_namespace
 
 
 def write(path: Path, current: str | None, **contexts: str | None) -> str:

@@ -13,16 +13,16 @@ from aiohttp import test_utils, web
 from mcp import Client, StdioServerParameters
 
 from generators.investigation import unpack_bundle
-from incident_agents.investigation.tools import TOOLS
+from incident_agents._investigation.tools import TOOLS
+from incident_commander._cli.mcp_session import create_bundle_server, open_server
+from incident_commander._cli.options import ConnectionOptions
+from incident_commander._cli.work.gather import Addresses
+from incident_commander._cli.work.session import CommandContext, Session
+from incident_commander._processes.console import mcp
+from incident_commander._processes.console.truncation import truncate_json
 from incident_commander.api import kinds
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.cli.mcp_session import create_bundle_server, open_server
-from incident_commander.cli.options import ConnectionOptions
-from incident_commander.cli.work.gather import Addresses
-from incident_commander.cli.work.session import CommandContext, Session
 from incident_commander.errors import Forbidden
-from incident_commander.gateway import mcp
-from incident_commander.gateway.truncation import truncate_json
 from tests.unit.cli.stage import Stage, incident, words
 from tests.unit.consensus.council import plan
 from tests.unit.decisions.fixes import FixCluster

@@ -11,12 +11,12 @@ from typing import Any, get_args
 
 import pytest
 
+from incident_commander._cli.commands.notify import Sample
+from incident_commander._processes.runtime.destinations import CONFIG_MAP, FILE
 from incident_commander.api import kinds
 from incident_commander.api.incident import DestinationStatus
 from incident_commander.api.notification_policy import NotificationEvent
-from incident_commander.cli.commands.notify import Sample
 from incident_commander.errors import NotFound
-from incident_commander.runtime.destinations import CONFIG_MAP, FILE
 from incident_commander.settings import PREFIX
 from tests.unit.cli.stage import FakeCluster, Stage, incident, words
 from tests.unit.consensus.council import NOW

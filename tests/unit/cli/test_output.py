@@ -15,7 +15,7 @@ FULL = Path("/dev/full")
 def test_output_that_cannot_be_written_is_an_error_and_no_traceback() -> None:
     with FULL.open("w") as full:
         done = subprocess.run(
-            [sys.executable, "-c", "from incident_commander.cli.main import main; main()", "--version"],
+            [sys.executable, "-c", "from incident_commander._cli.main import main; main()", "--version"],
             stdout=full,
             stderr=subprocess.PIPE,
             text=True,

@@ -1,6 +1,6 @@
 """A terminal that has only ASCII shows plots and arrows, not question marks."""
 
-from incident_commander.cli import plain
+from incident_commander._cli import plain
 
 
 def test_what_the_program_draws_has_a_likeness_and_text_of_others_a_question_mark() -> None:

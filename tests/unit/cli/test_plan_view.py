@@ -10,11 +10,11 @@ from hypothesis import given
 from hypothesis import strategies as st
 from rich.console import Console, RenderableType
 
+from incident_commander._cli.render.plan import MAX_CHANGES, render_plan_diff
+from incident_commander._cli.render.proposal import kustomize_patches
+from incident_commander._fixes.actions.differences import Change, list_changes
+from incident_commander._reporting.formatting.plans import describe_changes, describe_step
 from incident_commander.api.plan import ActionName, FieldValue, Op, Operation, Undo, Verb
-from incident_commander.cli.render.plan import MAX_CHANGES, render_plan_diff
-from incident_commander.cli.render.proposal import kustomize_patches
-from incident_commander.history.words.differences import Change, list_changes
-from incident_commander.history.words.plans import describe_changes, describe_step
 from tests.unit.cli.stage import HOSTILE, PLAN
 
 scalars = st.none() | st.booleans() | st.integers(-9, 9) | st.text(max_size=3)

@@ -7,13 +7,13 @@ from pathlib import Path
 import pytest
 from mcp import Client
 
+from incident_commander._cli.mcp_session import open_server
+from incident_commander._cli.options import ConnectionOptions
+from incident_commander._cli.work.gather import Addresses
+from incident_commander._cli.work.session import CommandContext, Session
+from incident_commander._processes.user_requests.fix_proposals import client
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal.preview import FixPreview, PreviewRefusal
-from incident_commander.cli.mcp_session import open_server
-from incident_commander.cli.options import ConnectionOptions
-from incident_commander.cli.work.gather import Addresses
-from incident_commander.cli.work.session import CommandContext, Session
-from incident_commander.decisions._fix_proposals import client
+from incident_commander.api.fix_proposal.preview import FixPreview, PreviewRefusal
 from tests.unit.cli.stage import Ran, Stage, words
 from tests.unit.decisions.fixes import REQUEST, STEP, FixCluster, finish
 from tests.unit.gateway.rest.harness import Identity, connect, fetch, read_problem

@@ -6,11 +6,11 @@ import json
 import pytest
 import yaml
 
-from incident_commander.actions.withholding import protect_step
+from incident_commander._fixes.actions.withholding import protect_step
+from incident_commander._processes.user_requests.fix_proposals import client
+from incident_commander._processes.user_requests.fix_proposals.request import FixStep
+from incident_commander._processes.user_requests.fix_proposals.tools import FixTools
 from incident_commander.api import kinds
-from incident_commander.decisions._fix_proposals import client
-from incident_commander.decisions._fix_proposals.request import FixStep
-from incident_commander.decisions._fix_proposals.tools import FixTools
 from incident_commander.errors import Forbidden
 from tests.unit.actions.test_patch_object import patch as plan_patch
 from tests.unit.cli.stage import words

@@ -11,8 +11,8 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.cli.work.failure import CommandError
-from incident_commander.cli.work.files import MAX_DEPTH, MAX_VALUES, read_objects
+from incident_commander._cli.work.failure import CommandError
+from incident_commander._cli.work.files import MAX_DEPTH, MAX_VALUES, read_objects
 
 TEXT = st.text(st.characters(min_codepoint=32, max_codepoint=126), max_size=12)
 VALUE = st.recursive(

@@ -7,11 +7,11 @@ import pytest
 import yaml
 
 from incident_commander import errors
+from incident_commander._reporting.history.record import Record
+from incident_commander._reporting.history.records import Records, format_month
 from incident_commander.api.impact import Impact
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.history.record import Record
-from incident_commander.history.records import Records, format_month
 from tests.unit.cli.stage import FakeCluster, Stage, applied, incident, words
 from tests.unit.consensus.council import NOW
 

@@ -11,17 +11,17 @@ from unittest.mock import AsyncMock
 import pytest
 import typer
 
-from incident_commander.actions.handover import executor_paths
+from incident_commander._cli.revert import recovery, writes
+from incident_commander._cli.revert.recovery import Result, report_revert
+from incident_commander._core.ports import PatchType
+from incident_commander._facts.metrics.service.history import ServiceHistory, WorkloadHistory
+from incident_commander._fixes.actions.handover import executor_paths
+from incident_commander._fixes.verification.service.baseline import measure_usual
+from incident_commander._fixes.verification.service.harm import Change
+from incident_commander._fixes.verification.service.revert import observe_revert
 from incident_commander.api import kinds
-from incident_commander.cli._revert import recovery, writes
-from incident_commander.cli._revert.recovery import Result, report_revert
 from incident_commander.errors import ClusterError, Invalid
-from incident_commander.evidence._service.history import ServiceHistory, WorkloadHistory
-from incident_commander.ports import PatchType
-from incident_commander.verification._service.baseline import measure_usual
-from incident_commander.verification._service.harm import Change
-from incident_commander.verification._service.revert import observe_revert
-from incident_rehearsal.objects import kube_time
+from incident_rehearsal._simulator.objects import kube_time
 from tests.unit.cli.test_changes import Night
 from tests.unit.verification.test_service import WRITE, build_pods, serve, step
 

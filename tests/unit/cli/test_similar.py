@@ -7,11 +7,11 @@ from datetime import timedelta
 import pytest
 
 from incident_commander import errors
+from incident_commander._reporting.history.record import Record
+from incident_commander._reporting.history.records import Records
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.pattern import Trial
-from incident_commander.history.record import Record
-from incident_commander.history.records import Records
 from tests.unit.cli.stage import HOSTILE, NOW, Stage, applied, incident, words
 
 

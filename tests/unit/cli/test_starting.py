@@ -14,8 +14,8 @@ import pytest
 import typer
 from aiohttp import test_utils, web
 
+from incident_commander._cli import apps, main
 from incident_commander.api.incident import Incident
-from incident_commander.cli import apps, main
 from tests.unit.cli.stage import incident
 
 
@@ -25,27 +25,27 @@ def imported_by(module: str) -> set[str]:
 
 
 def test_the_entry_point_imports_nothing_that_takes_time() -> None:
-    assert not {"typer", "rich", "pydantic", "asyncio"} & imported_by("incident_commander.cli.main")
+    assert not {"typer", "rich", "pydantic", "asyncio"} & imported_by("incident_commander._cli.main")
 
 
 def test_a_bundle_is_diagnosed_without_what_only_a_network_needs() -> None:
-    assert not {"aiohttp", "kubernetes", "structlog"} & imported_by("incident_commander.cli.diagnose.work")
+    assert not {"aiohttp", "kubernetes", "structlog"} & imported_by("incident_commander._cli.diagnose.work")
 
 
 def run_after_tuning(code: str) -> str:
-    code = f"import sys, incident_commander.cli.main as main; main._tune_interpreter(); {code}"
+    code = f"import sys, incident_commander._cli.main as main; main._tune_interpreter(); {code}"
     return subprocess.check_output([sys.executable, "-c", code], text=True)
 
 
 @pytest.mark.parametrize(
     ("modules", "unwanted"),
     [
-        ("cli.work.show, incident_commander.cli.work.report", {"numpy", "structlog", "kopf", "incident_agents"}),
-        ("runtime.components, incident_agents.assembly", {"incident_commander.coordinator.gather"}),
+        ("cli.work.show, incident_commander._cli.work.report", {"numpy", "structlog", "kopf", "incident_agents"}),
+        ("runtime.components, incident_agents._voters.assembly", {"incident_commander._processes.coordinator.gather"}),
     ],
 )
 def test_commands_do_not_import_unused_libraries(modules: str, unwanted: set[str]) -> None:
-    code = f"import incident_commander.{modules}, incident_commander.adapters.kubernetes.cluster; print(*sys.modules)"
+    code = f"import incident_commander.{modules}, incident_commander._adapters.kubernetes.cluster; print(*sys.modules)"
     clients = {"kubernetes.config", "kubernetes.aio.dynamic", "requests", "boto3", "fastapi"}
     assert not (unwanted | clients) & set(run_after_tuning(code).split())
 
@@ -86,7 +86,7 @@ async def run_plugin(folder: Path, incidents: Sequence[Incident], *arguments: st
         return web.json_response({"metadata": {}, "items": stored if request.path.endswith("/incidents") else []})
 
     code = (
-        "import atexit, sys, incident_commander.cli.main as main;"
+        "import atexit, sys, incident_commander._cli.main as main;"
         "atexit.register(lambda: print(*sys.modules, file=sys.stderr)); main.plugin()"
     )
     async with test_utils.RawTestServer(respond) as api_server:

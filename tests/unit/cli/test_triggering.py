@@ -3,9 +3,9 @@
 import pytest
 
 from incident_commander import errors
+from incident_commander._facts.intake.naming import target_hash
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.names import LABEL_TARGET_HASH
-from incident_commander.intake.naming import target_hash
 from tests.unit.cli.stage import FakeCluster, Stage, incident, words
 from tests.unit.consensus.council import WEB
 

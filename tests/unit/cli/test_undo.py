@@ -7,11 +7,11 @@ from datetime import timedelta
 import pytest
 
 from incident_commander import errors
+from incident_commander._fixes.guards.attempt_record import to_text
+from incident_commander._fixes.guards.gather import ATTEMPTS_CONFIG_MAP, BREAKER_CONFIG_MAP
 from incident_commander.api import kinds
 from incident_commander.api.incident import CheckResult, Incident, Phase, StepOutcome, Verification
 from incident_commander.api.plan import ActionName
-from incident_commander.guards.attempt_record import to_text
-from incident_commander.guards.gather import ATTEMPTS_CONFIG_MAP, BREAKER_CONFIG_MAP
 from tests.unit.cli.stage import PLAN, Stage, applied, incident, words
 from tests.unit.consensus.council import NOW, plan
 from tests.unit.guards.scene import past

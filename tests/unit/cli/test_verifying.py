@@ -9,6 +9,8 @@ import pytest
 import yaml
 
 from incident_commander import errors
+from incident_commander._core.consensus.certificate import issue
+from incident_commander._core.consensus.membership import list_members
 from incident_commander.api import kinds
 from incident_commander.api.incident import (
     Approval,
@@ -23,8 +25,6 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.policy import ConsensusPolicy, Mode, RemediationPolicy, RemediationPolicySpec
-from incident_commander.consensus.certificate import issue
-from incident_commander.consensus.membership import list_members
 from tests.unit.cli.stage import COUNCIL, HOSTILE, PLAN, Ran, Stage, applied, incident, words
 from tests.unit.consensus.council import NOW, UID, Council, plan
 

@@ -8,6 +8,12 @@ from datetime import UTC, datetime, timedelta
 from functools import cache
 from typing import Any
 
+from incident_commander._core.consensus.ballot import accept_vote
+from incident_commander._core.consensus.certificate import issue
+from incident_commander._core.consensus.digest import with_digest
+from incident_commander._core.consensus.envelope import sign
+from incident_commander._core.consensus.keys import SigningKey
+from incident_commander._core.consensus.membership import list_members, quorum
 from incident_commander.api.agent import Agent, AgentSpec, AgentStatus, Offence, PublicKey, Quarantine
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Certificate, RecordedVote
@@ -15,12 +21,6 @@ from incident_commander.api.meta import ObjectMeta, TargetRef
 from incident_commander.api.plan import ActionName, FieldValue, Op, Operation, Plan, Risk, Step, Undo, Verb
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Citation, Decision, Statement, Vote
-from incident_commander.consensus.ballot import accept_vote
-from incident_commander.consensus.certificate import issue
-from incident_commander.consensus.digest import with_digest
-from incident_commander.consensus.envelope import sign
-from incident_commander.consensus.keys import SigningKey
-from incident_commander.consensus.membership import list_members, quorum
 
 NOW = datetime(2026, 3, 1, 12, 0, tzinfo=UTC)
 UID = "0d8f3c52-uid"

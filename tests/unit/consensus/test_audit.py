@@ -6,12 +6,12 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from pydantic import ValidationError
 
+from incident_commander._core.consensus.audit import audit
+from incident_commander._core.consensus.canonical import canonical_text
+from incident_commander._core.consensus.membership import list_members
 from incident_commander.api.incident import Consensus, Incident, IncidentStatus, RecordedVote, RoundDecision
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.statement import Decision
-from incident_commander.consensus.audit import audit
-from incident_commander.consensus.canonical import canonical_text
-from incident_commander.consensus.membership import list_members
 from tests.unit.consensus.council import NOW, UID, Council, plan
 
 COUNCIL = Council(4)

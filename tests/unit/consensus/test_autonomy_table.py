@@ -2,10 +2,11 @@
 
 import pytest
 
-from incident_commander.api._autonomy import AutonomyDecision as Decision
-from incident_commander.api._decision_table import find_row
-from incident_commander.api.policy import SafeFixes
-from incident_commander.consensus._autonomy.facts import (
+from incident_commander._core.consensus.autonomy.late_rules import LATE_RULES
+from incident_commander._core.consensus.autonomy.record import Evidence, add_evidence, build_autonomy, read_facts
+from incident_commander._core.consensus.autonomy.review import explain_changed_evidence, is_more_automatic
+from incident_commander._core.consensus.digest import plan_digest
+from incident_commander._core.tables.autonomy.facts import (
     Author,
     AutonomyFacts,
     Consent,
@@ -15,11 +16,10 @@ from incident_commander.consensus._autonomy.facts import (
     Link,
     WayBack,
 )
-from incident_commander.consensus._autonomy.late_rules import LATE_RULES
-from incident_commander.consensus._autonomy.record import Evidence, add_evidence, build_autonomy, read_facts
-from incident_commander.consensus._autonomy.review import explain_changed_evidence, is_more_automatic
-from incident_commander.consensus._autonomy.table import AUTONOMY_TABLE
-from incident_commander.consensus.digest import plan_digest
+from incident_commander._core.tables.autonomy.table import AUTONOMY_TABLE
+from incident_commander._core.tables.row import find_row
+from incident_commander.api.autonomy import AutonomyDecision as Decision
+from incident_commander.api.policy import SafeFixes
 from tests.unit.decision_tables import find_decisions, vary
 from tests.unit.guards.scene import scene
 

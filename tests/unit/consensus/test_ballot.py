@@ -4,10 +4,10 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._core.consensus.ballot import MAX_VOTE_ENVELOPE, accept_vote
+from incident_commander._core.consensus.envelope import sign
 from incident_commander.api.reasons import StatementReason
 from incident_commander.api.statement import Decision, Measurement
-from incident_commander.consensus.ballot import MAX_VOTE_ENVELOPE, accept_vote
-from incident_commander.consensus.envelope import sign
 from incident_commander.errors import InvalidStatement
 from tests.unit.consensus.council import NOW, UID, Council, key, plan
 

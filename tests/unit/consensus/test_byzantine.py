@@ -14,13 +14,13 @@ from functools import cache
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from incident_commander._core.consensus.certificate import verify_certificate
+from incident_commander._core.consensus.envelope import open_envelope
+from incident_commander._core.consensus.membership import list_members, quorum, tolerated_faults
+from incident_commander._core.consensus.tally import tally
 from incident_commander.api.incident import Certificate, RecordedVote, RoundDecision
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Decision, Statement, Vote
-from incident_commander.consensus.certificate import verify_certificate
-from incident_commander.consensus.envelope import open_envelope
-from incident_commander.consensus.membership import list_members, quorum, tolerated_faults
-from incident_commander.consensus.tally import tally
 from incident_commander.errors import InvalidCertificate, InvalidStatement
 from tests.unit.consensus.council import NOW, UID, Council, key, plan
 

@@ -6,6 +6,8 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.consensus.certificate import issue, verify_certificate
+from incident_commander._core.consensus.membership import list_members
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Certificate
 from incident_commander.api.plan import LOG_APPROVAL_REASON, Plan
@@ -13,8 +15,6 @@ from incident_commander.api.policy import ConsensusPolicy
 from incident_commander.api.reasons import CertificateReason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Decision
-from incident_commander.consensus.certificate import issue, verify_certificate
-from incident_commander.consensus.membership import list_members
 from incident_commander.errors import InvalidCertificate
 from tests.unit.consensus.council import NOW, UID, YEAR, Council, agent, key, plan, quarantine
 

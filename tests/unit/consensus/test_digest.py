@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.consensus.digest import plan_digest, with_digest
 from incident_commander.api.plan import Plan, Risk, VerificationPlan
-from incident_commander.consensus.digest import plan_digest, with_digest
 from tests.unit.consensus.council import NOW, plan
 
 

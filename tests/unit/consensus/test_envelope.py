@@ -13,14 +13,14 @@ from hypothesis import strategies as st
 from securesystemslib.dsse import Envelope
 from securesystemslib.signer import SSlibKey
 
+from incident_commander._core.consensus.canonical import canonical_json, canonical_text
+from incident_commander._core.consensus.envelope import MAX_ENVELOPE, open_envelope, read_unverified, sign
+from incident_commander._core.consensus.keys import SigningKey
 from incident_commander.api.names import STATEMENT_PAYLOAD_TYPE
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.api.reasons import StatementReason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Account, Decision, Measurement, Proposal
-from incident_commander.consensus.canonical import canonical_json, canonical_text
-from incident_commander.consensus.envelope import MAX_ENVELOPE, open_envelope, read_unverified, sign
-from incident_commander.consensus.keys import SigningKey
 from incident_commander.errors import InvalidStatement
 from tests.unit.consensus.council import NOW, YEAR, Council, agent, key, plan
 

@@ -6,7 +6,7 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric.ec import SECP256R1, generate_private_key
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-from incident_commander.consensus.keys import SigningKey
+from incident_commander._core.consensus.keys import SigningKey
 from incident_commander.errors import ConfigurationError
 from tests.unit.consensus.council import NOW, YEAR
 

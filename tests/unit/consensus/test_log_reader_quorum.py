@@ -4,10 +4,10 @@ from datetime import timedelta
 
 import pytest
 
-from incident_commander.consensus.certificate import issue
-from incident_commander.consensus.log_readers import mark_unconfirmed
-from incident_commander.consensus.membership import list_members
-from incident_commander.consensus.tally import require_log_readers, tally
+from incident_commander._core.consensus.certificate import issue
+from incident_commander._core.consensus.log_readers import mark_unconfirmed
+from incident_commander._core.consensus.membership import list_members
+from incident_commander._core.consensus.tally import require_log_readers, tally
 from tests.unit.consensus.council import NOW, UID
 from tests.unit.consensus.test_certificate import COUNCIL, PLAN, refusal, verify
 

@@ -9,20 +9,20 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.api.agent import Offence
-from incident_commander.api.plan import Plan
-from incident_commander.api.role import Role
-from incident_commander.api.statement import Citation, CitationKind, Decision, Proposal
-from incident_commander.consensus.citation import MAX_CITED_VALUE_LENGTH, select_refutable_citation
-from incident_commander.consensus.envelope import open_envelope, sign
-from incident_commander.consensus.suspicion import (
+from incident_commander._core.consensus.citation import MAX_CITED_VALUE_LENGTH, select_refutable_citation
+from incident_commander._core.consensus.envelope import open_envelope, sign
+from incident_commander._core.consensus.suspicion import (
     build_suspicion,
     detect_catalogue_violation,
     detect_equivocation,
     detect_false_evidence,
 )
+from incident_commander._facts.snapshot import citing
+from incident_commander.api.agent import Offence
+from incident_commander.api.plan import Plan
+from incident_commander.api.role import Role
+from incident_commander.api.statement import Citation, CitationKind, Decision, Proposal
 from incident_commander.errors import InvalidStatement
-from incident_commander.evidence import citing
 from tests.unit.consensus.council import NOW, YEAR, Council, agent, key, plan
 
 COUNCIL = Council(6)

@@ -5,11 +5,11 @@ from collections.abc import Sequence
 from hypothesis import given
 from hypothesis import strategies as st
 
+from incident_commander._core.consensus.membership import quorum
+from incident_commander._core.consensus.tally import Tally, tally
 from incident_commander.api.incident import Member, RecordedVote, RoundDecision
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Decision
-from incident_commander.consensus.membership import quorum
-from incident_commander.consensus.tally import Tally, tally
 from tests.unit.consensus.council import NOW
 
 ROLES = list(Role)

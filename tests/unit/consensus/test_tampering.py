@@ -5,10 +5,10 @@ import json
 
 from pydantic import ValidationError
 
+from incident_commander._core.consensus.canonical import canonical_text
+from incident_commander._core.consensus.certificate import verify_certificate
 from incident_commander.api.incident import Certificate
 from incident_commander.api.plan import Plan
-from incident_commander.consensus.canonical import canonical_text
-from incident_commander.consensus.certificate import verify_certificate
 from incident_commander.errors import InvalidCertificate
 from tests.unit.consensus.council import NOW, UID, Council, plan
 

@@ -6,6 +6,13 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
+from incident_commander._core.consensus.digest import with_digest
+from incident_commander._core.consensus.envelope import sign
+from incident_commander._core.consensus.keys import SigningKey
+from incident_commander._fixes.verification.observation import WORKLOAD_HEALTHY, Observation
+from incident_commander._processes.coordinator.decide import decide
+from incident_commander._processes.coordinator.transition import Transition
+from incident_commander._processes.coordinator.view import CoordinatorSettings, TargetState, View
 from incident_commander.api.agent import Agent, AgentSpec
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import (
@@ -27,13 +34,6 @@ from incident_commander.api.plan import ActionName, Op, Operation, Plan, Risk, S
 from incident_commander.api.policy import Mode, RemediationPolicy, RemediationPolicySpec
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Body, Decision, Diagnosis, Hypothesis, Proposal, Statement, Vote
-from incident_commander.consensus.digest import with_digest
-from incident_commander.consensus.envelope import sign
-from incident_commander.consensus.keys import SigningKey
-from incident_commander.coordinator.decide import decide
-from incident_commander.coordinator.transition import Transition
-from incident_commander.coordinator.view import CoordinatorSettings, TargetState, View
-from incident_commander.verification.observation import WORKLOAD_HEALTHY, Observation
 
 NOW = datetime(2026, 1, 1, 12, 0, tzinfo=UTC)
 TARGET = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name="web", uid="u-web", generation=3)

@@ -5,6 +5,10 @@ from datetime import datetime, timedelta
 import pytest
 
 from incident_commander import errors
+from incident_commander._core.ports import Query, Series
+from incident_commander._processes.coordinator.accounts import MAX_RECOVERY_WAIT, ImpactRecorder, accounts_interest
+from incident_commander._reporting.history.records import format_month, read_records
+from incident_commander._reporting.history.statistics import Standing, score_runbooks
 from incident_commander.api import kinds
 from incident_commander.api.incident import (
     AlertStatus,
@@ -19,10 +23,6 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.service_profile import Cost, ServiceProfile, ServiceProfileSpec
-from incident_commander.coordinator.accounts import MAX_RECOVERY_WAIT, ImpactRecorder, accounts_interest
-from incident_commander.history.records import format_month, read_records
-from incident_commander.history.statistics import Standing, score_runbooks
-from incident_commander.ports import Query, Series
 from tests.unit.cli.stage import PLAN, FakeCluster, applied, incident
 from tests.unit.consensus.council import NOW
 

@@ -6,6 +6,11 @@ from dataclasses import replace
 
 import pytest
 
+from incident_commander._facts.workloads.health.course import RolloutProgress
+from incident_commander._processes.coordinator.view import TargetState
+from incident_commander._processes.notifier.policies import build_default_policy
+from incident_commander._processes.notifier.schedule import Rules, list_pending_notifications
+from incident_commander._reporting.history.timeline import last_serial
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import (
     AlertStatus,
@@ -16,11 +21,6 @@ from incident_commander.api.incident import (
     UndoRequest,
 )
 from incident_commander.api.plan import ActionName, Verb
-from incident_commander.coordinator.view import TargetState
-from incident_commander.evidence.health.course import RolloutProgress
-from incident_commander.history.timeline import last_serial
-from incident_commander.notifier.policies import build_default_policy
-from incident_commander.notifier.schedule import Rules, list_pending_notifications
 from tests.unit.coordinator.board import BLIND, HEALTHY, SICK, Board, a_plan, a_step, executed, later
 
 

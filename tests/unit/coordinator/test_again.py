@@ -6,9 +6,9 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._processes.coordinator.view import TargetState
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus, Outcome, Phase, TimelineEntry
-from incident_commander.coordinator.view import TargetState
 from tests.unit.coordinator.board import HEALTHY, NOW, Board, later
 
 

@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import Query, Series
+from incident_commander._processes.coordinator.alerts import check_alerts_resolved
 from incident_commander.api.incident import Alert, AlertStatus, CheckResult
-from incident_commander.coordinator.alerts import check_alerts_resolved
 from incident_commander.errors import MetricsUnavailable
-from incident_commander.ports import Query, Series
 from tests.unit.coordinator.board import NOW, TARGET, later
 
 AT = later(300)

@@ -5,19 +5,19 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import Object
+from incident_commander._facts.intake.naming import target_hash
+from incident_commander._processes.coordinator import retention
+from incident_commander._processes.coordinator.archiving import needed_change
+from incident_commander._processes.coordinator.reconciler import Coordinator
+from incident_commander._processes.coordinator.retention import Retention, Rule, to_deletion_candidate
+from incident_commander._processes.runtime.predicates import undo_interest
 from incident_commander.api import kinds
 from incident_commander.api.incident import AlertStatus
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import LABEL_ARCHIVED, LABEL_RESTORED, LABEL_TARGET_HASH, NOT_ARCHIVED
-from incident_commander.coordinator import retention
-from incident_commander.coordinator.archiving import needed_change
-from incident_commander.coordinator.reconciler import Coordinator
-from incident_commander.coordinator.retention import Retention, Rule, to_deletion_candidate
 from incident_commander.errors import Forbidden
-from incident_commander.intake.naming import target_hash
-from incident_commander.ports import Object
-from incident_commander.runtime.predicates import undo_interest
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.unit.cli.stage import applied
 from tests.unit.consensus.council import NOW
 

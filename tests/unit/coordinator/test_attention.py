@@ -7,8 +7,22 @@ from urllib.parse import quote
 
 import pytest
 
-from incident_commander.api._attention import AttentionReason, AttentionState
-from incident_commander.api._effect import WorkloadState
+from incident_commander._core.tables.page.facts import Cover, Fix, Outage, OutageReading
+from incident_commander._facts.metrics.service.history import ServiceHistory, WorkloadHistory
+from incident_commander._fixes.verification.new_outage import find_relapse
+from incident_commander._processes.coordinator.attention import watch
+from incident_commander._processes.coordinator.attention.deadline import find_deadline
+from incident_commander._processes.coordinator.attention.decision import add_attention
+from incident_commander._processes.coordinator.attention.impact import assess_outage, measure_impact
+from incident_commander._processes.coordinator.attention.wording import describe_page
+from incident_commander._processes.coordinator.phases.hold import defer_vote
+from incident_commander._processes.coordinator.relations.failure import summarise_failure
+from incident_commander._processes.coordinator.snapshot.reads import Read
+from incident_commander._processes.coordinator.transition import Draft, Transition
+from incident_commander._processes.coordinator.view import CoordinatorSettings, View
+from incident_commander._processes.notifier.pages import desired_page
+from incident_commander.api.attention import AttentionReason, AttentionState
+from incident_commander.api.effect import WorkloadState
 from incident_commander.api.incident import (
     Alert,
     AlertStatus,
@@ -23,20 +37,6 @@ from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Hold, Proposal
-from incident_commander.coordinator._attention import watch
-from incident_commander.coordinator._attention.deadline import find_deadline
-from incident_commander.coordinator._attention.decision import add_attention
-from incident_commander.coordinator._attention.facts import Cover, Fix, Outage, OutageReading
-from incident_commander.coordinator._attention.impact import assess_outage, measure_impact
-from incident_commander.coordinator._attention.wording import describe_page
-from incident_commander.coordinator._relations.failure import summarise_failure
-from incident_commander.coordinator._snapshot.reads import Read
-from incident_commander.coordinator.phases.hold import defer_vote
-from incident_commander.coordinator.transition import Draft, Transition
-from incident_commander.coordinator.view import CoordinatorSettings, View
-from incident_commander.evidence._service.history import ServiceHistory, WorkloadHistory
-from incident_commander.notifier.pages import desired_page
-from incident_commander.verification._new_outage import find_relapse
 from tests.unit.coordinator.board import NOW, TARGET, Board, a_plan, later
 from tests.unit.notifier import story
 

@@ -6,13 +6,13 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from incident_commander.api._failure import CurrentFailure, FailureIdentity, OutageMode
+from incident_commander._processes.coordinator.attention.lingering import is_namespace_deleted
+from incident_commander._processes.coordinator.severity.decision import add_severe_harm
+from incident_commander._processes.coordinator.snapshot.reads import Read
+from incident_commander._processes.coordinator.transition import Draft
+from incident_commander.api.failure import CurrentFailure, FailureIdentity, OutageMode
 from incident_commander.api.incident import Phase
 from incident_commander.api.statement import Severity
-from incident_commander.coordinator._attention.lingering import is_namespace_deleted
-from incident_commander.coordinator._severity.decision import add_severe_harm
-from incident_commander.coordinator._snapshot.reads import Read
-from incident_commander.coordinator.transition import Draft
 from tests.unit.coordinator.board import NOW, Board
 
 

@@ -1,10 +1,10 @@
 """What a nameless alert may be about: workloads of its namespace, or of all where it does not even name that."""
 
+from incident_commander._core.ports import Object
+from incident_commander._processes.coordinator.candidates import list_candidates
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.coordinator.candidates import list_candidates
-from incident_commander.ports import Object
 from tests.unit.cli.stage import FakeCluster
 from tests.unit.llm.ended import ended
 

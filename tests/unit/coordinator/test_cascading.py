@@ -8,6 +8,18 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import Object
+from incident_commander._core.tables.hold.facts import Fix, Stage, Step
+from incident_commander._core.tables.hold.table import Decision
+from incident_commander._processes.coordinator.decide import decide
+from incident_commander._processes.coordinator.gather import CoordinatorContext
+from incident_commander._processes.coordinator.phases.outcome import escalate
+from incident_commander._processes.coordinator.relations.gather import Relations
+from incident_commander._processes.coordinator.relations.hold import Hold, decide_hold
+from incident_commander._processes.coordinator.relations.roots import MAX_ROOT_WAIT, NamespaceTopology, iter_root_links
+from incident_commander._processes.coordinator.relations.topology import Topologies
+from incident_commander._processes.coordinator.transition import Draft
+from incident_commander._processes.coordinator.view import CoordinatorSettings, View
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import Alert, AlertStatus, Cascade, Incident, IncidentSpec, IncidentStatus, Phase
 from incident_commander.api.kinds import DEPLOYMENT, INCIDENT
@@ -16,20 +28,8 @@ from incident_commander.api.paging import Problem
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Hypothesis
-from incident_commander.coordinator._relations.facts import Fix, Stage, Step
-from incident_commander.coordinator._relations.gather import Relations
-from incident_commander.coordinator._relations.hold import Hold, decide_hold
-from incident_commander.coordinator._relations.roots import MAX_ROOT_WAIT, NamespaceTopology, iter_root_links
-from incident_commander.coordinator._relations.table import Decision
-from incident_commander.coordinator._relations.topology import Topologies
-from incident_commander.coordinator.decide import decide
-from incident_commander.coordinator.gather import CoordinatorContext
-from incident_commander.coordinator.phases.outcome import escalate
-from incident_commander.coordinator.transition import Draft
-from incident_commander.coordinator.view import CoordinatorSettings, View
 from incident_commander.errors import Unavailable
-from incident_commander.ports import Object
-from incident_rehearsal.clock import VirtualClock
+from incident_rehearsal._simulator.clock import VirtualClock
 from tests.unit.coordinator.board import NOW, Board
 from tests.unit.evidence.fakes import FakeCluster
 from tests.unit.evidence.test_dependencies import pod, service, workload

@@ -6,13 +6,13 @@ from datetime import timedelta
 
 from prometheus_client import CollectorRegistry
 
-from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
+from incident_commander._adapters.telemetry.registry import PrometheusTelemetry
+from incident_commander._processes.coordinator.decide import decide
+from incident_commander._processes.coordinator.transition_metrics import count
 from incident_commander.api.incident import Approval, Phase
 from incident_commander.api.policy import Mode
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Decision, Hold, Proposal
-from incident_commander.coordinator.decide import decide
-from incident_commander.coordinator.transition_metrics import count
 from tests.unit.coordinator.board import NOW, Board, a_plan
 
 PREFIX = "incident_commander_"

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from incident_commander._cli.render.incident import without_repeats
+from incident_commander._core.consensus.digest import with_digest
 from incident_commander.api.agent import Offence
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType, find_condition
@@ -13,8 +15,6 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode
-from incident_commander.cli.render.incident import without_repeats
-from incident_commander.consensus.digest import with_digest
 from tests.unit.coordinator.board import Board, a_plan, a_step, later
 
 
@@ -171,7 +171,7 @@ class TestDiagnosing:
         assert find_condition(board.status.conditions, ConditionType.CONSENSUS_REACHED).reason == "TooFewAgents"  # type: ignore[union-attr]
 
     def test_a_proposal_outside_of_the_catalogue_quarantines_its_author(self) -> None:
-        from incident_commander.consensus.envelope import sign
+        from incident_commander._core.consensus.envelope import sign
 
         board = Board()
         board.step()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from incident_commander._processes.coordinator.transition import Draft
 from incident_commander.api.incident import (
     Approval,
     Phase,
@@ -9,7 +10,6 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
-from incident_commander.coordinator.transition import Draft
 from tests.unit.coordinator.board import NOW, Board, a_plan, executed, later
 
 

@@ -4,10 +4,10 @@ import weakref
 from datetime import timedelta
 
 from incident_commander import errors
+from incident_commander._processes.coordinator.experience import Experience
+from incident_commander._reporting.history.record import Record
+from incident_commander._reporting.history.records import Records
 from incident_commander.api.pattern import Trial
-from incident_commander.coordinator.experience import Experience
-from incident_commander.history.record import Record
-from incident_commander.history.records import Records
 from tests.unit.cli.stage import NOW, FakeCluster
 
 OPS = "incident-commander"

@@ -10,19 +10,24 @@ from typing import Any
 import pytest
 from rich.console import Console
 
+from incident_commander._cli.render.incident import render_incident_page
+from incident_commander._cli.render.why import render_why_page
+from incident_commander._core.ports import Object, Question, Reply
+from incident_commander._processes.coordinator.explanations import (
+    BUSY_SECONDS,
+    MAX_INCIDENT_AGE,
+    RETRY_INTERVAL,
+    Explanations,
+)
+from incident_commander._reporting.llm.comparison import COMPARISON
+from incident_commander._reporting.llm.explanation import EXPLANATION
+from incident_commander._reporting.llm.inquiries import INQUIRIES
+from incident_commander._reporting.llm.inquiry import Inquiry
+from incident_commander._reporting.llm.models import Models
+from incident_commander._reporting.llm.playback import replay_explanation
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase
-from incident_commander.cli.render.incident import render_incident_page
-from incident_commander.cli.render.why import render_why_page
-from incident_commander.coordinator.explanations import BUSY_SECONDS, MAX_INCIDENT_AGE, RETRY_INTERVAL, Explanations
 from incident_commander.errors import NotAnswered
-from incident_commander.llm.comparison import COMPARISON
-from incident_commander.llm.explanation import EXPLANATION
-from incident_commander.llm.inquiries import INQUIRIES
-from incident_commander.llm.inquiry import Inquiry
-from incident_commander.llm.models import Models
-from incident_commander.llm.playback import replay_explanation
-from incident_commander.ports import Object, Question, Reply
 from tests.unit.cli.stage import FakeCluster
 from tests.unit.consensus.council import NOW
 from tests.unit.coordinator.test_accounts import Clock

@@ -5,18 +5,18 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from incident_commander.api._failure import CurrentFailure, OutageMode
+from incident_commander._facts.metrics.symptoms.symptom import Quantity, Symptom
+from incident_commander._fixes.verification.observation import WORKLOAD_HEALTHY, Observation
+from incident_commander._processes.coordinator.failure import alert_series
+from incident_commander._processes.coordinator.failure.identity import Symptoms, identify_baseline
+from incident_commander._processes.coordinator.failure.rule import follow_failure
+from incident_commander._processes.coordinator.phases.again import may_still_recur
+from incident_commander._processes.coordinator.phases.verification import verify
 from incident_commander.api.causes import Cause
+from incident_commander.api.failure import CurrentFailure, OutageMode
 from incident_commander.api.incident import Alert, Check, CheckResult, Claim, Outcome, Phase, Snooze, Verification
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Severity
-from incident_commander.coordinator._failure import alert_series
-from incident_commander.coordinator._failure.identity import Symptoms, identify_baseline
-from incident_commander.coordinator._failure.rule import follow_failure
-from incident_commander.coordinator.phases.again import may_still_recur
-from incident_commander.coordinator.phases.verification import verify
-from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
-from incident_commander.verification.observation import WORKLOAD_HEALTHY, Observation
 from tests.unit.coordinator.board import NOW, Board, a_plan, later
 
 ALERT_ONLY, DEGRADED, DOWN = OutageMode

@@ -4,11 +4,15 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from incident_commander.api._fix_proposal import FixProposal
+from incident_commander._fixes.guards.proposal_incident import require_available
+from incident_commander._processes.coordinator.fix_proposals.limits import (
+    explain_wait,
+    require_capacity,
+    require_within_rate,
+)
+from incident_commander.api.fix_proposal import FixProposal
 from incident_commander.api.incident import Incident, Phase
-from incident_commander.coordinator._fix_proposals.limits import explain_wait, require_capacity, require_within_rate
 from incident_commander.errors import Refusal
-from incident_commander.guards._proposal_incident import require_available
 
 NOW = datetime(2026, 1, 5, tzinfo=UTC)
 TARGET = {"kind": "Deployment", "name": "web"}

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from typing import Any, cast
 
+from incident_commander._core.ports import Clock, Cluster
+from incident_commander._processes.coordinator.decide import decide
+from incident_commander._processes.coordinator.gather import CoordinatorContext, gather_view
+from incident_commander._processes.coordinator.reconciler import Coordinator
+from incident_commander._processes.coordinator.relations.topology import Topologies
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import vote_annotation
 from incident_commander.api.policy import Mode
-from incident_commander.coordinator._relations.topology import Topologies
-from incident_commander.coordinator.decide import decide
-from incident_commander.coordinator.gather import CoordinatorContext, gather_view
-from incident_commander.coordinator.reconciler import Coordinator
-from incident_commander.ports import Clock, Cluster
 from tests.unit.coordinator.board import NOW, Board
 
 

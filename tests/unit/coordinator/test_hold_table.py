@@ -2,10 +2,10 @@
 
 import pytest
 
-from incident_commander.api._decision_table import find_row
-from incident_commander.coordinator._relations.facts import Breadth, Fix, Kind, Peer, RelationState, Scope, Stage, Step
-from incident_commander.coordinator._relations.hold import Link, decide_hold
-from incident_commander.coordinator._relations.table import HOLD_TABLE, Decision, Rule
+from incident_commander._core.tables.hold.facts import Breadth, Fix, Kind, Peer, RelationState, Scope, Stage, Step
+from incident_commander._core.tables.hold.table import HOLD_TABLE, Decision, Rule
+from incident_commander._core.tables.row import find_row
+from incident_commander._processes.coordinator.relations.hold import Link, decide_hold
 from tests.unit.decision_tables import find_decisions, vary
 
 COINCIDENCE = RelationState(Kind.TIMING, Scope.CLUSTER, Peer.NEITHER, Step.WRITE, Fix.REVERT, Stage.NEW, Breadth.PAIR)

@@ -4,13 +4,13 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._processes.coordinator.view import CoordinatorSettings
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import Execution, GuardResult, Outcome, Phase
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Decision, Hold, Proposal, Statement
-from incident_commander.coordinator.view import CoordinatorSettings
 from tests.unit.coordinator.board import NOW, Board, a_plan, a_step, shown
 
 PATIENCE = CoordinatorSettings().hold_seconds

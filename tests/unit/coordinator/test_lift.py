@@ -2,9 +2,9 @@
 
 import pytest
 
+from incident_commander._processes.coordinator.phases.execution import _finish_lifted
+from incident_commander._processes.coordinator.transition import Draft
 from incident_commander.api.incident import Alert, Phase, TimelineEntry
-from incident_commander.coordinator.phases.execution import _finish_lifted
-from incident_commander.coordinator.transition import Draft
 from tests.unit.cli.stage import incident
 from tests.unit.consensus.council import NOW
 

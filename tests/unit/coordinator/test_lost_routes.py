@@ -2,8 +2,8 @@
 
 import pytest
 
-from incident_commander.coordinator._served.routes import has_traffic_stopped
-from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_commander._facts.metrics.symptoms.symptom import Quantity, Symptom
+from incident_commander._processes.coordinator.served.routes import has_traffic_stopped
 
 
 @pytest.mark.parametrize(

@@ -7,21 +7,21 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
+from incident_commander._core.tables.hold.facts import Step
+from incident_commander._core.tables.hold.table import Decision
+from incident_commander._core.tables.verdict.facts import Attribution
+from incident_commander._facts.metrics.service.comparison import Trend
+from incident_commander._fixes.verification.credit.steps import ServiceStep
+from incident_commander._processes.coordinator import reconciler
+from incident_commander._processes.coordinator.relations.gather import Relations
+from incident_commander._processes.coordinator.relations.hold import Hold
+from incident_commander._processes.coordinator.relations.intent import Intent
+from incident_commander._processes.coordinator.snapshot.reads import Read
+from incident_commander._processes.coordinator.transition import Draft
+from incident_commander._processes.coordinator.verification.timeline import read_surroundings
 from incident_commander.api import kinds
 from incident_commander.api.incident import Attempt, StepOutcome, Verification
-from incident_commander.coordinator import reconciler
-from incident_commander.coordinator._relations.facts import Step
-from incident_commander.coordinator._relations.gather import Relations
-from incident_commander.coordinator._relations.hold import Hold
-from incident_commander.coordinator._relations.intent import Intent
-from incident_commander.coordinator._relations.table import Decision
-from incident_commander.coordinator._snapshot.reads import Read
-from incident_commander.coordinator._verification.timeline import read_surroundings
-from incident_commander.coordinator.transition import Draft
 from incident_commander.errors import Forbidden, Unavailable
-from incident_commander.evidence._service.comparison import Trend
-from incident_commander.verification._credit.steps import ServiceStep
-from incident_commander.verification._outage.facts import Attribution
 from tests.unit.coordinator.board import NOW, TARGET, a_plan
 from tests.unit.coordinator.test_gather import Noon, Stored
 from tests.unit.coordinator.test_shared_cause import VIEW

@@ -6,12 +6,12 @@ from decimal import Decimal
 import pytest
 from prometheus_client import CollectorRegistry
 
-from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
+from incident_commander._adapters.telemetry.registry import PrometheusTelemetry
+from incident_commander._processes.coordinator.model_caps import SpendingLimitReporter
+from incident_commander._reporting.llm.budget import Amount, Limits, Period
+from incident_commander._reporting.llm.ledger import CapReached
 from incident_commander.api.kinds import EVENT
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.coordinator.model_caps import SpendingLimitReporter
-from incident_commander.llm.budget import Amount, Limits, Period
-from incident_commander.llm.ledger import CapReached
 from tests.unit.gateway.harness import Bench, NoLogs, Yielding
 from tests.unit.llm.scripted import ledger
 

@@ -8,13 +8,13 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
+from incident_commander._core.ports import Clock, Cluster
+from incident_commander._facts.workloads.health.batch import check_job
+from incident_commander._processes.coordinator.measurement import observe
 from incident_commander.api.incident import Attempt, CheckResult, Incident, StepOutcome, StepRecord
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, FieldValue, Op, Operation, PromQLCheck, Verb, VerificationPlan
-from incident_commander.coordinator.measurement import observe
 from incident_commander.errors import NotFound, Unavailable
-from incident_commander.evidence.health.batch import check_job
-from incident_commander.ports import Clock, Cluster
 from tests.unit.coordinator.board import NOW
 
 JOB = TargetRef(api_version="batch/v1", kind="Job", namespace="shop", name="migrate", uid="u1")

@@ -4,13 +4,13 @@ from unittest.mock import AsyncMock
 
 import pytest
 
+from incident_commander._processes.coordinator.relations import outages
+from incident_commander._processes.coordinator.relations.outages import Outages
 from incident_commander.api import kinds
-from incident_commander.api._forwarding import FORWARDED_FROM, FORWARDED_TO
+from incident_commander.api.forwarding import FORWARDED_FROM, FORWARDED_TO
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import format_time
-from incident_commander.coordinator._relations import outages
-from incident_commander.coordinator._relations.outages import Outages
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 
 
 def build(namespace, at, annotations, alert_annotations):

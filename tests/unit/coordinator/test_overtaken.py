@@ -6,6 +6,8 @@ from dataclasses import replace
 
 import pytest
 
+from incident_commander._fixes.verification.observation import Observation, alert_check
+from incident_commander._processes.coordinator.view import TargetState
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import (
     Alert,
@@ -24,8 +26,6 @@ from incident_commander.api.statement import (
     Hypothesis,
     Severity,
 )
-from incident_commander.coordinator.view import TargetState
-from incident_commander.verification.observation import Observation, alert_check
 from tests.unit.coordinator.board import BLIND, HEALTHY, NOW, SICK, TARGET, Board, executed, later
 
 

@@ -2,10 +2,7 @@
 
 import pytest
 
-from incident_commander.api._attention import AttentionReason as Reason
-from incident_commander.api._attention import AttentionState as State
-from incident_commander.api._decision_table import find_row
-from incident_commander.coordinator._attention.facts import (
+from incident_commander._core.tables.page.facts import (
     Claim,
     Cover,
     Deadline,
@@ -15,7 +12,10 @@ from incident_commander.coordinator._attention.facts import (
     Problem,
     Request,
 )
-from incident_commander.coordinator._attention.table import PAGE_TABLE
+from incident_commander._core.tables.page.table import PAGE_TABLE
+from incident_commander._core.tables.row import find_row
+from incident_commander.api.attention import AttentionReason as Reason
+from incident_commander.api.attention import AttentionState as State
 from tests.unit.decision_tables import find_decisions, vary
 
 OVERDUE = PageFacts(

@@ -2,17 +2,17 @@
 
 import pytest
 
-from incident_commander.adapters.destinations.content import build_content
+from incident_commander._adapters.destinations.content import build_content
+from incident_commander._processes.coordinator.decide import decide
+from incident_commander._processes.coordinator.relations.hold import decide_hold
+from incident_commander._processes.coordinator.relations.intent import find_intent
+from incident_commander._processes.coordinator.relations.links import Surroundings, find_links
+from incident_commander._processes.coordinator.transition import Draft
+from incident_commander._processes.notifier.messages import build_notice
 from incident_commander.api.incident import Phase
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
-from incident_commander.coordinator._relations.hold import decide_hold
-from incident_commander.coordinator._relations.intent import find_intent
-from incident_commander.coordinator._relations.links import Surroundings, find_links
-from incident_commander.coordinator.decide import decide
-from incident_commander.coordinator.transition import Draft
-from incident_commander.notifier.messages import build_notice
 from tests.unit.coordinator.board import NOW, TARGET, Board, a_plan, a_step, later
 from tests.unit.notifier import story
 

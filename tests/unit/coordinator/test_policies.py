@@ -8,18 +8,18 @@ from typing import Any
 import pytest
 from pydantic import ValidationError
 
+from incident_commander._core.ports import Query, Series
+from incident_commander._processes.coordinator.policy_review import review
+from incident_commander._processes.coordinator.policy_status import REVIEW_SECONDS, PolicyReviewer
+from incident_commander._processes.coordinator.query_checks import QueryValidator
 from incident_commander.api import kinds
 from incident_commander.api.conditions import PolicyConditionType, find_condition
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import RemediationPolicy, RemediationPolicySpec
-from incident_commander.coordinator.policy_review import review
-from incident_commander.coordinator.policy_status import REVIEW_SECONDS, PolicyReviewer
-from incident_commander.coordinator.query_checks import QueryValidator
 from incident_commander.errors import MetricsUnavailable, QueryRefused
-from incident_commander.ports import Query, Series
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.world import World
 from tests.unit.coordinator.board import NOW, Board
 
 AGENTS = Board().agents

@@ -2,9 +2,9 @@
 
 from itertools import product
 
-from incident_commander.api._decision_table import find_row
-from incident_commander.coordinator._resumption.facts import Alerts, Readiness, ResumptionFacts, Timing, Users, Work
-from incident_commander.coordinator._resumption.table import RESUMPTION_TABLE, Decision
+from incident_commander._core.tables.resume.facts import Alerts, Readiness, ResumptionFacts, Timing, Users, Work
+from incident_commander._core.tables.resume.table import RESUMPTION_TABLE, Decision
+from incident_commander._core.tables.row import find_row
 
 ROWS = {
     values: find_row(RESUMPTION_TABLE, ResumptionFacts(*values))

@@ -8,14 +8,20 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from incident_commander._core.ports import Object
+from incident_commander._processes.coordinator import retention
+from incident_commander._processes.coordinator.retention import (
+    Ended,
+    Retention,
+    Rule,
+    select_for_deletion,
+    to_deletion_candidate,
+)
 from incident_commander.api import kinds
 from incident_commander.api.incident import AlertStatus, Phase
 from incident_commander.api.notes import Closure
-from incident_commander.coordinator import retention
-from incident_commander.coordinator.retention import Ended, Retention, Rule, select_for_deletion, to_deletion_candidate
 from incident_commander.errors import Conflict
-from incident_commander.ports import Object
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.unit.cli.stage import applied
 from tests.unit.cli.test_claiming import decided
 from tests.unit.consensus.council import NOW

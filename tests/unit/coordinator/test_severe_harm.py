@@ -4,12 +4,12 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from incident_commander.api._effect import WorkloadState
+from incident_commander._facts.metrics.requests.counts import Interval
+from incident_commander._facts.metrics.requests.sources import find_source
+from incident_commander._facts.metrics.service.history import RequestSeries, ServiceHistory, WorkloadHistory
+from incident_commander._processes.coordinator.severity.harm import describe_failing_requests
+from incident_commander.api.effect import WorkloadState
 from incident_commander.api.meta import TargetRef
-from incident_commander.coordinator._severity.harm import describe_failing_requests
-from incident_commander.evidence._requests.counts import Interval
-from incident_commander.evidence._requests.sources import find_source
-from incident_commander.evidence._service.history import RequestSeries, ServiceHistory, WorkloadHistory
 
 NOW = datetime(2026, 1, 5, 9, 0, tzinfo=UTC)
 WEB = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name="web")

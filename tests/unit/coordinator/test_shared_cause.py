@@ -5,30 +5,30 @@ from datetime import timedelta
 
 import pytest
 
-from incident_commander.api import kinds
-from incident_commander.api.incident import Incident, Phase
-from incident_commander.api.plan import ActionName
-from incident_commander.api.reasons import Reason
-from incident_commander.api.statement import Severity
-from incident_commander.coordinator._relations.facts import Fix, Kind, Stage, Step
-from incident_commander.coordinator._relations.failure import (
+from incident_commander._core.tables.hold.facts import Fix, Kind, Stage, Step
+from incident_commander._core.tables.hold.table import Decision
+from incident_commander._processes.coordinator.relations.failure import (
     Failure,
     notifies_for,
     summarise_failure,
     summarise_shareable_failure,
 )
-from incident_commander.coordinator._relations.hold import decide_hold
-from incident_commander.coordinator._relations.index import PeerIndex
-from incident_commander.coordinator._relations.intent import Intent
-from incident_commander.coordinator._relations.peers import Peers, iter_peer_links
-from incident_commander.coordinator._relations.table import Decision
-from incident_commander.coordinator._relations.transitions import apply_hold
-from incident_commander.coordinator.transition import Draft
-from incident_commander.coordinator.view import CoordinatorSettings, View
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem
-from incident_rehearsal.world import World
+from incident_commander._processes.coordinator.relations.hold import decide_hold
+from incident_commander._processes.coordinator.relations.index import PeerIndex
+from incident_commander._processes.coordinator.relations.intent import Intent
+from incident_commander._processes.coordinator.relations.peers import Peers, iter_peer_links
+from incident_commander._processes.coordinator.relations.transitions import apply_hold
+from incident_commander._processes.coordinator.transition import Draft
+from incident_commander._processes.coordinator.view import CoordinatorSettings, View
+from incident_commander.api import kinds
+from incident_commander.api.incident import Incident, Phase
+from incident_commander.api.plan import ActionName
+from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import Severity
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import RehearsedSystem
+from incident_rehearsal._simulator.world import World
 from tests.unit.coordinator.board import NOW, a_plan, a_step
 
 ONSET = NOW - timedelta(minutes=2)

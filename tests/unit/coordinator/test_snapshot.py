@@ -7,12 +7,12 @@ from unittest.mock import AsyncMock
 
 import pytest
 
+from incident_commander._core.ports import Query, Series
+from incident_commander._core.ports.cache import TTLCache
+from incident_commander._processes.coordinator.snapshot.objects import snapshot_cluster
+from incident_commander._processes.coordinator.snapshot.series import LATE_SAMPLE_OVERLAP, MetricsSnapshot
 from incident_commander.api import kinds
-from incident_commander.coordinator._snapshot.objects import snapshot_cluster
-from incident_commander.coordinator._snapshot.series import LATE_SAMPLE_OVERLAP, MetricsSnapshot
 from incident_commander.errors import Forbidden, MetricsUnavailable, NotFound, Unavailable
-from incident_commander.ports import Query, Series
-from incident_commander.ports.cache import TTLCache
 
 START, STEP, ERRORS = datetime(2026, 1, 1, tzinfo=UTC), 15, Query("errors", "errors")
 

@@ -5,9 +5,9 @@ from typing import Any
 from hypothesis import given
 from hypothesis import strategies as st
 
+from incident_commander._processes.coordinator.status_patch import status_patch
 from incident_commander.api.incident import Execution, IncidentStatus, Outcome, Phase
 from incident_commander.api.statement import Hypothesis
-from incident_commander.coordinator.status_patch import status_patch
 
 
 def merge(target: Any, patch: Any) -> Any:

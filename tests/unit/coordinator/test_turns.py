@@ -9,12 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.api.conditions import ConditionType, find_condition
-from incident_commander.api.incident import Incident, IncidentSpec, IncidentStatus, Phase
-from incident_commander.api.kinds import INCIDENT
-from incident_commander.api.meta import ObjectMeta
-from incident_commander.api.statement import Severity
-from incident_commander.coordinator.diagnosis_queue import (
+from incident_commander._processes.coordinator.diagnosis_queue import (
     MAX_SLOT_TIME,
     MIN_REPORTED_WAIT,
     QUEUED_MESSAGE,
@@ -23,10 +18,15 @@ from incident_commander.coordinator.diagnosis_queue import (
     STORM_PAUSE,
     DiagnosisQueue,
 )
-from incident_commander.coordinator.reconciler import Coordinator
-from incident_commander.coordinator.view import CoordinatorSettings
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.world import World
+from incident_commander._processes.coordinator.reconciler import Coordinator
+from incident_commander._processes.coordinator.view import CoordinatorSettings
+from incident_commander.api.conditions import ConditionType, find_condition
+from incident_commander.api.incident import Incident, IncidentSpec, IncidentStatus, Phase
+from incident_commander.api.kinds import INCIDENT
+from incident_commander.api.meta import ObjectMeta
+from incident_commander.api.statement import Severity
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.world import World
 from tests.unit.coordinator.board import NOW, Board
 
 AT_ONCE = 3

@@ -5,10 +5,10 @@ from datetime import timedelta
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._facts.metrics.symptoms.symptom import Quantity, Symptom
+from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander.api.incident import Cascade, IncidentStatus, Phase
-from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
-from incident_commander.evidence.evidence import build_target_ref
 from tests.unit.coordinator.test_cascading import incident, waits
 from tests.unit.diagnosis.builders import NOW, ago, log, template
 from tests.unit.diagnosis.measured_shop import SINCE, stepped

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.coordinator._relations.unready_workloads import _estimate_crash_onsets
+from incident_commander._processes.coordinator.relations.unready_workloads import _estimate_crash_onsets
 from tests.unit.scanner.test_detection_rules import AT, at, running
 
 

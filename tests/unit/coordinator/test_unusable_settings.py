@@ -8,16 +8,16 @@ from typing import Any, cast
 import pytest
 from prometheus_client import CollectorRegistry
 
-from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
+from incident_commander._adapters.telemetry.registry import PrometheusTelemetry
+from incident_commander._core.ports import PatchType
+from incident_commander._processes.runtime.explaining import add_explanations
+from incident_commander._processes.runtime.lease import LeaseHold
+from incident_commander._processes.runtime.process import Process
+from incident_commander._processes.runtime.recording import add_recording
 from incident_commander.api.kinds import EVENT, INCIDENT
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.ports import PatchType
-from incident_commander.runtime.explaining import add_explanations
-from incident_commander.runtime.lease import LeaseHold
-from incident_commander.runtime.process import Process
-from incident_commander.runtime.recording import add_recording
 from incident_commander.settings import Settings
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.unit.history.audit.stories import Story
 
 GOOD = "good: {type: file, path: /tmp/events}"

@@ -5,10 +5,10 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._core.tables.hold.table import Decision
+from incident_commander._processes.coordinator.relations.failure import is_confirmed_local
+from incident_commander._processes.coordinator.relations.usual_rate import PastFailure, is_usual_count
 from incident_commander.api.statement import Explanation, Hypothesis
-from incident_commander.coordinator._relations.failure import is_confirmed_local
-from incident_commander.coordinator._relations.table import Decision
-from incident_commander.coordinator._relations.usual_rate import PastFailure, is_usual_count
 from tests.unit.coordinator.board import TARGET
 from tests.unit.coordinator.test_shared_cause import ONSET, OWN, build_peers, derive
 

@@ -2,9 +2,9 @@
 
 from unittest.mock import Mock
 
+from incident_commander._processes.coordinator import reconciler
 from incident_commander.api.names import vote_annotation
-from incident_commander.coordinator import reconciler
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.unit.coordinator.board import Board
 
 

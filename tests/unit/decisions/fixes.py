@@ -5,12 +5,12 @@ import zlib
 from datetime import datetime, timedelta
 from typing import Any
 
+from incident_commander._core.ports import Object
+from incident_commander._reporting.change_queries.encryption import encrypt
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FIX_PROPOSAL
-from incident_commander.api._fix_proposal.preview import FixPreview, PreviewedStep
+from incident_commander.api.fix_proposal import FIX_PROPOSAL
+from incident_commander.api.fix_proposal.preview import FixPreview, PreviewedStep
 from incident_commander.errors import AlreadyExists
-from incident_commander.history.changes._queries.encryption import encrypt
-from incident_commander.ports import Object
 from tests.unit.cli.stage import FakeCluster
 from tests.unit.consensus.council import NOW
 

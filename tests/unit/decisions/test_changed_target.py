@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from incident_commander._facts.redaction.outbound import redact
+from incident_commander._processes.user_requests.errors import StaleRequest
+from incident_commander._processes.user_requests.preflight import check_targets
 from incident_commander.api.plan import FieldValue
-from incident_commander.decisions.errors import StaleRequest
-from incident_commander.decisions.preflight import check_targets
-from incident_commander.evidence.redaction.outbound import redact
 from tests.unit.cli.stage import PLAN, Stage
 
 

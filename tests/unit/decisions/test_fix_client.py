@@ -6,14 +6,14 @@ from typing import Any
 
 import pytest
 
+from incident_commander._processes.user_requests.errors import DecisionRefused, InvalidRequest, PermissionMissing
+from incident_commander._processes.user_requests.fix_proposals import client
+from incident_commander._processes.user_requests.fix_proposals.request import FixRequest
+from incident_commander._processes.user_requests.fix_proposals.tools import FixTools
 from incident_commander.api import kinds
-from incident_commander.api._fix_proposal import FIX_PROPOSAL
-from incident_commander.api._fix_proposal.preview import FixPreview, PreviewRefusal
+from incident_commander.api.fix_proposal import FIX_PROPOSAL
+from incident_commander.api.fix_proposal.preview import FixPreview, PreviewRefusal
 from incident_commander.api.names import vote_annotation
-from incident_commander.decisions._fix_proposals import client
-from incident_commander.decisions._fix_proposals.request import FixRequest
-from incident_commander.decisions._fix_proposals.tools import FixTools
-from incident_commander.decisions.errors import DecisionRefused, InvalidRequest, PermissionMissing
 from incident_commander.errors import Forbidden, NotFound, Unavailable
 from tests.unit.cli.stage import incident
 from tests.unit.decisions.fixes import REQUEST, FixCluster, finish

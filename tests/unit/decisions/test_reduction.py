@@ -7,14 +7,14 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_commander.actions._patch.unchanged import fill_unchanged, omit_unchanged
-from incident_commander.actions.withholding import protect_step
-from incident_commander.api._fix_proposal import PatchType
-from incident_commander.decisions._fix_proposals.manifests import select_steps
-from incident_commander.decisions._fix_proposals.reduction import find_reduced_step
-from incident_commander.decisions._fix_proposals.request import FixRequest, FixStep
-from incident_commander.decisions._fix_proposals.screening import screen_fix
-from incident_commander.decisions.errors import InvalidRequest
+from incident_commander._fixes.actions.patch.unchanged import fill_unchanged, omit_unchanged
+from incident_commander._fixes.actions.withholding import protect_step
+from incident_commander._processes.user_requests.errors import InvalidRequest
+from incident_commander._processes.user_requests.fix_proposals.manifests import select_steps
+from incident_commander._processes.user_requests.fix_proposals.reduction import find_reduced_step
+from incident_commander._processes.user_requests.fix_proposals.request import FixRequest, FixStep
+from incident_commander._processes.user_requests.fix_proposals.screening import screen_fix
+from incident_commander.api.fix_proposal import PatchType
 from incident_commander.errors import Refusal
 from tests.unit.actions.patches import PASSWORD
 from tests.unit.actions.test_patch_object import build_live, patch

@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
+from incident_commander._processes.user_requests.errors import ClaimHeld, InvalidRequest, StaleRequest
+from incident_commander._processes.user_requests.rules import Action, DecisionRequest, evaluate_decision
+from incident_commander._processes.user_requests.submit import submit_decision
 from incident_commander.api.incident import Claim, Incident
-from incident_commander.decisions.errors import ClaimHeld, InvalidRequest, StaleRequest
-from incident_commander.decisions.rules import Action, DecisionRequest, evaluate_decision
-from incident_commander.decisions.submit import submit_decision
 from incident_commander.errors import Conflict
 from tests.unit.cli.stage import PLAN, incident
 from tests.unit.consensus.council import NOW

@@ -7,14 +7,14 @@ from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from incident_agents.diagnosis.verdict import CONFIDENCE, Verdict
+from incident_agents._diagnosis.verdict import CONFIDENCE, Verdict
+from incident_commander._core.ports import Object, Query, Series
+from incident_commander._facts.snapshot.evidence import Evidence, Log, QueryResult, build_target_ref
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus, Incident, IncidentSpec
 from incident_commander.api.meta import ObjectMeta, TargetRef
 from incident_commander.api.statement import Diagnosis
-from incident_commander.evidence.evidence import Evidence, Log, QueryResult, build_target_ref
-from incident_commander.ports import Object, Query, Series
 
 NOW = datetime(2026, 3, 3, 12, 0, tzinfo=UTC)
 NS = "shop"

@@ -28,12 +28,12 @@ from e2e.captures.stores import STORES
 from e2e.captures.targets import TARGETS
 from e2e.captures.two_nodes import TWO_NODES
 from e2e.captures.vertical import VERTICAL
-from incident_agents.diagnosis.analysers import ALL
-from incident_agents.diagnosis.engine import Workup, run_diagnosis
-from incident_agents.diagnosis.finding import Finding
+from incident_agents._diagnosis.analysers import ALL
+from incident_agents._diagnosis.engine import Workup, run_diagnosis
+from incident_agents._diagnosis.finding import Finding
+from incident_commander._facts.bundles.replay import read_evidence
+from incident_commander._facts.snapshot.evidence import Evidence
 from incident_commander.api.meta import TargetRef
-from incident_commander.bundles.replay import read_evidence
-from incident_commander.evidence.evidence import Evidence
 from tests.unit.diagnosis.recorded_once import RECORDED
 
 _MADE = (

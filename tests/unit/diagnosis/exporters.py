@@ -9,7 +9,7 @@ import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from incident_commander.ports import Series
+from incident_commander._core.ports import Series
 from tests.unit.diagnosis.builders import NOW, NS
 
 SINCE = 300.0

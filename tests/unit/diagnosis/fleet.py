@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.routes import extract_routes
+from incident_commander._facts.snapshot.evidence import Log
+from incident_commander._facts.text.routes import extract_routes
 from tests.unit.diagnosis.builders import NS, container, crash_looping, event, log, meta, service, waiting
 from tests.unit.diagnosis.shop import Shop
 

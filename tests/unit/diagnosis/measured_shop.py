@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from incident_commander._core.ports import Series
 from incident_commander.api.statement import Diagnosis
-from incident_commander.ports import Series
 from tests.unit.diagnosis.builders import NOW
 from tests.unit.diagnosis.shop import Shop, shop, tier
 

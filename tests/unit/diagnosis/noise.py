@@ -6,9 +6,9 @@ import random
 from dataclasses import replace
 from datetime import datetime, timedelta
 
+from incident_commander._core.ports import Object
+from incident_commander._facts.snapshot.evidence import Evidence, Log
 from incident_commander.api import kinds
-from incident_commander.evidence.evidence import Evidence, Log
-from incident_commander.ports import Object
 
 _LINES = (
     "INFO handled GET /items status=200 in 12 ms",

@@ -6,10 +6,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._core.ports import Object, Series
+from incident_commander._facts.snapshot.evidence import Evidence, Log, Note
 from incident_commander.api.statement import Diagnosis
-from incident_commander.evidence.evidence import Evidence, Log, Note
-from incident_commander.ports import Object, Series
 from tests.unit.diagnosis.builders import (
     NOW,
     container,

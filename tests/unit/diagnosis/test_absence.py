@@ -6,8 +6,8 @@ from datetime import UTC, datetime
 
 import pytest
 
-from incident_commander.bundles.pasted.paste import build_bundle
-from incident_commander.cli.diagnose.work import diagnose_bundle
+from incident_commander._cli.diagnose.work import diagnose_bundle
+from incident_commander._facts.bundles.pasted.paste import build_bundle
 
 NOW = datetime(2026, 3, 3, 12, 0, tzinfo=UTC)
 POD = """\

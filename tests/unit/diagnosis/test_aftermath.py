@@ -8,15 +8,15 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.aftermath import diagnose_after_change
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._voters.diagnosis.aftermath import diagnose_after_change
+from incident_commander._core.ports import Object
+from incident_commander._facts.snapshot.evidence import Evidence
+from incident_commander._fixes.planning.stakes import MIN_ACTION_CONFIDENCE
+from incident_commander._fixes.verification.cause import cause_check, find_remaining_cause
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, IncidentStatus, Phase, Verification
 from incident_commander.api.plan import ActionName
-from incident_commander.evidence.evidence import Evidence
-from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
-from incident_commander.ports import Object
-from incident_commander.verification.cause import cause_check, find_remaining_cause
 from tests.unit.agents.board import a_plan
 from tests.unit.diagnosis.builders import (
     NOW,

@@ -7,13 +7,13 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.certainty import confirm_cause, get_required_kinds
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import TIE_MARGIN
+from incident_agents._diagnosis.certainty import confirm_cause, get_required_kinds
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.ranking import TIE_MARGIN
+from incident_commander._facts.collect.scope import VOTER_SCOPE
+from incident_commander._facts.snapshot.evidence import Evidence
 from incident_commander.api.causes import Cause
 from incident_commander.api.kinds import CONFIG_MAP, Kind
-from incident_commander.evidence.collect.scope import VOTER_SCOPE
-from incident_commander.evidence.evidence import Evidence
 from tests.unit.diagnosis.captured_cases import CAUSES, recorded
 
 CERTAIN = frozenset(

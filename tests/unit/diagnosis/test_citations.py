@@ -3,7 +3,7 @@
 import pytest
 
 from bench.citations import unfounded
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
 from incident_commander.api.statement import Citation, CitationKind
 from tests.unit.diagnosis.builders import NOW, incident
 from tests.unit.diagnosis.whole_applications.test_hostile_scenes import broken

@@ -6,15 +6,15 @@ from pathlib import Path
 
 import pytest
 
-from incident_agents.diagnosis import analysers
-from incident_agents.diagnosis._causes.scores import limit_unconfirmed, rank
-from incident_agents.diagnosis.confidence import Basis, estimate
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis import analysers
+from incident_agents._diagnosis.causes.scores import limit_unconfirmed, rank
+from incident_agents._diagnosis.confidence import Basis, estimate
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.finding import Finding
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._fixes.planning.stakes import STATE
 from incident_commander.api.causes import Cause
 from incident_commander.api.hypothesis_check import HypothesisCheck
-from incident_commander.planning.stakes import STATE
 from tests.unit.diagnosis import builders as b
 
 

@@ -5,10 +5,10 @@ import inspect
 import re
 from pathlib import Path
 
-from incident_agents.diagnosis import analysers
-from incident_agents.diagnosis.contents import README, render_analyser_index
-from incident_agents.diagnosis.node_faults import node_signatures
-from incident_agents.diagnosis.symptoms import known_errors
+from incident_agents._diagnosis import analysers
+from incident_agents._diagnosis.contents import README, render_analyser_index
+from incident_agents._diagnosis.node_faults import node_signatures
+from incident_agents._diagnosis.symptoms import known_errors
 from incident_commander.api.causes import Cause
 
 

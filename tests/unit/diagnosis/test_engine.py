@@ -2,12 +2,12 @@
 
 from dataclasses import replace
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._core.ports import Object
+from incident_commander._facts.snapshot.evidence import Evidence, build_target_ref
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
-from incident_commander.evidence.evidence import Evidence, build_target_ref
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import (
     NOW,
     deployment,

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import container, crash_looping, log, meta, told
 from tests.unit.diagnosis.custom_resources.builders import resource, says

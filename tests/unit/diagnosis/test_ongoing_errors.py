@@ -6,14 +6,14 @@ from datetime import timedelta
 
 import pytest
 
-from incident_agents.diagnosis.ongoing_errors import find_ongoing_errors
-from incident_commander.api._effect import RequestCounts, ServiceMeasure, WorkloadService
+from incident_agents._diagnosis.ongoing_errors import find_ongoing_errors
+from incident_commander._facts.snapshot.citing import cite_log
+from incident_commander._facts.snapshot.evidence import Log, build_target_ref
 from incident_commander.api.causes import Cause
+from incident_commander.api.effect import RequestCounts, ServiceMeasure, WorkloadService
 from incident_commander.api.incident import Alert, AlertStatus, Check, IncidentStatus, Verification
 from incident_commander.api.plan import ActionName
 from incident_commander.api.statement import Hypothesis
-from incident_commander.evidence.citing import cite_log
-from incident_commander.evidence.evidence import Log, build_target_ref
 from tests.unit.agents.board import a_plan, a_step
 from tests.unit.diagnosis.builders import NOW, ago, deployment, evidence, incident, pod, replica_set
 

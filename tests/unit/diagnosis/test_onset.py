@@ -5,14 +5,14 @@ from datetime import timedelta
 
 import pytest
 
-from incident_agents.diagnosis.engine import build_case
-from incident_agents.diagnosis.onset import add_onset
+from incident_agents._diagnosis.engine import build_case
+from incident_agents._diagnosis.onset import add_onset
+from incident_commander._core.ports import Query, Series
+from incident_commander._facts.snapshot.evidence import QueryResult, build_target_ref
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.onset import Onset
 from incident_commander.api.statement import Hypothesis
-from incident_commander.evidence.evidence import QueryResult, build_target_ref
-from incident_commander.ports import Query, Series
 from tests.unit.diagnosis.builders import NOW, deployment, evidence, incident, pod, replica_set, template
 
 RELEASE_AGE = 1800

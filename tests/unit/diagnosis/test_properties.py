@@ -16,9 +16,9 @@ from bench.properties import (
     iter_cases,
     load_controls,
 )
-from incident_agents.diagnosis import engine
-from incident_agents.diagnosis._failure import fit
-from incident_commander.evidence.evidence import Evidence
+from incident_agents._diagnosis import engine
+from incident_agents._diagnosis.failure import fit
+from incident_commander._facts.snapshot.evidence import Evidence
 
 
 @pytest.fixture(scope="module")

@@ -6,8 +6,8 @@ from dataclasses import replace
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_agents.diagnosis._causes.scores import rank
-from incident_agents.diagnosis.finding import Finding
+from incident_agents._diagnosis.causes.scores import rank
+from incident_agents._diagnosis.finding import Finding
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 

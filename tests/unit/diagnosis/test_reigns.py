@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.revision_health import was_revision_healthy
-from incident_commander.evidence.evidence import QueryResult
-from incident_commander.evidence.kube.revisions import Revision
-from incident_commander.ports import Query, Series
+from incident_agents._diagnosis.revision_health import was_revision_healthy
+from incident_commander._core.ports import Query, Series
+from incident_commander._facts.kube.revisions import Revision
+from incident_commander._facts.snapshot.evidence import QueryResult
 from tests.unit.diagnosis.builders import NOW
 
 OLD, NEW = (Revision(n, f"edge-{n}", NOW - timedelta(minutes=ago), {}, {}) for n, ago in ((1, 20), (2, 2)))

@@ -6,17 +6,17 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.engine import Workup, run_diagnosis
-from incident_agents.diagnosis.finding import Finding, truncate_fact
-from incident_agents.diagnosis.reasons.meanings import append_explanation
-from incident_agents.diagnosis.reasons.settings import explain_rejected_config
-from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.report.next_step import next_step
-from incident_agents.diagnosis.report.report import report_of
-from incident_agents.diagnosis.report.to_change import to_change
+from incident_agents._diagnosis.engine import Workup, run_diagnosis
+from incident_agents._diagnosis.finding import Finding, truncate_fact
+from incident_agents._diagnosis.reasons.meanings import append_explanation
+from incident_agents._diagnosis.reasons.settings import explain_rejected_config
+from incident_agents._diagnosis.remedy import Remedy
+from incident_agents._diagnosis.report.next_step import next_step
+from incident_agents._diagnosis.report.report import report_of
+from incident_agents._diagnosis.report.to_change import to_change
+from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis
-from incident_commander.evidence.evidence import build_target_ref
 from tests.unit.cli.diagnose.test_people import case
 from tests.unit.diagnosis.builders import deployment
 from tests.unit.diagnosis.captured_cases import CAUSES, recorded, worked_up

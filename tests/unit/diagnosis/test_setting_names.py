@@ -2,8 +2,8 @@
 
 import pytest
 
-from incident_agents.diagnosis._attribution import setting_names
-from incident_commander.evidence.differences import diff_values
+from incident_agents._diagnosis.attribution import setting_names
+from incident_commander._facts.changes.differences import diff_values
 from tests.unit.releases.test_paths import ChangeKind, change
 
 

@@ -1,6 +1,6 @@
 """Diagnosis votes for plans that act on the top cause."""
 
-from incident_agents.diagnosis.vote import vote
+from incident_agents._voters.diagnosis.vote import vote
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Plan, Risk, Step, Undo, Verb

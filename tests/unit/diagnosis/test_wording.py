@@ -6,19 +6,19 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis._summary import Summary
-from incident_agents.diagnosis.engine import Workup, run_diagnosis
-from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.reasons import outside
-from incident_agents.diagnosis.reasons.chain import add_cause_chains
-from incident_agents.diagnosis.report.report import report_of
-from incident_agents.diagnosis.symptoms.known_errors import ALL
-from incident_agents.diagnosis.vote import vote
-from incident_commander.api._cited_fields import CitedField
+from incident_agents._diagnosis.engine import Workup, run_diagnosis
+from incident_agents._diagnosis.finding import Finding
+from incident_agents._diagnosis.reasons import outside
+from incident_agents._diagnosis.reasons.chain import add_cause_chains
+from incident_agents._diagnosis.report.report import report_of
+from incident_agents._diagnosis.summary import Summary
+from incident_agents._diagnosis.symptoms.known_errors import ALL
+from incident_agents._voters.diagnosis.vote import vote
+from incident_commander._facts.redaction.tenancy import OTHER_NAMESPACE, confine_to_namespaces
+from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander.api.causes import Cause
+from incident_commander.api.cited_fields import CitedField
 from incident_commander.api.statement import Citation, CitationKind
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.redaction.tenancy import OTHER_NAMESPACE, confine_to_namespaces
 from tests.unit.cli.diagnose.test_people import case
 from tests.unit.diagnosis.builders import deployment
 from tests.unit.diagnosis.captured_cases import CAUSES, recorded, worked_up

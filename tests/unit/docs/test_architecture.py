@@ -11,10 +11,10 @@ from functools import cache
 from types import FunctionType, ModuleType
 
 from generators.reference import ROOT
+from incident_commander._core.tables.hold.facts import Stage
+from incident_commander._core.tables.hold.table import HOLD_TABLE, Decision
+from incident_commander._processes.coordinator import decide
 from incident_commander.api.incident import Outcome, Phase
-from incident_commander.coordinator import decide
-from incident_commander.coordinator._relations.facts import Stage
-from incident_commander.coordinator._relations.table import HOLD_TABLE, Decision
 
 PAGE = (ROOT / "docs" / "reference" / "lifecycle.md").read_text()
 _ROW = re.compile(r"^\| (?!Phase )(?P<phase>[A-Z]\w+) \|(?:[^|]*\|){2} (?P<then>[\w, ]*?) ?\|$", re.M)

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import yaml
 
-from incident_commander.adapters.destinations import DRIVERS
-from incident_commander.runtime.destinations import parse_destinations
+from incident_commander._adapters.destinations import DRIVERS
+from incident_commander._processes.runtime.destinations import parse_destinations
 
 PAGE = (Path(__file__).parents[3] / "docs/reference/destination-types.md").read_text()
 KEYS = {"secretFile": "whsec_" + "A" * 32, "urlFile": "https://chat.example/abc"}

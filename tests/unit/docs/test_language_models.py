@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 import yaml
 
-from incident_commander.adapters.llm import DRIVERS
+from incident_commander._adapters.llm import DRIVERS
+from incident_commander._processes.runtime.language_models import parse_model_config
+from incident_commander._reporting.llm.budget import DEFAULT
 from incident_commander.errors import ConfigurationError
-from incident_commander.llm.budget import DEFAULT
-from incident_commander.runtime.language_models import parse_model_config
 
 PAGE = (Path(__file__).parents[3] / "docs/reference/model-providers.md").read_text()
 

@@ -9,8 +9,8 @@ import pytest
 
 from generators.reference import ROOT
 from generators.reference.refusals import refusals
+from incident_commander._fixes.guards.chain import CHAIN
 from incident_commander.api.reasons import PolicyReason, Reason, VoteReason
-from incident_commander.guards.chain import CHAIN
 
 EXPLAINED = set(re.findall(r"`([A-Z][A-Za-z]+)`", (ROOT / "docs" / "reference" / "reasons.md").read_text()))
 GOES_ON = {
@@ -46,7 +46,7 @@ def test_every_reason_of_a_vote_for_a_no_is_explained() -> None:
 
 @pytest.mark.parametrize(("name", "guard"), CHAIN, ids=[name for name, _ in CHAIN])
 def test_every_reason_of_a_guard_is_explained(name: str, guard: object) -> None:
-    reasons = {refused.reason for refused in refusals([guard], "incident_commander.guards")}
+    reasons = {refused.reason for refused in refusals([guard], "incident_commander._fixes.guards")}
     assert reasons, "no reason was found: does a guard still say no by `deny(REASON, ...)`?"
     assert reasons <= EXPLAINED
 

@@ -12,22 +12,22 @@ from incident_commander.api.plan import ActionName
 ROOT = Path(__file__).parents[3]
 PRODUCT = ("agents/", "charts/", "crds/", "deploy/", "operator/", "runbooks/")
 GENERATED = (
-    "agents/incident_agents/diagnosis/analysers/README.md",
+    "agents/incident_agents/_diagnosis/analysers/README.md",
     "charts/incident-commander/README.md",
     "charts/incident-commander/crds/",
     "charts/incident-commander/files/runbooks/",
     "crds/",
     "deploy/",
-    "operator/incident_commander/gateway/rest/recordings/",
+    "operator/incident_commander/_processes/console/rest/recordings/",
     "runbooks/escalate-",
 )
 """By ``make generate`` and ``make manifests``."""
 TRACKED = subprocess.run(["git", "ls-files"], cwd=ROOT, capture_output=True, text=True, check=True).stdout.splitlines()
-PHRASES = "agents/incident_agents/diagnosis/symptoms/known_errors/"
+PHRASES = "agents/incident_agents/_diagnosis/symptoms/known_errors/"
 """Each of them may say which cause is right; "A new phrase" tells of them."""
-COMMANDS = "agents/incident_agents/diagnosis/_causes/commands.toml"
+COMMANDS = "agents/incident_agents/_diagnosis/causes/commands.toml"
 """Optional data, which the text below the recipe describes."""
-DEPRECATED = "operator/incident_commander/compat/"
+DEPRECATED = "operator/incident_commander/_compat/"
 BY_HAND = [
     file
     for file in TRACKED

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 import pytest
 
 from generators import site
-from incident_commander.cli.commands._docs import find_pages, read_moves
+from incident_commander._cli.commands.docs import find_pages, read_moves
 from tests.unit.docs.test_pages import headings
 
 

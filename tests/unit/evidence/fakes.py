@@ -7,11 +7,11 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import Any
 
+from incident_commander._core.ports import Object, PatchType, Propagation, Query, Series
+from incident_commander._facts.kube.selectors import matches_labels, parse_labels
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.errors import ClusterError, NotFound
-from incident_commander.evidence.kube.selectors import matches_labels, parse_labels
-from incident_commander.ports import Object, PatchType, Propagation, Query, Series
 from tests.unit.diagnosis.builders import NOW, NS
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.evidence.addresses import Address, parse_config_addresses, parse_error_addresses
+from incident_commander._facts.logs.addresses import Address, parse_config_addresses, parse_error_addresses
 
 HOST = "rates.shop.svc.cluster.local"
 

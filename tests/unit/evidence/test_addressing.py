@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.evidence.addressing import extract_address, extract_address_settings, extract_servers
+from incident_commander._facts.text.addressing import extract_address, extract_address_settings, extract_servers
 
 
 @pytest.mark.parametrize(

@@ -5,9 +5,9 @@ from datetime import timedelta
 
 import pytest
 
-from incident_commander.evidence import queries
-from incident_commander.evidence.after_change import filter_evidence_since
-from incident_commander.evidence.evidence import build_target_ref
+from incident_commander._facts.changes.after_change import filter_evidence_since
+from incident_commander._facts.promql import queries
+from incident_commander._facts.snapshot.evidence import build_target_ref
 from tests.unit.diagnosis.builders import NOW, ago, deployment, evidence, log, pod, replica_set, running, series
 
 

@@ -5,11 +5,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_commander.doctor.facts import Facts
-from incident_commander.doctor.inputs import DoctorOptions
-from incident_commander.doctor.monitoring import add_monitoring_facts
-from incident_commander.doctor.monitoring_checks import check_alert_links
-from incident_commander.evidence.alert_expression import get_expression
+from incident_commander._cli.checks.facts import Facts
+from incident_commander._cli.checks.inputs import DoctorOptions
+from incident_commander._cli.checks.monitoring import add_monitoring_facts
+from incident_commander._cli.checks.monitoring_checks import check_alert_links
+from incident_commander._facts.promql.alert_expression import get_expression
 from tests.unit.cli.stage import NOW, FakeCluster
 
 

@@ -9,17 +9,17 @@ from urllib.parse import quote_plus
 
 import pytest
 
-from incident_commander.api.incident import Alert, AlertStatus
-from incident_commander.api.meta import TargetRef
-from incident_commander.evidence.alert_history import (
+from incident_commander._core.ports import Query, Series
+from incident_commander._facts.promql.alert_history import (
     HISTORY,
     Presence,
     get_presence,
     list_active_instances,
     query_history,
 )
-from incident_commander.evidence.scraping import describe_lost_source
-from incident_commander.ports import Query, Series
+from incident_commander._facts.promql.scraping import describe_lost_source
+from incident_commander.api.incident import Alert, AlertStatus
+from incident_commander.api.meta import TargetRef
 
 NOW = datetime(2026, 1, 5, 12, tzinfo=UTC)
 BEGAN = NOW - timedelta(minutes=20)

@@ -4,8 +4,8 @@ from types import SimpleNamespace
 
 import pytest
 
+from incident_commander._facts.workloads.approver_writes import is_delegated_write
 from incident_commander.api.names import FIELD_MANAGER_REVERT
-from incident_commander.evidence._workloads.approver_writes import is_delegated_write
 
 REVERT = SimpleNamespace(revert=SimpleNamespace(object="Role/shop/web"), helm_release=None)
 ROLLBACK = SimpleNamespace(revert=None, helm_release="store")

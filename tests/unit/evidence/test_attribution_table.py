@@ -5,8 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from incident_commander.api._decision_table import find_row
-from incident_commander.evidence._attribution.facts import (
+from incident_commander._core.tables.attribution.facts import (
     Alternative,
     ChangeFacts,
     Content,
@@ -16,7 +15,8 @@ from incident_commander.evidence._attribution.facts import (
     Revert,
     Timing,
 )
-from incident_commander.evidence._attribution.table import ATTRIBUTION_TABLE, Decision, Rule, rank_change
+from incident_commander._core.tables.attribution.table import ATTRIBUTION_TABLE, Decision, Rule, rank_change
+from incident_commander._core.tables.row import find_row
 from tests.unit.decision_tables import find_decisions
 
 BAD_RELEASE = ChangeFacts(Timing.AT_ONSET, Link.PATH)

@@ -1,5 +1,5 @@
+from incident_commander._facts.kube.authors import get_tool_name, last_alteration, last_edit
 from incident_commander.api.kinds import NODE
-from incident_commander.evidence.kube.authors import get_tool_name, last_alteration, last_edit
 
 
 def test_the_last_who_wrote_content_is_named():

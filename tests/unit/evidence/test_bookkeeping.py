@@ -2,13 +2,13 @@
 
 import pytest
 
+from incident_commander._facts.kube.bookkeeping import is_own, is_store
+from incident_commander._fixes.guards.gather import ATTEMPTS_CONFIG_MAP, BREAKER_CONFIG_MAP
+from incident_commander._fixes.journal.watched import store_names
+from incident_commander._reporting.history import imported, records
+from incident_commander._reporting.llm import ledger
 from incident_commander.api.kinds import CONFIG_MAP, EVENT, SECRET
 from incident_commander.api.role import Role
-from incident_commander.evidence.bookkeeping import is_own, is_store
-from incident_commander.guards.gather import ATTEMPTS_CONFIG_MAP, BREAKER_CONFIG_MAP
-from incident_commander.history import imported, records
-from incident_commander.history.changes.watched import store_names
-from incident_commander.llm import ledger
 
 STORES = [ATTEMPTS_CONFIG_MAP, BREAKER_CONFIG_MAP, ledger.NAME, *imported.NAMES, *records.NAMES]
 

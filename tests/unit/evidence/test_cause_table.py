@@ -2,9 +2,7 @@
 
 import pytest
 
-from incident_commander.api._decision_table import find_row
-from incident_commander.api.statement import Certainty
-from incident_commander.evidence._causes.facts import (
+from incident_commander._core.tables.cause.facts import (
     FITS,
     Basis,
     CauseFacts,
@@ -15,7 +13,9 @@ from incident_commander.evidence._causes.facts import (
     Standing,
     Timing,
 )
-from incident_commander.evidence._causes.table import CAUSE_TABLE, Rule
+from incident_commander._core.tables.cause.table import CAUSE_TABLE, Rule
+from incident_commander._core.tables.row import find_row
+from incident_commander.api.statement import Certainty
 from tests.unit.decision_tables import find_decisions, vary
 
 LOGGED = CauseFacts(path=Path.DIRECT, basis=Basis.LOGGED, rival=Rival.NONE)

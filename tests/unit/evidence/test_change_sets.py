@@ -6,14 +6,14 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from incident_commander._facts.changes.change_sets import Basis, Siblings, list_change_sets
+from incident_commander._facts.changes.workload_changes import ChangeKind, Interval, ObjectEdit, build_changes
+from incident_commander._facts.redaction.trim import trim
+from incident_commander._facts.snapshot import citing
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._facts.workloads.applications import Tool, find_application
 from incident_commander.api import kinds
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
-from incident_commander.evidence import citing
-from incident_commander.evidence._change_sets import Basis, Siblings, list_change_sets
-from incident_commander.evidence._workloads.applications import Tool, find_application
-from incident_commander.evidence._workloads.changes import ChangeKind, Interval, ObjectEdit, build_changes
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.trim import trim
 
 START = datetime(2026, 1, 31, 12, tzinfo=UTC)
 APPLY = "kubectl-client-side-apply"

@@ -7,16 +7,16 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from incident_agents.diagnosis._attribution.findings import build_change_finding
-from incident_agents.diagnosis.engine import build_case, build_hypothesis
-from incident_agents.diagnosis.symptoms.config_edits import find_config_edit
+from incident_agents._diagnosis.attribution.findings import build_change_finding
+from incident_agents._diagnosis.engine import build_case, build_hypothesis
+from incident_agents._diagnosis.symptoms.config_edits import find_config_edit
+from incident_commander._core.ports import Version
+from incident_commander._facts.changes.workload_changes import ChangeKind, list_changes
+from incident_commander._facts.redaction.trim import trim
+from incident_commander._facts.snapshot.evidence import Evidence
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
-from incident_commander.evidence._workloads.changes import ChangeKind, list_changes
-from incident_commander.evidence.evidence import Evidence
-from incident_commander.evidence.trim import trim
-from incident_commander.ports import Version
 
 START, LONG_AGO = datetime(2026, 1, 5, tzinfo=UTC), -200_000
 HELM = {"annotations": {"meta.helm.sh/release-name": "store"}}

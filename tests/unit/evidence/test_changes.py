@@ -9,13 +9,13 @@ from datetime import timedelta
 from hypothesis import given
 from hypothesis import strategies as st
 
+from incident_commander._core.ports import Object, Version
+from incident_commander._facts.changes.differences import describe_differences
+from incident_commander._facts.changes.timeline import build_timeline
+from incident_commander._facts.kube.content import compute_digest
+from incident_commander._facts.snapshot.evidence import Evidence
 from incident_commander.api import kinds
 from incident_commander.api.incident import Alert, AlertStatus
-from incident_commander.evidence.changes import build_timeline
-from incident_commander.evidence.differences import describe_differences
-from incident_commander.evidence.evidence import Evidence
-from incident_commander.evidence.kube.content import compute_digest
-from incident_commander.ports import Object, Version
 from tests.unit.diagnosis.builders import (
     NOW,
     NS,

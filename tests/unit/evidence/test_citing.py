@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
+from incident_commander._facts.snapshot.citing import cite_alert
 from incident_commander.api.incident import Alert, AlertStatus
-from incident_commander.evidence.citing import cite_alert
 
 NOW = datetime(2026, 3, 1, 12, 0, tzinfo=UTC)
 

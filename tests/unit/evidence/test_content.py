@@ -1,5 +1,5 @@
+from incident_commander._facts.kube.content import compute_digest, get_content
 from incident_commander.api.kinds import DEPLOYMENT, NODE
-from incident_commander.evidence.kube.content import compute_digest, get_content
 
 
 def _deployment(**meta):

@@ -5,9 +5,9 @@ from datetime import UTC, datetime
 
 import pytest
 
+from incident_commander._facts.workloads.config_state import edited_at, relies_on_edit
+from incident_commander._facts.workloads.dependants import WORKLOAD_KINDS, find_dependants
 from incident_commander.api import kinds
-from incident_commander.evidence.config_state import edited_at, relies_on_edit
-from incident_commander.evidence.dependants import WORKLOAD_KINDS, find_dependants
 
 EDITED = datetime(2026, 3, 1, 12, tzinfo=UTC)
 CONFIG = kinds.CONFIG_MAP.body(metadata={"namespace": "shop", "name": "settings"})

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from incident_commander._core.ports import Object
+from incident_commander._facts.workloads.dependencies import Link, Relation, list_links
 from incident_commander.api import kinds
-from incident_commander.evidence.dependencies import Link, Relation, list_links
-from incident_commander.ports import Object
 
 
 def workload(name: str) -> Object:

@@ -5,13 +5,16 @@ from unittest.mock import Mock
 
 import pytest
 
-from incident_agents._group_dependencies import list_called_services
-from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.topology.calls import build_call_graph
-from incident_commander._releases.calls import CallGraph
-from incident_commander.api import kinds
-from incident_commander.evidence._graph.build import build_dependency_graph
-from incident_commander.evidence._graph.edges import (
+from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.topology.calls import build_call_graph
+from incident_agents._voters.group_dependencies import list_called_services
+from incident_commander._core.ports import Series
+from incident_commander._facts.metrics.queues.bindings import SCALED_OBJECT
+from incident_commander._facts.releases.calls import CallGraph
+from incident_commander._facts.snapshot.evidence import Evidence, Log, QueryResult, reference
+from incident_commander._facts.workloads.dependencies import list_links
+from incident_commander._facts.workloads.graph.build import build_dependency_graph
+from incident_commander._facts.workloads.graph.edges import (
     CONFIGURED_CALLS,
     DEPENDENCIES,
     KNOWN_CALLS,
@@ -20,12 +23,9 @@ from incident_commander.evidence._graph.edges import (
     EdgeKind,
     EdgeSource,
 )
-from incident_commander.evidence._graph.graph import DependencyGraph, Finder
-from incident_commander.evidence._graph.telemetry import CALL_METRICS, OBSERVED_CALLS, build_call_query
-from incident_commander.evidence._queues.bindings import SCALED_OBJECT
-from incident_commander.evidence.dependencies import list_links
-from incident_commander.evidence.evidence import Evidence, Log, QueryResult, reference
-from incident_commander.ports import Series
+from incident_commander._facts.workloads.graph.graph import DependencyGraph, Finder
+from incident_commander._facts.workloads.graph.telemetry import CALL_METRICS, OBSERVED_CALLS, build_call_query
+from incident_commander.api import kinds
 from tests.unit.diagnosis.builders import NOW
 
 WEB, API, DB = (f"Deployment/shop/{name}" for name in ("web", "api", "db"))

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.evidence.documents import iter_values, parse_document
+from incident_commander._facts.text.documents import iter_values, parse_document
 
 
 @pytest.mark.parametrize(

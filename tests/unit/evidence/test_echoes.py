@@ -2,9 +2,9 @@
 
 from datetime import UTC, datetime
 
+from incident_commander._facts.snapshot.echoes import hide_echoes
+from incident_commander._facts.snapshot.evidence import Evidence
 from incident_commander.api.incident import Alert
-from incident_commander.evidence.evidence import Evidence
-from incident_commander.evidence.redaction.echoes import hide_echoes
 
 
 def test_an_alert_name_with_digits_is_not_hidden():

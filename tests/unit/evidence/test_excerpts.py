@@ -6,10 +6,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.evidence._excerpts import cut_around_difference
-from incident_commander.evidence.differences import Difference
-from incident_commander.history.words.differences import Change
-from incident_commander.history.words.plans import build_hunk, describe_changes, focus_hunk
+from incident_commander._facts.changes.differences import Difference
+from incident_commander._facts.text.excerpts import cut_around_difference
+from incident_commander._fixes.actions.differences import Change
+from incident_commander._reporting.formatting.plans import build_hunk, describe_changes, focus_hunk
 
 FLAGS = [f"--collector.group{n}.enabled=true" for n in range(30)]
 SCRIPT = "set -e; " + "sleep 1; " * 40 + "exec server --port {}; " + "wait; " * 40

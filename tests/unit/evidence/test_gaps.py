@@ -6,7 +6,7 @@ import copy
 
 import pytest
 
-from incident_commander.evidence.collect.gaps import Gap, Gaps, shorten_gap
+from incident_commander._facts.collect.gaps import Gap, Gaps, shorten_gap
 
 
 def test_of_a_gap_with_many_names_the_first_are_shown_where_room_is_short() -> None:

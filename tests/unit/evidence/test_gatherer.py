@@ -7,15 +7,15 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import Object, Query, Series
+from incident_commander._facts.collect.gatherer import gather
+from incident_commander._facts.collect.scope import FULL, Limits, Scope, build_polling_scope
+from incident_commander._facts.redaction.trim import trim_managed_fields
+from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.errors import Forbidden, LogsUnavailable, MetricsUnavailable, Unavailable
-from incident_commander.evidence.collect.gatherer import gather
-from incident_commander.evidence.collect.scope import FULL, Limits, Scope, build_polling_scope
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.trim import trim_managed_fields
-from incident_commander.ports import Object, Query, Series
 from tests.unit.diagnosis.builders import (
     NS,
     container,

@@ -7,12 +7,12 @@ from collections.abc import Mapping
 
 import pytest
 
+from incident_commander._cli.render.graph import render_dot, render_mermaid
+from incident_commander._core.ports import Object, Series
+from incident_commander._facts.snapshot.citing import value_at
+from incident_commander._facts.snapshot.evidence import Evidence, Log, reference
+from incident_commander._facts.workloads.relations import Edge, Graph, Relation, build_graph
 from incident_commander.api import kinds
-from incident_commander.cli.render.graph import render_dot, render_mermaid
-from incident_commander.evidence.citing import value_at
-from incident_commander.evidence.evidence import Evidence, Log, reference
-from incident_commander.evidence.graph import Edge, Graph, Relation, build_graph
-from incident_commander.ports import Object, Series
 from tests.unit.diagnosis.builders import (
     NOW,
     NS,

@@ -4,14 +4,14 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from incident_commander._core.ports import Object
+from incident_commander._facts.kube.pods import ContainerProblem
+from incident_commander._facts.snapshot.evidence import Evidence, build_target_ref
+from incident_commander._facts.workloads.health import WorkloadHealth, assess_workload_health
+from incident_commander._facts.workloads.health.course import RolloutProgress, assess_rollout_progress
+from incident_commander._facts.workloads.health.crashing import describe_blocked_rollout, describe_persistent_failures
+from incident_commander._facts.workloads.health.state import describe
 from incident_commander.api import kinds
-from incident_commander.evidence.evidence import Evidence, build_target_ref
-from incident_commander.evidence.health import WorkloadHealth, assess_workload_health
-from incident_commander.evidence.health.course import RolloutProgress, assess_rollout_progress
-from incident_commander.evidence.health.crashing import describe_blocked_rollout, describe_persistent_failures
-from incident_commander.evidence.health.state import describe
-from incident_commander.evidence.kube.pods import ContainerProblem
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import (
     NOW,
     NS,

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.evidence.kube.mounts import skip_identical_replicas
+from incident_commander._facts.kube.mounts import skip_identical_replicas
 
 
 def build_pod(token, owner="web", config="settings", **container):

@@ -5,7 +5,7 @@ import re
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.evidence.lines import MAX_LINE, clean_line, clean_lines
+from incident_commander._facts.redaction.lines import MAX_LINE, clean_line, clean_lines
 
 
 def test_escapes_go_and_words_stay() -> None:

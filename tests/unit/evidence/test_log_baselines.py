@@ -5,12 +5,12 @@ from copy import deepcopy
 from datetime import timedelta
 from functools import cache
 
-from incident_agents.diagnosis.engine import build_case
-from incident_commander.bundles.recorder import RecordingCluster
-from incident_commander.bundles.replay import read_evidence
-from incident_commander.bundles.writer import build_record, write_bundle
-from incident_commander.evidence.logs._rates import MessageHistory, Trend, mask_variables
-from incident_commander.evidence.redaction.redactor import Redactor
+from incident_agents._diagnosis.engine import build_case
+from incident_commander._facts.bundles.recorder import RecordingCluster
+from incident_commander._facts.bundles.replay import read_evidence
+from incident_commander._facts.bundles.writer import build_record, write_bundle
+from incident_commander._facts.logs.rates import MessageHistory, Trend, mask_variables
+from incident_commander._facts.redaction.redactor import Redactor
 from tests.unit.evidence.test_traces import NOW, NS, POD, REVISION, WEB, FakeCluster, collect
 
 RARE, FREQUENT, NEW = "ERROR cannot refresh font cache 7", "WARN slow client 3", "ERROR checkout has no price list"

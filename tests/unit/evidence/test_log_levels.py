@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.evidence._workloads.log_levels import find_quiet_log_level
+from incident_commander._facts.workloads.log_levels import find_quiet_log_level
 
 
 def find(container=None, data=None):

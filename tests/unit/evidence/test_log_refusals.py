@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.evidence.collect.log_refusals import never_started, normalise_log_error
+from incident_commander._facts.collect.log_refusals import never_started, normalise_log_error
 
 POD = "web-6d4b75cb6d-abcde"
 ASKED = f"no log of shop/{POD}/web: GET /api/v1/namespaces/shop/pods/{POD}/log: "

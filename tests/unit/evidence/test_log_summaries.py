@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.log_summaries import summarised_logs
+from incident_commander._facts.logs.log_summaries import summarised_logs
+from incident_commander._facts.snapshot.evidence import Log
 from tests.unit.diagnosis.builders import NS, deployment, pod, replica_set, running
 
 POD = pod(replica_set(deployment(), "6d4b75cb6d"), "abcde", running())

@@ -2,13 +2,13 @@
 
 from datetime import UTC, datetime
 
-from incident_commander.bundles.replay import read_evidence
-from incident_commander.bundles.writer import Record, write_bundle
-from incident_commander.evidence.collect.log_reader import parse_log
-from incident_commander.evidence.logs.transcript import IndexedLog
-from incident_commander.evidence.redaction.redactor import Redactor
-from incident_commander.ports import LogRef
-from incident_commander.ports.cluster import read_timed_log
+from incident_commander._core.ports import LogRef
+from incident_commander._core.ports.cluster import read_timed_log
+from incident_commander._facts.bundles.replay import read_evidence
+from incident_commander._facts.bundles.writer import Record, write_bundle
+from incident_commander._facts.collect.log_reader import parse_log
+from incident_commander._facts.logs.transcript import IndexedLog
+from incident_commander._facts.redaction.redactor import Redactor
 
 REF = LogRef("shop", "web-0", "web")
 NOON = datetime(2026, 1, 1, 12, tzinfo=UTC)

@@ -2,8 +2,8 @@
 
 import pytest
 
-from incident_commander.evidence._manifests.loader import Dialect, DocumentError, LimitError, load_documents
-from incident_commander.evidence._manifests.scalars import resolve_stored_scalar
+from incident_commander._facts.kube.manifests.loader import Dialect, DocumentError, LimitError, load_documents
+from incident_commander._facts.kube.manifests.scalars import resolve_stored_scalar
 
 DIALECT = Dialect(1000, 8)
 SCALARS = {"0o550": 360, "0550": 360, "089": 89, "1_000": 1000, "1e3": 1000, "1.5": 1.5, "y": True, "Off": False}

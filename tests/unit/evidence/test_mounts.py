@@ -1,7 +1,7 @@
 """What a pod reads, and what it notices only when it starts."""
 
+from incident_commander._facts.kube.mounts import list_readers, read_by
 from incident_commander.api.kinds import CONFIG_MAP, SECRET
-from incident_commander.evidence.kube.mounts import list_readers, read_by
 
 SPEC = {
     "volumes": [

@@ -1,8 +1,8 @@
 """Who owns what."""
 
+from incident_commander._facts.kube.owners import list_owner_chain, list_pods, owns
+from incident_commander._facts.kube.revisions import is_in_newest_revision, list_revisions
 from incident_commander.api import kinds
-from incident_commander.evidence.kube.owners import list_owner_chain, list_pods, owns
-from incident_commander.evidence.kube.revisions import is_in_newest_revision, list_revisions
 from tests.unit.diagnosis.builders import deployment, meta, pod, replica_set, service
 
 WEB = deployment(revision=2)

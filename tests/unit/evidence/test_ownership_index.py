@@ -5,13 +5,13 @@ from datetime import UTC, datetime
 
 import pytest
 
+from incident_commander._facts.kube import ownership
+from incident_commander._facts.snapshot.evidence import reference
+from incident_commander._facts.workloads.graph.build import select_configured_calls
+from incident_commander._facts.workloads.possible_calls import PossibleCalls
+from incident_commander._facts.workloads.topology import Topology
+from incident_commander._processes.scanner.detection.workloads import list_workloads
 from incident_commander.api import kinds
-from incident_commander.evidence._graph.build import select_configured_calls
-from incident_commander.evidence._workloads import ownership
-from incident_commander.evidence._workloads.possible_calls import PossibleCalls
-from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.kube.topology import Topology
-from incident_commander.scanner.detection.workloads import list_workloads
 
 ADDRESSES = ("http://{}", "{}:80", "{}.shop.svc", "redis://user@{}.shop:6379/0")
 

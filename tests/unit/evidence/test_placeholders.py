@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.evidence.placeholders import expand_placeholders, normalise_placeholders, to_env_name
+from incident_commander._facts.text.placeholders import expand_placeholders, normalise_placeholders, to_env_name
 
 
 @pytest.mark.parametrize(

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.evidence.collect.gatherer import gather
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.platform import is_platform_controller, waits_for_platform
-from incident_commander.ports import Object
+from incident_commander._core.ports import Object
+from incident_commander._facts.collect.gatherer import gather
+from incident_commander._facts.kube.platform import is_platform_controller, waits_for_platform
+from incident_commander._facts.snapshot.evidence import build_target_ref
 from tests.unit.diagnosis.builders import NS, deployment, merged, node, pending, pod, replica_set
 from tests.unit.evidence.fakes import FakeClock, FakeCluster
 

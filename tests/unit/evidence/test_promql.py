@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from incident_commander._facts.promql.selectors import Matcher, Selector, inject_label_matchers, parse_selectors
 from incident_commander.errors import QueryRefused
-from incident_commander.evidence.promql import Matcher, Selector, inject_label_matchers, parse_selectors
 
 EAST = {"cluster": "east"}
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from incident_commander.evidence._promql_syntax import parse
-from incident_commander.evidence.promql import parse_selectors
+from incident_commander._facts.promql.selectors import parse_selectors
+from incident_commander._facts.promql.syntax import parse
 
 
 @pytest.mark.parametrize("query", ["up # a target's state", "# first\rup", ":node_memory:sum"])

@@ -6,10 +6,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from incident_commander._core.ports import Query
+from incident_commander._facts.promql import queries
+from incident_commander._facts.promql.syntax import parse
 from incident_commander.api.meta import TargetRef
-from incident_commander.evidence import queries
-from incident_commander.evidence._promql_syntax import parse
-from incident_commander.ports import Query
 
 WEB = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name="web")
 

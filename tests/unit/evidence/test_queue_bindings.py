@@ -4,12 +4,18 @@ from datetime import UTC, datetime
 
 import pytest
 
+from incident_commander._facts.metrics.queues.bindings import (
+    SCALED_OBJECT,
+    Origin,
+    Role,
+    list_bindings,
+    select_consumers,
+)
+from incident_commander._facts.metrics.queues.discovery import discover_queues
+from incident_commander._facts.promql.queue_catalogue import System
+from incident_commander._facts.redaction.queue_settings import Address
+from incident_commander._facts.redaction.trim import trim
 from incident_commander.api import kinds
-from incident_commander.evidence._queues.bindings import SCALED_OBJECT, Origin, Role, list_bindings, select_consumers
-from incident_commander.evidence._queues.catalogue import System
-from incident_commander.evidence._queues.discovery import discover_queues
-from incident_commander.evidence._queues.settings import Address
-from incident_commander.evidence.trim import trim
 
 AMQP = "amqp://app:hunter2@rabbitmq.mq.svc.cluster.local:5672/shop"
 

@@ -2,9 +2,9 @@
 
 import pytest
 
+from incident_commander._compat.narrowing import select_unrelated
+from incident_commander._facts.workloads.topology import Topology
 from incident_commander.api import kinds
-from incident_commander.compat._narrowing import select_unrelated
-from incident_commander.evidence.kube.topology import Topology
 
 
 def add_application(objects, name, calls=""):

@@ -2,7 +2,7 @@
 
 import re
 
-from incident_commander.evidence.redaction.patterns import PATTERNS
+from incident_commander._facts.redaction.patterns import PATTERNS
 
 
 def test_patterns_work_with_the_functions_of_re():

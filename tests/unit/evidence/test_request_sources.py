@@ -7,17 +7,17 @@ from unittest.mock import AsyncMock
 
 import pytest
 
+from incident_commander._core.ports import Series
+from incident_commander._facts.collect.gatherer import gather
+from incident_commander._facts.metrics.namespace_queries import build_namespace_queries
+from incident_commander._facts.metrics.requests.counts import read_counts
+from incident_commander._facts.metrics.requests.discovery import confirm_sources, read_objects
+from incident_commander._facts.metrics.requests.flaws import find_profile_flaw
+from incident_commander._facts.metrics.requests.namespace import read_other_sources
+from incident_commander._facts.metrics.requests.sources import list_candidates
+from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander.api import kinds
 from incident_commander.errors import QueryRefused
-from incident_commander.evidence._requests.counts import read_counts
-from incident_commander.evidence._requests.discovery import confirm_sources, read_objects
-from incident_commander.evidence._requests.flaws import find_profile_flaw
-from incident_commander.evidence._requests.namespace import read_other_sources
-from incident_commander.evidence._requests.sources import list_candidates
-from incident_commander.evidence.collect.gatherer import gather
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.namespace_queries import build_namespace_queries
-from incident_commander.ports import Series
 from tests.unit.cli.doctor.test_preview import deploy, workload
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)

@@ -4,7 +4,7 @@ from datetime import timedelta
 
 import pytest
 
-from incident_commander.evidence.kube.revisions import list_revisions
+from incident_commander._facts.kube.revisions import list_revisions
 from tests.unit.diagnosis.builders import NOW, deployment, pod, replica_set
 
 HISTORY = {"deployment.kubernetes.io/revision-history": "2"}

@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from incident_commander.evidence.kube.revisions import has_served_traffic, list_revisions, merge_restart_revisions
-from incident_commander.ports import Object
+from incident_commander._core.ports import Object
+from incident_commander._facts.kube.revisions import has_served_traffic, list_revisions, merge_restart_revisions
 from tests.unit.actions.workloads import container, pod, replica_set, template, workload
 
 FIRST, SECOND, THIRD = (template(container(image=f"web:{n}")) for n in (1, 2, 3))

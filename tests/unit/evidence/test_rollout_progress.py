@@ -2,8 +2,8 @@
 
 import pytest
 
+from incident_commander._facts.kube.rollouts import is_fully_rolled_out
 from incident_commander.api import kinds
-from incident_commander.evidence._workloads.rollouts import is_fully_rolled_out
 
 REPLICAS = ("replicas", "updatedReplicas", "availableReplicas")
 DAEMONS = ("currentNumberScheduled", "updatedNumberScheduled", "numberAvailable")

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from incident_commander.evidence.routes import extract_routes
+from incident_commander._facts.text.routes import extract_routes
 
 ENVOY = """
 static_resources:

@@ -6,16 +6,16 @@ from pathlib import Path
 
 import pytest
 
-import incident_agents.diagnosis
-import incident_commander.evidence
+import incident_agents._diagnosis
+import incident_commander._facts
+from incident_commander._facts.collect.scope import FULL, build_polling_scope
+from incident_commander._facts.kube.listing import Listing, build_list_requests, build_node_requests
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
-from incident_commander.evidence.collect.listing import Listing, build_list_requests, build_node_requests
-from incident_commander.evidence.collect.scope import FULL, build_polling_scope
 from tests.unit.diagnosis.builders import NS, crash_looping, deployment, pod, replica_set, running
 
-DIAGNOSIS = Path(incident_agents.diagnosis.__file__).parent
+DIAGNOSIS = Path(incident_agents._diagnosis.__file__).parent
 REASONING = ("changes", "dependencies", "graph", "kube/owners", "kube/revisions", "kube/topology")
 """Modules of evidence that read objects on behalf of a diagnosis."""
 
@@ -30,7 +30,7 @@ Every cluster has a hundred ClusterRoles, and few diagnoses need one: live, the 
 
 
 def modules() -> list[Path]:
-    evidence = Path(incident_commander.evidence.__file__).parent
+    evidence = Path(incident_commander._facts.__file__).parent
     return [*sorted(DIAGNOSIS.rglob("*.py")), *(evidence / f"{name}.py" for name in REASONING)]
 
 

@@ -5,14 +5,14 @@ from __future__ import annotations
 import pytest
 
 from incident_commander import errors
-from incident_commander.api.kinds import EVENT
-from incident_commander.evidence.kube.selectors import (
+from incident_commander._facts.kube.selectors import (
     matches_fields,
     matches_labels,
     matches_selector,
     parse_fields,
     parse_labels,
 )
+from incident_commander.api.kinds import EVENT
 
 
 def test_events_are_found_by_the_object_that_they_are_about() -> None:

@@ -4,9 +4,9 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from incident_commander._facts.workloads.health.crashing import describe_persistent_failures
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
-from incident_commander.evidence.health.crashing import describe_persistent_failures
 
 WRITTEN_AT = datetime(2026, 1, 5, 9, tzinfo=UTC)
 WORKLOAD = kinds.STATEFUL_SET.body(metadata={"namespace": "shop", "name": "web", "uid": "1"}, spec={})

@@ -7,12 +7,12 @@ from typing import Any
 
 import pytest
 
-from incident_commander.evidence.citing import MAX_VALUE, cite_log, redact_and_truncate
-from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.lines import MAX_LINE, clean_line, numbered_lines
-from incident_commander.evidence.logs import ExcerptLimits, Level, build_excerpt
-from incident_commander.evidence.logs.heads import parse_head
-from incident_commander.evidence.structured import get_message, shorten_json_record, truncate_middle
+from incident_commander._facts.logs import ExcerptLimits, Level, build_excerpt
+from incident_commander._facts.logs.heads import parse_head
+from incident_commander._facts.redaction.lines import MAX_LINE, clean_line, numbered_lines
+from incident_commander._facts.redaction.structured import get_message, shorten_json_record, truncate_middle
+from incident_commander._facts.snapshot.citing import MAX_VALUE, cite_log, redact_and_truncate
+from incident_commander._facts.snapshot.evidence import Log
 
 REASON = 'password authentication failed for user "orders"'
 REQUEST = {"method": "POST", "url": "/orders", "headers": {f"x-header-{n}": "v" * 40 for n in range(60)}}

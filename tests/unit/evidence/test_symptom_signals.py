@@ -4,10 +4,10 @@ import re
 
 import pytest
 
-from incident_commander.evidence._promql_syntax import Matcher, parse
-from incident_commander.evidence._symptoms import tree
-from incident_commander.evidence._symptoms.signals import derive_signal, iter_conditions
-from incident_commander.evidence._symptoms.tenancy import Tenant, iter_confined
+from incident_commander._facts.metrics.symptoms import tree
+from incident_commander._facts.metrics.symptoms.signals import derive_signal, iter_conditions
+from incident_commander._facts.metrics.symptoms.tenancy import Tenant, iter_confined
+from incident_commander._facts.promql.syntax import Matcher, parse
 
 
 @pytest.mark.parametrize(

@@ -5,10 +5,10 @@ from datetime import UTC, datetime
 
 import pytest
 
-from incident_agents.diagnosis._attribution.caveats import iter_caveats
-from incident_commander.evidence._symptoms.recovery import Course, assess_recovery
-from incident_commander.evidence._symptoms.steps import find_step
-from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_agents._diagnosis.attribution.caveats import iter_caveats
+from incident_commander._facts.metrics.symptoms.recovery import Course, assess_recovery
+from incident_commander._facts.metrics.symptoms.steps import find_step
+from incident_commander._facts.metrics.symptoms.symptom import Quantity, Symptom
 
 
 def sample(values):

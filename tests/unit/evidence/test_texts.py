@@ -7,9 +7,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from incident_commander._facts.text.search.terms import build_search_query, extract_terms
+from incident_commander._facts.text.search.texts import find_similar_texts
 from incident_commander.api.pattern import Pattern
-from incident_commander.search.terms import build_search_query, extract_terms
-from incident_commander.search.texts import find_similar_texts
 
 DISK = "The volume of PostgreSQL had no space left, since nobody deleted the old backups"
 TLS = "The certificate of the payment provider expired at midnight and all orders failed"

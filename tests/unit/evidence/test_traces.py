@@ -9,14 +9,14 @@ import pytest
 from aiohttp import web
 from aiohttp.test_utils import TestServer as Server
 
-from incident_commander.adapters.traces import build_traces
-from incident_commander.bundles.recorder import RecordingCluster
-from incident_commander.bundles.replay import read_evidence
-from incident_commander.bundles.writer import build_record, write_bundle
-from incident_commander.evidence.collect.gatherer import gather
-from incident_commander.evidence.redaction.redactor import Redactor
-from incident_commander.evidence.spans import confine_spans, format_otlp
-from incident_commander.ports import Span
+from incident_commander._adapters.traces import build_traces
+from incident_commander._core.ports import Span
+from incident_commander._facts.bundles.recorder import RecordingCluster
+from incident_commander._facts.bundles.replay import read_evidence
+from incident_commander._facts.bundles.writer import build_record, write_bundle
+from incident_commander._facts.collect.gatherer import gather
+from incident_commander._facts.redaction.redactor import Redactor
+from incident_commander._facts.snapshot.spans import confine_spans, format_otlp
 from incident_commander.settings import Settings
 from tests.unit.diagnosis.builders import NOW, NS, deployment, pod, replica_set
 from tests.unit.evidence.fakes import FakeClock, FakeCluster

@@ -6,15 +6,15 @@ import weakref
 
 import pytest
 
+from incident_commander._core.ports import PatchType
+from incident_commander._facts.kube import pods
+from incident_commander._facts.kube.cache import VersionCache, cached_per_version
+from incident_commander._facts.redaction.trim import trim
+from incident_commander._facts.workloads.topology import Topology
 from incident_commander.api import kinds
-from incident_commander.evidence.kube import pods
-from incident_commander.evidence.kube._cache import VersionCache, cached_per_version
-from incident_commander.evidence.kube.topology import Topology
-from incident_commander.evidence.trim import trim
-from incident_commander.ports import PatchType
-from incident_rehearsal.caching import cache_lists
-from incident_rehearsal.objects import copy_json
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.caching import cache_lists
+from incident_rehearsal._simulator.objects import copy_json
+from incident_rehearsal._simulator.world import World
 
 
 def build_pod(ready="True", **metadata):

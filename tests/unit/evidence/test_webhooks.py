@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.evidence.webhooks import failed_call, find_webhook_namespaces
+from incident_commander._facts.logs.webhooks import failed_call, find_webhook_namespaces
 from tests.unit.diagnosis.builders import NS, deployment, event
 
 CALL = 'failed calling webhook "a.guard": failed to call webhook: Post "https://{}/a?timeout=10s": {}'

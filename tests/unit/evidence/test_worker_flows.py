@@ -5,21 +5,21 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from incident_commander._releases.queues import judge_queues
-from incident_commander._releases.release import Release
-from incident_commander.api._effect import WorkloadState
+from incident_commander._facts.metrics.queues.counts import QueueInterval
+from incident_commander._facts.metrics.requests.catalogue import FAMILIES
+from incident_commander._facts.metrics.requests.counts import Interval
+from incident_commander._facts.metrics.requests.sources import build_source
+from incident_commander._facts.metrics.service.history import RequestSeries, ServiceHistory, WorkloadHistory
+from incident_commander._facts.metrics.symptoms.recording import decode_symptoms, encode_symptoms
+from incident_commander._facts.metrics.symptoms.symptom import Quantity, Symptom
+from incident_commander._facts.metrics.workers.flows import assess_queue
+from incident_commander._facts.metrics.workers.health import QueueState
+from incident_commander._facts.releases.queues import judge_queues
+from incident_commander._facts.releases.release import Release
+from incident_commander._fixes.verification.service.harm import Change
+from incident_commander._fixes.verification.service.queues import excuse_slowdowns, require_consumption
+from incident_commander.api.effect import WorkloadState
 from incident_commander.api.meta import TargetRef
-from incident_commander.evidence._queues.counts import QueueInterval
-from incident_commander.evidence._requests.catalogue import FAMILIES
-from incident_commander.evidence._requests.counts import Interval
-from incident_commander.evidence._requests.sources import build_source
-from incident_commander.evidence._service.history import RequestSeries, ServiceHistory, WorkloadHistory
-from incident_commander.evidence._symptoms.recording import decode_symptoms, encode_symptoms
-from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
-from incident_commander.evidence._workers.flows import assess_queue
-from incident_commander.evidence._workers.health import QueueState
-from incident_commander.verification._service.harm import Change
-from incident_commander.verification._service.queues import excuse_slowdowns, require_consumption
 
 NORMAL, STALL = [(120, 120)] * 8, [(120, 0)] * 4
 

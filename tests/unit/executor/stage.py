@@ -7,7 +7,17 @@ import copy
 from datetime import timedelta
 from typing import Any
 
-from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander._core.consensus.certificate import issue
+from incident_commander._core.consensus.digest import with_digest
+from incident_commander._core.consensus.envelope import sign
+from incident_commander._core.consensus.keys import SigningKey
+from incident_commander._core.consensus.membership import list_members, quorum
+from incident_commander._core.ports import Cluster, Object, PatchType, Telemetry
+from incident_commander._facts.collect.situation import read_situation
+from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.planning.policy import get_bounds
+from incident_commander._processes.executor.gather import read_agents
+from incident_commander._processes.executor.reconciler import Executor
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Attempt, Consensus, Incident, Phase, RecordedVote
@@ -17,18 +27,8 @@ from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Decision, Statement, Vote
-from incident_commander.consensus.certificate import issue
-from incident_commander.consensus.digest import with_digest
-from incident_commander.consensus.envelope import sign
-from incident_commander.consensus.keys import SigningKey
-from incident_commander.consensus.membership import list_members, quorum
 from incident_commander.errors import AlreadyExists
-from incident_commander.evidence.situation import read_situation
-from incident_commander.executor.gather import read_agents
-from incident_commander.executor.reconciler import Executor
-from incident_commander.planning.policy import get_bounds
-from incident_commander.ports import Cluster, Object, PatchType, Telemetry
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 
 EXECUTOR = "system:serviceaccount:incident-commander:executor"
 

@@ -5,16 +5,16 @@ from datetime import timedelta
 
 import pytest
 
-from incident_commander.api.incident import StepOutcome
-from incident_commander.executor.breaker import (
+from incident_commander._fixes.guards.attempt_record import compact_attempt
+from incident_commander._fixes.guards.breaker import parse_breaker
+from incident_commander._processes.executor.breaker import (
     BreakerRule,
     find_trips,
     select_recent_attempts,
     should_trip,
     simulate_undo,
 )
-from incident_commander.guards.attempt_record import compact_attempt
-from incident_commander.guards.breaker import parse_breaker
+from incident_commander.api.incident import StepOutcome
 from tests.unit.guards.scene import NOW, past
 
 RULE = BreakerRule()

@@ -6,11 +6,11 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import PatchType
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase, StepOutcome
-from incident_commander.ports import PatchType
-from incident_rehearsal.faults import Call, Crash
-from incident_rehearsal.objects import kube_time
+from incident_rehearsal._simulator.faults import Call, Crash
+from incident_rehearsal._simulator.objects import kube_time
 from tests.unit.executor.stage import EXECUTOR, Stage
 from tests.unit.executor.test_drain import EVICTION, Node, drained
 from tests.unit.executor.test_executor import carry_out

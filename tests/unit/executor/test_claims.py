@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from incident_commander.executor.claims import CLAIM_GRACE_PERIOD, Claims
-from incident_rehearsal.objects import kube_time
+from incident_commander._processes.executor.claims import CLAIM_GRACE_PERIOD, Claims
+from incident_rehearsal._simulator.objects import kube_time
 from tests.unit.executor.stage import Stage
 from tests.unit.executor.test_executor import carry_out
 

@@ -6,10 +6,10 @@ from datetime import timedelta
 
 from prometheus_client import CollectorRegistry
 
-from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
+from incident_commander._adapters.telemetry.registry import PrometheusTelemetry
+from incident_commander._core.ports import PatchType
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
-from incident_commander.ports import PatchType
 from tests.unit.executor.stage import Stage
 
 

@@ -6,6 +6,10 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import Object
+from incident_commander._facts.collect.situation import read_situation
+from incident_commander._fixes.planning.planner import derive_candidates, list_drained_pods
+from incident_commander._fixes.planning.runbooks import builtin_runbooks
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Phase, StepOutcome
@@ -14,11 +18,7 @@ from incident_commander.api.names import LABEL_MANAGED, OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.statement import Hypothesis
-from incident_commander.evidence.situation import read_situation
-from incident_commander.planning.planner import derive_candidates, list_drained_pods
-from incident_commander.planning.runbooks import builtin_runbooks
-from incident_commander.ports import Object
-from incident_rehearsal.behaviour import Behaviour, Image
+from incident_rehearsal._simulator.behaviour import Behaviour, Image
 from tests.unit.executor.stage import EXECUTOR, Stage
 from tests.unit.executor.test_executor import carry_out
 

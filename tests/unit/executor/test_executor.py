@@ -4,12 +4,12 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import PatchType
 from incident_commander.api import kinds
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.plan import ActionName
 from incident_commander.errors import Conflict, Unavailable
-from incident_commander.ports import PatchType
-from incident_rehearsal.faults import Crash
+from incident_rehearsal._simulator.faults import Crash
 from tests.unit.executor.stage import EXECUTOR, Stage
 
 

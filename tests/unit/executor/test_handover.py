@@ -4,16 +4,16 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.actions.handover import executor_paths
-from incident_commander.actions.uncordon_node import cordoned_by_us
-from incident_commander.actions.write import get_address
+from incident_commander._core.ports import Object, PatchType
+from incident_commander._facts.kube.managed_fields import FieldPath, owned_paths
+from incident_commander._fixes.actions.handover import executor_paths
+from incident_commander._fixes.actions.uncordon_node import cordoned_by_us
+from incident_commander._fixes.actions.write import get_address
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase, StepOutcome
 from incident_commander.errors import ClusterError, Conflict, Forbidden, Unavailable
-from incident_commander.evidence.kube.managed_fields import FieldPath, owned_paths
-from incident_commander.ports import Object, PatchType
-from incident_rehearsal.behaviour import Behaviour, Image
-from incident_rehearsal.managed_fields import track
+from incident_rehearsal._simulator.behaviour import Behaviour, Image
+from incident_rehearsal._simulator.managed_fields import track
 from tests.unit.executor.stage import EXECUTOR, Stage
 from tests.unit.executor.test_drain import Node
 from tests.unit.executor.test_executor import carry_out

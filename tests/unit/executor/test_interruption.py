@@ -2,13 +2,13 @@
 
 import pytest
 
+from incident_commander._core.ports import PatchType
+from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase, StepOutcome
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.guards.gather import BREAKER_CONFIG_MAP
-from incident_commander.ports import PatchType
-from incident_rehearsal.faults import Crash
+from incident_rehearsal._simulator.faults import Crash
 from tests.unit.executor.stage import EXECUTOR, Stage
 from tests.unit.executor.test_drain import Node
 from tests.unit.executor.test_executor import carry_out

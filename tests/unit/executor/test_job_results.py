@@ -5,8 +5,8 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from incident_commander.api._jobs import JobRun
-from incident_commander.executor._job_results import follow_run
+from incident_commander._processes.executor.job_results import follow_run
+from incident_commander.api.jobs import JobRun
 
 START = datetime(2026, 1, 1, tzinfo=UTC)
 RUN = JobRun(stage="Fix", name="fix-1", uid="1", started_at=START)

@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import Object
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase, StepOutcome
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName
-from incident_commander.ports import Object
-from incident_rehearsal.behaviour import Behaviour, Image
+from incident_rehearsal._simulator.behaviour import Behaviour, Image
 from tests.unit.actions.jobs import cron_job, job_spec
 from tests.unit.executor.stage import EXECUTOR, Stage
 from tests.unit.executor.test_executor import carry_out

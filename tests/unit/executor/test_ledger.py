@@ -7,15 +7,15 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import Object
+from incident_commander._facts.intake.naming import target_hash
+from incident_commander._fixes.guards.gather import ATTEMPTS_CONFIG_MAP, read_history
+from incident_commander._processes.executor.ledger import Ledger
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, StepOutcome
 from incident_commander.api.names import API_VERSION, LABEL_ARCHIVED, LABEL_TARGET_HASH, OPERATOR_NAMESPACE
 from incident_commander.errors import Conflict, Unavailable
-from incident_commander.executor.ledger import Ledger
-from incident_commander.guards.gather import ATTEMPTS_CONFIG_MAP, read_history
-from incident_commander.intake.naming import target_hash
-from incident_commander.ports import Object
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.unit.executor.stage import Stage
 from tests.unit.guards.scene import past
 

@@ -4,24 +4,24 @@ from datetime import timedelta
 
 import pytest
 
-from incident_commander.actions._restore.step import explain_doubt
-from incident_commander.actions.action import Bounds
-from incident_commander.actions.catalogue import CATALOGUE
-from incident_commander.actions.handover import executor_paths
+from incident_commander._core.consensus.digest import with_digest
+from incident_commander._core.ports import PatchType
+from incident_commander._facts.collect.situation import read_situation
+from incident_commander._fixes.actions.action import Bounds
+from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.actions.handover import executor_paths
+from incident_commander._fixes.actions.restore.step import explain_doubt
+from incident_commander._fixes.journal.journal import Journal
+from incident_commander._fixes.planning.approval.permissions import list_required_permissions
+from incident_commander._fixes.planning.blast_radius import compute_blast_radius
+from incident_commander._processes.executor.reconciler import ExecutorSettings
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.meta import TargetRef, format_time
 from incident_commander.api.names import LABEL_MANAGED
 from incident_commander.api.plan import ActionName, Plan, Risk
-from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Refusal
-from incident_commander.evidence.situation import read_situation
-from incident_commander.executor.reconciler import ExecutorSettings
-from incident_commander.history.changes.journal import Journal
-from incident_commander.planning._approval.permissions import list_required_permissions
-from incident_commander.planning.blast_radius import compute_blast_radius
-from incident_commander.ports import PatchType
 from tests.unit.actions.recorded import HIDDEN, STORIES, History, config, get_settings, service, workload
 from tests.unit.executor.stage import EXECUTOR
 from tests.unit.executor.test_executor import carry_out

@@ -8,12 +8,12 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.consensus.keys import SigningKey
+from incident_commander._processes.executor import journal, record
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase, StepOutcome
-from incident_commander.consensus.keys import SigningKey
 from incident_commander.errors import Conflict, Unavailable
-from incident_commander.executor import journal, record
-from incident_rehearsal.faults import Crash
+from incident_rehearsal._simulator.faults import Crash
 from tests.unit.executor.stage import EXECUTOR, Stage
 from tests.unit.executor.test_drain import Node
 from tests.unit.executor.test_executor import carry_out

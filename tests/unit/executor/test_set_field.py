@@ -5,26 +5,26 @@ import json
 
 import pytest
 
-from incident_commander.actions.action import Bounds
-from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander._core.consensus.digest import with_digest
+from incident_commander._core.ports import PatchType
+from incident_commander._facts.collect.situation import read_situation
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._fixes.actions.action import Bounds
+from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.planning.custom_fixes import pin_runbook
+from incident_commander._fixes.planning.custom_resources import resolve_resource
+from incident_commander._fixes.planning.step_parameters import wrong_parameters
+from incident_commander._fixes.planning.symptoms import build_symptom
+from incident_commander._processes.executor.reconciler import ExecutorSettings
 from incident_commander.api import kinds
-from incident_commander.api._custom_fields import parse_custom_fields
 from incident_commander.api.causes import Cause
+from incident_commander.api.custom_fields import parse_custom_fields
 from incident_commander.api.incident import Phase
 from incident_commander.api.names import ANNOTATION_OFFER, LABEL_MANAGED
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.runbook import Runbook
-from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Refusal
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.situation import read_situation
-from incident_commander.executor.reconciler import ExecutorSettings
-from incident_commander.planning._custom_fixes import pin_runbook
-from incident_commander.planning._custom_resources import resolve_resource
-from incident_commander.planning._symptoms import build_symptom
-from incident_commander.planning.step_parameters import wrong_parameters
-from incident_commander.ports import PatchType
 from tests.unit.executor.stage import EXECUTOR, Stage
 from tests.unit.executor.test_executor import Crash, carry_out
 

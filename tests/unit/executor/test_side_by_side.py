@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
+from incident_commander._processes.executor.locks import Locks
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase, StepOutcome
 from incident_commander.errors import Unavailable
-from incident_commander.executor.locks import Locks
 from tests.unit.executor.stage import EXECUTOR, Stage
 
 

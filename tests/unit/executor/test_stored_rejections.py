@@ -1,9 +1,9 @@
 """The executor stores a rejection, so that it outlasts its Incident and a restart."""
 
+from incident_commander._processes.executor.ledger import Ledger
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.executor.ledger import Ledger
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.unit.guards.scene import scene
 
 

@@ -8,20 +8,20 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.consensus.digest import with_digest
+from incident_commander._core.ports import Object, PatchType, Propagation
+from incident_commander._fixes.guards.attempt_record import from_text, past_attempts, to_text
+from incident_commander._fixes.guards.past_attempts import has_unknown_job_result
+from incident_commander._fixes.planning.custom_fixes import pin_runbook
 from incident_commander.api import kinds
-from incident_commander.api._jobs import JOB_RESULT_UNKNOWN
 from incident_commander.api.incident import Attempt, Phase, StepOutcome
+from incident_commander.api.jobs import JOB_RESULT_UNKNOWN
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
 from incident_commander.api.plan import MatchedSymptom, Plan
 from incident_commander.api.runbook import Runbook
-from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Forbidden, Unavailable
-from incident_commander.guards.attempt_record import from_text, past_attempts, to_text
-from incident_commander.guards.past_attempts import has_unknown_job_result
-from incident_commander.planning._custom_fixes import pin_runbook
-from incident_commander.ports import Object, PatchType, Propagation
-from incident_rehearsal.behaviour import Behaviour, Context, Exit, Image
-from incident_rehearsal.faults import Crash
+from incident_rehearsal._simulator.behaviour import Behaviour, Context, Exit, Image
+from incident_rehearsal._simulator.faults import Crash
 from tests.unit.actions.test_job_template import PARAMETERS, PASSWORD, build_template
 from tests.unit.executor.stage import EXECUTOR, Stage
 

@@ -7,12 +7,12 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import PatchType
+from incident_commander._fixes.guards.attempt_record import past_attempts
 from incident_commander.api import kinds
 from incident_commander.api.incident import Attempt, Phase, StepOutcome
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
-from incident_commander.guards.attempt_record import past_attempts
-from incident_commander.ports import PatchType
-from incident_rehearsal.faults import Crash
+from incident_rehearsal._simulator.faults import Crash
 from tests.unit.executor.stage import EXECUTOR, Stage
 from tests.unit.executor.test_executor import carry_out
 from tests.unit.executor.test_kinds_of_writes import isolating, limiting

@@ -5,11 +5,11 @@ from dataclasses import astuple
 import numpy as np
 import pytest
 
-from incident_commander.forecasting.backtest import Outcome, run_backtest, summarise_backtests
-from incident_commander.forecasting.catalogue import Resource
-from incident_commander.forecasting.forecaster import forecast_deadline, forecast_usage
-from incident_commander.forecasting.result import Prediction, Reason, Status
-from incident_commander.forecasting.usage import forecast_resource, join_limits
+from incident_commander._facts.forecasting.backtest import Outcome, run_backtest, summarise_backtests
+from incident_commander._facts.forecasting.catalogue import Resource
+from incident_commander._facts.forecasting.forecaster import forecast_deadline, forecast_usage
+from incident_commander._facts.forecasting.result import Prediction, Reason, Status
+from incident_commander._facts.forecasting.usage import forecast_resource, join_limits
 
 HORIZON = 4 * 3600
 DAY = 288

@@ -2,11 +2,11 @@
 
 import pytest
 
-from incident_commander.forecasting._comparison import compare_with_workload
-from incident_commander.forecasting._lifetimes import WorkloadHistory
-from incident_commander.forecasting.catalogue import find_resource
-from incident_commander.forecasting.result import Precedent, Status
-from incident_commander.forecasting.usage import apply_limit, forecast_resource, join_limits
+from incident_commander._facts.forecasting.catalogue import find_resource
+from incident_commander._facts.forecasting.comparison import compare_with_workload
+from incident_commander._facts.forecasting.lifetimes import WorkloadHistory
+from incident_commander._facts.forecasting.result import Precedent, Status
+from incident_commander._facts.forecasting.usage import apply_limit, forecast_resource, join_limits
 
 
 def build_usage(resource, pod, curve, start, end):

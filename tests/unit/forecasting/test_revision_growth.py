@@ -7,13 +7,13 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
+from incident_commander._core.ports import Series
+from incident_commander._facts.collect.release_growth.curves import build_curve
+from incident_commander._facts.collect.release_growth.lifetimes import add_samples
+from incident_commander._facts.collect.release_growth.load import measure_load
+from incident_commander._facts.forecasting.lifetimes import Lifetime
+from incident_commander._facts.forecasting.revision_growth import doubt_release
 from incident_commander.api.meta import TargetRef
-from incident_commander.evidence._release_growth.curves import build_curve
-from incident_commander.evidence._release_growth.lifetimes import add_samples
-from incident_commander.evidence._release_growth.load import measure_load
-from incident_commander.forecasting._lifetimes import Lifetime
-from incident_commander.forecasting._revision_growth import doubt_release
-from incident_commander.ports import Series
 
 Curve = Callable[[float], float]
 DAY = 24 * 60

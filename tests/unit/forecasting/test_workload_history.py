@@ -3,11 +3,11 @@
 import numpy as np
 import pytest
 
-from incident_commander.forecasting._comparison import compare_with_workload
-from incident_commander.forecasting._lifetimes import WorkloadHistory
-from incident_commander.forecasting.catalogue import load_catalogue
-from incident_commander.forecasting.result import Precedent, Reason, Status
-from incident_commander.forecasting.usage import forecast_resource, join_limits
+from incident_commander._facts.forecasting.catalogue import load_catalogue
+from incident_commander._facts.forecasting.comparison import compare_with_workload
+from incident_commander._facts.forecasting.lifetimes import WorkloadHistory
+from incident_commander._facts.forecasting.result import Precedent, Reason, Status
+from incident_commander._facts.forecasting.usage import forecast_resource, join_limits
 
 MEMORY = next(resource for resource in load_catalogue() if resource.name == "memory")
 OLD, OLD_2, NEW, NEW_2 = "web-6d5f7c9b8-x2k4q", "web-6d5f7c9b8-bq7zt", "web-7c8d9f6b5-m4n8p", "web-7c8d9f6b5-kk2wz"

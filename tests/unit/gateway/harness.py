@@ -12,18 +12,18 @@ import httpx
 from fastapi import FastAPI
 
 from incident_commander import errors
+from incident_commander._core.ports import Object
+from incident_commander._processes.gateway.app import create_app
+from incident_commander._processes.gateway.authentication import ClusterReviewer, User
+from incident_commander._processes.gateway.settings import Authentication, GatewaySettings
 from incident_commander.api.incident import Incident
 from incident_commander.api.kinds import DEPLOYMENT, INCIDENT, NAMESPACE, POD, REPLICA_SET, Kind
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.gateway.app import create_app
-from incident_commander.gateway.authentication import ClusterReviewer, User
-from incident_commander.gateway.settings import Authentication, GatewaySettings
-from incident_commander.ports import Object
-from incident_rehearsal.apiserver import ApiServer
-from incident_rehearsal.clock import VirtualClock
-from incident_rehearsal.cluster import Audit, RehearsedCluster
-from incident_rehearsal.faults import Faults
-from incident_rehearsal.identities import service_account
+from incident_rehearsal._simulator.apiserver import ApiServer
+from incident_rehearsal._simulator.clock import VirtualClock
+from incident_rehearsal._simulator.cluster import Audit, RehearsedCluster
+from incident_rehearsal._simulator.faults import Faults
+from incident_rehearsal._simulator.identities import service_account
 
 OPEN = GatewaySettings(authentication=Authentication.NONE, patience_seconds=0)
 

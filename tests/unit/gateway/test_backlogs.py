@@ -3,9 +3,9 @@
 import pytest
 
 from incident_commander import errors
+from incident_commander._facts.metrics.queues.bindings import SCALED_OBJECT
+from incident_commander._facts.promql import queries
 from incident_commander.api import kinds
-from incident_commander.evidence import queries
-from incident_commander.evidence._queues.bindings import SCALED_OBJECT
 from tests.unit.evidence.test_queue_bindings import worker
 from tests.unit.gateway.harness import Reviews
 from tests.unit.gateway.test_subjects import Site, build_alert

@@ -4,9 +4,9 @@ import asyncio
 from datetime import timedelta
 from types import SimpleNamespace
 
+from incident_commander._processes.console.identity.logouts import SharedLogouts
+from incident_commander._processes.gateway.alerts.directory import Directory
 from incident_commander.errors import Forbidden
-from incident_commander.gateway.alerts._directory import Directory
-from incident_commander.gateway.identity.logouts import SharedLogouts
 from tests.unit.history.changes.test_journal import NOON
 
 

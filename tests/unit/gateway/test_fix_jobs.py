@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.actions.objects import MANAGED_BY
+from incident_commander._fixes.actions.objects import MANAGED_BY
 from incident_commander.api import kinds
 from tests.unit.actions.jobs import job_spec
 from tests.unit.gateway.harness import Bench, alert, fates, post

@@ -2,10 +2,10 @@
 
 import pytest
 
+from incident_commander._facts.metrics.symptoms.tenancy import Tenant
 from incident_commander.api import kinds
-from incident_commander.api._forwarding import ACCEPT_ALERTS_FROM, FORWARD_ALERTS_TO, FORWARDED_FROM, FORWARDED_TO
+from incident_commander.api.forwarding import ACCEPT_ALERTS_FROM, FORWARD_ALERTS_TO, FORWARDED_FROM, FORWARDED_TO
 from incident_commander.api.meta import format_time
-from incident_commander.evidence._symptoms.tenancy import Tenant
 from tests.unit.gateway.harness import Bench, alert, post
 
 

@@ -2,15 +2,15 @@
 
 import pytest
 
+from incident_commander._cli.checks.finding import Verdict
+from incident_commander._cli.checks.scope import check_namespace_groups
+from incident_commander._facts.kube.namespace_groups import parse_group_policies
+from incident_commander._fixes.planning.policy import select_policy
 from incident_commander.api import kinds
-from incident_commander.api._forwarding import FORWARDED_IN_GROUP
-from incident_commander.api._namespace_group import list_group_namespaces
+from incident_commander.api.forwarding import FORWARDED_IN_GROUP
+from incident_commander.api.namespace_group import list_group_namespaces
 from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.statement import Severity
-from incident_commander.doctor.finding import Verdict
-from incident_commander.doctor.scope import check_namespace_groups
-from incident_commander.evidence._namespace_groups import parse_group_policies
-from incident_commander.planning.policy import select_policy
 from tests.unit.cli.doctor.test_checks import installation
 from tests.unit.gateway.harness import Bench, alert, post
 from tests.unit.gateway.test_forwarding import escalate, reconcile

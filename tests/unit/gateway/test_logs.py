@@ -10,8 +10,8 @@ import pytest
 import structlog
 
 from incident_commander import errors
+from incident_commander._processes.gateway.settings import GatewaySettings
 from incident_commander.api.kinds import INCIDENT
-from incident_commander.gateway.settings import GatewaySettings
 from tests.unit.gateway.harness import OPEN, Bench, Reviews, alert, client, post, webhook
 from tests.unit.gateway.test_storms import LIMITED, about
 

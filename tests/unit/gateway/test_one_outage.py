@@ -9,7 +9,7 @@ from incident_commander.api import kinds
 from incident_commander.api.detection import SOURCE_LABELS
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import LABEL_ARCHIVED
-from incident_rehearsal.clock import VirtualClock
+from incident_rehearsal._simulator.clock import VirtualClock
 from tests.unit.gateway.harness import Bench, alert, fates, post
 
 TARGET_DOWN = {"alertname": "TargetDown", "namespace": "shop", "job": "front", "service": "front"}

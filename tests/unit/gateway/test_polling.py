@@ -8,15 +8,15 @@ from datetime import timedelta
 import pytest
 
 from incident_commander import errors
-from incident_commander.adapters.kubernetes.http_answer import ServiceResponse
+from incident_commander._adapters.kubernetes.http_answer import ServiceResponse
+from incident_commander._cli.checks.facts import Facts
+from incident_commander._cli.checks.finding import Verdict
+from incident_commander._cli.checks.polling import check_polling
+from incident_commander._facts.intake.payload import POLLED_FROM
+from incident_commander._facts.intake.polling import AlertTracker, ListedAlert, ListedState, Listing, Poll
+from incident_commander._processes.gateway.alerts.poller import POLL_SECONDS
 from incident_commander.api.detection import SOURCE_LABELS
 from incident_commander.api.evaluation import confirms_recovery
-from incident_commander.doctor._polling import check_polling
-from incident_commander.doctor.facts import Facts
-from incident_commander.doctor.finding import Verdict
-from incident_commander.gateway.alerts._poller import POLL_SECONDS
-from incident_commander.intake._polling import AlertTracker, ListedAlert, ListedState, Listing, Poll
-from incident_commander.intake.payload import POLLED_FROM
 from tests.unit.gateway.harness import Bench, alert, post
 
 

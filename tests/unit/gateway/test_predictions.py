@@ -12,21 +12,21 @@ import pytest
 from prometheus_client import CollectorRegistry
 
 from bench.scanner import SyntheticMemory
-from incident_commander.adapters.telemetry.predictions import ScannerMetrics
+from incident_commander._adapters.telemetry.predictions import ScannerMetrics
+from incident_commander._facts.forecasting.result import Status
+from incident_commander._processes.coordinator.prediction_results import review_predictions
+from incident_commander._processes.gateway.settings import GatewaySettings
+from incident_commander._processes.notifier.policies import build_default_policy
+from incident_commander._processes.notifier.schedule import Rules
+from incident_commander._processes.scanner.config import ScannerConfig, load_config
+from incident_commander._processes.scanner.scan import Scanner
+from incident_commander._reporting.formatting.forecast import build_forecast_rows
 from incident_commander.api.incident import Phase, TimelineEntry
 from incident_commander.api.meta import format_time
 from incident_commander.api.notification_policy import NotificationPolicy
-from incident_commander.coordinator.prediction_results import review_predictions
 from incident_commander.errors import ConfigurationError, MetricsUnavailable, NotDelivered
-from incident_commander.forecasting.result import Status
-from incident_commander.gateway.settings import GatewaySettings
-from incident_commander.history.words.forecast import build_forecast_rows
-from incident_commander.notifier.policies import build_default_policy
-from incident_commander.notifier.schedule import Rules
-from incident_commander.scanner.config import ScannerConfig, load_config
-from incident_commander.scanner.scan import Scanner
-from incident_rehearsal.clock import VirtualClock
-from incident_rehearsal.identities import service_account
+from incident_rehearsal._simulator.clock import VirtualClock
+from incident_rehearsal._simulator.identities import service_account
 from tests.unit.gateway.harness import Bench, NoLogs, Reviews, Yielding, alert, client, fates, post
 
 SCANNER = "system:serviceaccount:incident-commander:scanner"

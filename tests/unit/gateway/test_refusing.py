@@ -9,11 +9,11 @@ from dataclasses import replace
 
 import pytest
 
+from incident_commander._processes.gateway.app import create_app
+from incident_commander._processes.gateway.authentication import User
+from incident_commander._processes.gateway.settings import GatewaySettings
 from incident_commander.api.kinds import NODE
 from incident_commander.errors import ConfigurationError, Unavailable
-from incident_commander.gateway.app import create_app
-from incident_commander.gateway.authentication import User
-from incident_commander.gateway.settings import GatewaySettings
 from tests.unit.gateway.harness import OPEN, Bench, Reviews, alert, client, fates, post, raw, webhook
 
 GUARDED = GatewaySettings()

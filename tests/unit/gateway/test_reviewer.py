@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import Object
+from incident_commander._processes.gateway.authentication import ClusterReviewer
+from incident_commander._processes.gateway.settings import GatewaySettings
 from incident_commander.api.kinds import SUBJECT_ACCESS_REVIEW, TOKEN_REVIEW, Kind
-from incident_commander.gateway.authentication import ClusterReviewer
-from incident_commander.gateway.settings import GatewaySettings
-from incident_commander.ports import Object
 from tests.unit.gateway.harness import Bench, NoLogs, Yielding
 
 

@@ -10,11 +10,11 @@ from dataclasses import replace
 
 import structlog
 
+from incident_commander._core.ports import Object
+from incident_commander._processes.gateway.app import create_app
+from incident_commander._processes.gateway.server import build_server
+from incident_commander._processes.gateway.settings import GatewaySettings
 from incident_commander.api.kinds import INCIDENT, Kind
-from incident_commander.gateway.app import create_app
-from incident_commander.gateway.server import build_server
-from incident_commander.gateway.settings import GatewaySettings
-from incident_commander.ports import Object
 from tests.unit.gateway.harness import OPEN, Bench, NoLogs, Yielding, alert, webhook
 
 BODY = json.dumps(webhook(alert())).encode()

@@ -7,11 +7,11 @@ import asyncio
 import httpx
 import pytest
 
+from incident_commander._facts.intake.naming import target_hash
 from incident_commander.api.incident import AlertStatus
 from incident_commander.api.kinds import DEPLOYMENT, INCIDENT, NAMESPACE, NODE, REPLICA_SET
 from incident_commander.api.names import LABEL_ARCHIVED, LABEL_TARGET_HASH, OPERATOR_NAMESPACE
 from incident_commander.api.statement import Severity
-from incident_commander.intake.naming import target_hash
 from tests.unit.gateway.harness import Bench, Patient, alert, fates, post
 
 

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
+from incident_commander._facts.intake.storm import StormLimits
 from incident_commander.api.incident import AlertStatus
-from incident_commander.intake.storm import StormLimits
 from tests.unit.gateway.harness import OPEN, Bench, alert, fates, post
 
 LIMITED = replace(OPEN, storm=StormLimits(incident_burst=3, incidents_per_minute=6))

@@ -9,19 +9,19 @@ import pytest
 import structlog
 
 from incident_commander import errors
+from incident_commander._facts.intake.payload import parse_notification
+from incident_commander._facts.intake.subjects.record import RESOLVED_TARGET
+from incident_commander._facts.intake.target import get_alert_candidates
+from incident_commander._processes.gateway.alerts import directory
+from incident_commander._processes.gateway.alerts.receiver import Receiver
+from incident_commander._processes.gateway.authentication import User
+from incident_commander._processes.gateway.http_error import HttpRefusal
+from incident_commander._processes.gateway.metrics import GatewayMetrics
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.gateway.alerts import _directory
-from incident_commander.gateway.alerts.receiver import Receiver
-from incident_commander.gateway.authentication import User
-from incident_commander.gateway.http_error import HttpRefusal
-from incident_commander.gateway.metrics import GatewayMetrics
-from incident_commander.intake._subjects.record import RESOLVED_TARGET
-from incident_commander.intake.payload import parse_notification
-from incident_commander.intake.target import get_alert_candidates
-from incident_rehearsal.clock import VirtualClock
-from incident_rehearsal.faults import Fault
+from incident_rehearsal._simulator.clock import VirtualClock
+from incident_rehearsal._simulator.faults import Fault
 from tests.unit.gateway.harness import OPEN, Bench, Reviews, alert, webhook
 
 WORKLOADS = {
@@ -285,7 +285,7 @@ async def test_the_sender_needs_permission_in_the_resolved_namespace(site):
 @pytest.mark.parametrize("limit", ["size", "permission"])
 async def test_without_a_cluster_index_only_the_alerts_namespace_is_searched(site, monkeypatch, limit):
     if limit == "size":
-        monkeypatch.setattr(_directory, "MAX_INDEXED_OBJECTS", 25)
+        monkeypatch.setattr(directory, "MAX_INDEXED_OBJECTS", 25)
     else:
         is_cluster_wide = lambda call: call.verb == "list" and not call.namespace  # noqa: E731
         site.faults.add(Fault(matches=is_cluster_wide, error=lambda: errors.Forbidden("no"), times=None))

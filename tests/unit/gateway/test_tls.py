@@ -16,10 +16,10 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
+from incident_commander._processes.gateway.app import create_app
+from incident_commander._processes.gateway.server import build_server
+from incident_commander._processes.gateway.tls import Certificate, TlsFiles
 from incident_commander.errors import ConfigurationError
-from incident_commander.gateway.app import create_app
-from incident_commander.gateway.server import build_server
-from incident_commander.gateway.tls import Certificate, TlsFiles
 from tests.unit.gateway.harness import OPEN, Bench
 from tests.unit.gateway.test_server import BODY, HEAD, Held
 

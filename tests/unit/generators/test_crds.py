@@ -13,9 +13,9 @@ import pytest
 from generators.crds.files import FOLDER, files
 from generators.crds.resources import RESOURCES, Resource
 from incident_commander.api import kinds, names
-from incident_commander.api._change_query import CHANGE_QUERY
-from incident_commander.api._fix_proposal import FIX_PROPOSAL
 from incident_commander.api.agent import Agent
+from incident_commander.api.change_query import CHANGE_QUERY
+from incident_commander.api.fix_proposal import FIX_PROPOSAL
 from incident_commander.api.policy import RemediationPolicy
 
 Schema = dict[str, Any]

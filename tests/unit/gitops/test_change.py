@@ -9,18 +9,24 @@ from types import SimpleNamespace
 import pytest
 import yaml
 
+from incident_commander._fixes.gitops.change import compute_change, require_proven
+from incident_commander._fixes.gitops.culprit import find_culprit, has_changed
+from incident_commander._fixes.gitops.remote import find_remote_source
+from incident_commander._fixes.gitops.repositories import Repository
+from incident_commander._fixes.gitops.request import describe_request
+from incident_commander._fixes.gitops.source import (
+    APPLICATION,
+    GIT_REPOSITORY,
+    HELM_RELEASE,
+    KUSTOMIZATION,
+    resolve_source,
+)
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName
 from incident_commander.api.statement import Citation, Hypothesis
 from incident_commander.errors import NotFound, Refusal
-from incident_commander.gitops.change import compute_change, require_proven
-from incident_commander.gitops.culprit import find_culprit, has_changed
-from incident_commander.gitops.remote import find_remote_source
-from incident_commander.gitops.repositories import Repository
-from incident_commander.gitops.request import describe_request
-from incident_commander.gitops.source import APPLICATION, GIT_REPOSITORY, HELM_RELEASE, KUSTOMIZATION, resolve_source
-from incident_rehearsal.clock import VirtualClock
-from incident_rehearsal.forge import SimulatedForge
+from incident_rehearsal._simulator.clock import VirtualClock
+from incident_rehearsal._simulator.forge import SimulatedForge
 from tests.unit.actions.workloads import container, plan, replica_set, template, workload
 
 URL = "https://git.example.com/acme/deploy"

@@ -4,10 +4,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_commander.executor.gitops.pauses import Pauses
-from incident_commander.gitops._flux_sources import HELM_CHART
-from incident_commander.gitops.pause import digest_settings
-from incident_commander.gitops.source import HELM_RELEASE, resolve_source
+from incident_commander._fixes.gitops.flux_sources import HELM_CHART
+from incident_commander._fixes.gitops.pause import digest_settings
+from incident_commander._fixes.gitops.source import HELM_RELEASE, resolve_source
+from incident_commander._processes.executor.gitops.pauses import Pauses
 from tests.unit.gitops.test_change import FLUX, Site
 
 

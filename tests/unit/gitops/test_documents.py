@@ -4,8 +4,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from incident_commander._fixes.gitops.documents import Node, replace_scalar
 from incident_commander.errors import Refusal
-from incident_commander.gitops.documents import Node, replace_scalar
 
 
 def edit(text, value):

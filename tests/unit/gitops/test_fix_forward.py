@@ -4,12 +4,12 @@ from types import SimpleNamespace
 
 import pytest
 
+from incident_commander._fixes.gitops.culprit import has_fix, retains_fault
+from incident_commander._fixes.gitops.documents import Node
+from incident_commander._fixes.gitops.fix_forward import identify_fixed_fields, list_changed_faults
+from incident_commander._fixes.gitops.layers import Layer, Role
+from incident_commander._fixes.gitops.source import resolve_source
 from incident_commander.api.causes import Cause
-from incident_commander.gitops.culprit import has_fix, retains_fault
-from incident_commander.gitops.documents import Node
-from incident_commander.gitops.fix_forward import identify_fixed_fields, list_changed_faults
-from incident_commander.gitops.layers import Layer, Role
-from incident_commander.gitops.source import resolve_source
 from tests.unit.gitops.test_change import BASE, CHART, KUSTOMIZE, OVERLAY, REMOTE_CHART, ROLLBACK, URL, WEB, Site
 
 POD = (

@@ -2,9 +2,9 @@
 
 import pytest
 
+from incident_commander._fixes.gitops.flux_sources import ARTIFACT_GENERATOR, EXTERNAL_ARTIFACT, HELM_CHART
+from incident_commander._fixes.gitops.source import GIT_REPOSITORY, HELM_RELEASE, KUSTOMIZATION, resolve_source
 from incident_commander.errors import Refusal
-from incident_commander.gitops._flux_sources import ARTIFACT_GENERATOR, EXTERNAL_ARTIFACT, HELM_CHART
-from incident_commander.gitops.source import GIT_REPOSITORY, HELM_RELEASE, KUSTOMIZATION, resolve_source
 
 OLD, NEW, NEWEST = (digit * 40 for digit in "123")
 DIGEST, OTHER_DIGEST = (f"latest@sha256:{digit * 64}" for digit in "ab")

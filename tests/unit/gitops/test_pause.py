@@ -8,17 +8,17 @@ from unittest.mock import Mock
 
 import pytest
 
-from incident_commander.actions.ownership import get_ownership
+from incident_commander._cli.checks.facts import Facts
+from incident_commander._cli.checks.pauses import check_pauses
+from incident_commander._cli.work.failure import CommandError
+from incident_commander._cli.work.pauses import print_pauses
+from incident_commander._fixes.actions.ownership import get_ownership
+from incident_commander._fixes.gitops import pause
+from incident_commander._fixes.gitops.source import APPLICATION
 from incident_commander.api.names import ANNOTATION_PAUSES, LABEL_PAUSED
-from incident_commander.cli.work.failure import CommandError
-from incident_commander.cli.work.pauses import print_pauses
-from incident_commander.doctor.facts import Facts
-from incident_commander.doctor.pauses import check_pauses
-from incident_commander.gitops import pause
-from incident_commander.gitops.source import APPLICATION
-from incident_rehearsal.clock import EPOCH
-from incident_rehearsal.patching import merge
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.clock import EPOCH
+from incident_rehearsal._simulator.patching import merge
+from incident_rehearsal._simulator.world import World
 
 WEB = {"apiVersion": "apps/v1", "kind": "Deployment", "namespace": "shop", "name": "web"}
 HOLD = pause.Hold(incident="shop/a", attempt="1", since=EPOCH, revision="r", settings="", objects=[WEB], workload=WEB)

@@ -6,18 +6,18 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
+from incident_commander._cli.checks.facts import Unread
+from incident_commander._cli.checks.gitops import check_write_back, read_workload_checks
+from incident_commander._core.ports.forge_access import Access
+from incident_commander._fixes.gitops.dry_run import Editability
+from incident_commander._fixes.gitops.readiness import ANNOTATION
+from incident_commander._fixes.gitops.repositories import Repository
+from incident_commander._fixes.gitops.source import APPLICATION
+from incident_commander._processes.executor.gitops import probe
+from incident_commander._processes.executor.gitops.context import GitContext, GitOpsSettings
 from incident_commander.api import kinds
-from incident_commander.doctor._gitops import check_write_back, read_workload_checks
-from incident_commander.doctor.facts import Unread
 from incident_commander.errors import ForgeUnauthorized, ForgeUnavailable
-from incident_commander.executor.gitops import _probe
-from incident_commander.executor.gitops.context import GitContext, GitOpsSettings
-from incident_commander.gitops._dry_run import Editability
-from incident_commander.gitops._readiness import ANNOTATION
-from incident_commander.gitops.repositories import Repository
-from incident_commander.gitops.source import APPLICATION
-from incident_commander.ports._forge_access import Access
-from incident_rehearsal.clock import EPOCH, VirtualClock
+from incident_rehearsal._simulator.clock import EPOCH, VirtualClock
 
 URL = "https://git.example/a/b"
 
@@ -39,7 +39,7 @@ class Site:
         )
         repository = Repository(url=URL, provider="Gitea", namespaces=["shop"], credentials="forge")
         settings = GitOpsSettings(Mock(connect=lambda *_: self), repositories=(repository,))
-        self.probe = _probe.ReadinessProbe(GitContext(self, self.clock, settings), self.counts.__setitem__)
+        self.probe = probe.ReadinessProbe(GitContext(self, self.clock, settings), self.counts.__setitem__)
 
     async def list(self, kind, namespace=None, **selectors):
         return [obj for obj in self.objects.values() if obj["kind"] == kind.kind]
@@ -59,7 +59,7 @@ class Site:
         return [Editability("image", problem=self.problem)]
 
     async def run_round(self):
-        while (delay := await self.probe.step()) == _probe.STEP_SECONDS:
+        while (delay := await self.probe.step()) == probe.STEP_SECONDS:
             pass
         self.clock.advance(delay)
         return await self.run_doctor()
@@ -71,7 +71,7 @@ class Site:
 
 @pytest.fixture
 def site(monkeypatch):
-    monkeypatch.setattr(_probe, "check_editable", (site := Site()).check_editable)
+    monkeypatch.setattr(probe, "check_editable", (site := Site()).check_editable)
     return site
 
 
@@ -110,5 +110,5 @@ async def test_a_fix_cancels_a_dry_run(site, monkeypatch):
         await asyncio.sleep(0)
         return [Editability("image")]
 
-    monkeypatch.setattr(_probe, "check_editable", start_fix)
+    monkeypatch.setattr(probe, "check_editable", start_fix)
     assert await site.run_round() == ["OK", "WARN"]

@@ -2,11 +2,11 @@
 
 import pytest
 
+from incident_commander._fixes.gitops.progress import explain_running_write, has_current_inputs, is_patch_in_sync
+from incident_commander._fixes.gitops.source import Source
+from incident_commander._processes.executor.gitops.mitigation import list_pruned_references
 from incident_commander.api.gitops import PlannedChange
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
-from incident_commander.executor.gitops._mitigation import list_pruned_references
-from incident_commander.gitops._progress import explain_running_write, has_current_inputs, is_patch_in_sync
-from incident_commander.gitops.source import Source
 
 EARLY, NOW, LATE = (f"2026-01-01T00:0{minute}:00Z" for minute in range(3))
 UPGRADE = "Running 'upgrade' action with timeout of 5m0s"

@@ -4,13 +4,13 @@ from types import SimpleNamespace
 
 import pytest
 
+from incident_commander._fixes.gitops.change import compute_change
+from incident_commander._fixes.gitops.culprit import retains_fault
+from incident_commander._fixes.gitops.faults import identify_faults
+from incident_commander._fixes.gitops.manifests import Tools
+from incident_commander._fixes.gitops.source import KUSTOMIZATION, resolve_source
 from incident_commander.api.causes import Cause
 from incident_commander.errors import Refusal
-from incident_commander.gitops._faults import identify_faults
-from incident_commander.gitops._manifests import Tools
-from incident_commander.gitops.change import compute_change
-from incident_commander.gitops.culprit import retains_fault
-from incident_commander.gitops.source import KUSTOMIZATION, resolve_source
 from tests.unit.gitops.test_change import (
     CHART,
     FLUX,

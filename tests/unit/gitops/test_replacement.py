@@ -5,7 +5,7 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from incident_commander.executor.gitops._requests import Requests
+from incident_commander._processes.executor.gitops.requests import Requests
 from tests.unit.actions.workloads import container, template, workload
 from tests.unit.gitops.test_change import roll_back
 

@@ -4,8 +4,8 @@ import json
 
 import pytest
 
+from incident_commander._fixes.gitops.repositories import find_repository, parse_repositories
 from incident_commander.errors import ConfigurationError, Refusal
-from incident_commander.gitops.repositories import find_repository, parse_repositories
 
 ENTRY = {"url": "https://git.example/acme/shop", "provider": "Gitea", "namespaces": ["shop"], "credentials": "git"}
 ALLOWED = parse_repositories(json.dumps([ENTRY | {"aliases": ["ssh://git@ssh.example:2222/acme/shop"]}]))

@@ -4,10 +4,10 @@ from types import SimpleNamespace
 
 import pytest
 
+from incident_commander._fixes.gitops.culprit import has_fix
+from incident_commander._fixes.gitops.source import resolve_source
 from incident_commander.api.causes import Cause
 from incident_commander.errors import Refusal
-from incident_commander.gitops.culprit import has_fix
-from incident_commander.gitops.source import resolve_source
 from tests.unit.gitops.test_change import DEFAULTS, RAISE, ROLLBACK, VALUES, Site
 
 PARENT, OVERRIDES, OWN = "prod/Chart.yaml", "prod/values.yaml", "prod/charts/web/values.yaml"

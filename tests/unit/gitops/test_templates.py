@@ -6,8 +6,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_commander.gitops.culprit import has_fix
-from incident_commander.gitops.source import resolve_source
+from incident_commander._fixes.gitops.culprit import has_fix
+from incident_commander._fixes.gitops.source import resolve_source
 from tests.unit.gitops.test_change import CHART, ROLLBACK, Site
 from tests.unit.gitops.test_fix_forward import ANY, MISSING, OOM, STARTED
 

@@ -5,8 +5,8 @@ import random
 import pytest
 import yaml
 
-from incident_commander.gitops._objects import merge_values
-from incident_commander.gitops._text_edits import merge_yaml
+from incident_commander._fixes.gitops.objects import merge_values
+from incident_commander._fixes.gitops.text_edits import merge_yaml
 
 
 @pytest.mark.parametrize(

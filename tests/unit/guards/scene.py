@@ -6,8 +6,12 @@ from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from incident_commander.actions.action import Bounds, Situation
-from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander._core.consensus.digest import with_digest
+from incident_commander._core.ports import Object
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.guards.guard import GuardInput, PastAttempt
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import (
     Alert,
@@ -23,10 +27,6 @@ from incident_commander.api.incident import (
 from incident_commander.api.meta import ObjectMeta, TargetRef
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.policy import RemediationPolicy, RemediationPolicySpec
-from incident_commander.consensus.digest import with_digest
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.guards.guard import GuardInput, PastAttempt
-from incident_commander.ports import Object
 from tests.unit.actions.workloads import pod, workload
 
 NOW = datetime(2026, 3, 4, 12, 0, 0, tzinfo=UTC)  # a Wednesday

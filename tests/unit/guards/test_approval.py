@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
+from incident_commander._fixes.guards.approval import check_approval
+from incident_commander._fixes.guards.guard import GuardInput
 from incident_commander.api.incident import Approval, ApprovalState, Incident
-from incident_commander.guards.approval import check_approval
-from incident_commander.guards.guard import GuardInput
 from tests.unit.guards.scene import NOW, incident, policy, scene
 
 OTHER = "sha256:" + "1" * 64

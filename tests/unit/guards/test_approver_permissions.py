@@ -4,14 +4,14 @@ from dataclasses import replace
 
 import pytest
 
+from incident_commander._core.consensus.digest import with_digest
+from incident_commander._fixes.guards.approval import check_approval
+from incident_commander._fixes.planning.approval.permissions import list_required_permissions
+from incident_commander._processes.executor.record import new_attempt
+from incident_commander._processes.user_requests.rules import Action, DecisionRequest, evaluate_decision
 from incident_commander.api.incident import ApprovalState, Execution, Phase, StepOutcome
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Op, Operation, Verb
-from incident_commander.consensus.digest import with_digest
-from incident_commander.decisions.rules import Action, DecisionRequest, evaluate_decision
-from incident_commander.executor.record import new_attempt
-from incident_commander.guards.approval import check_approval
-from incident_commander.planning._approval.permissions import list_required_permissions
 from tests.unit.guards.scene import NOW, incident, policy, scene
 
 

@@ -2,8 +2,8 @@
 
 import pytest
 
+from incident_commander._fixes.guards.attempts import check_max_attempts
 from incident_commander.api.incident import Execution, StepOutcome
-from incident_commander.guards.attempts import check_max_attempts
 from tests.unit.guards.scene import incident, past, policy, scene
 
 LIMITS = policy(limits={"maxAttempts": 2})

@@ -1,7 +1,7 @@
 """The blast radius is checked again on the live objects."""
 
-from incident_commander.guards.blast_radius import check_blast_radius
-from incident_commander.planning.blast_radius import StepImpact
+from incident_commander._fixes.guards.blast_radius import check_blast_radius
+from incident_commander._fixes.planning.blast_radius import StepImpact
 from tests.unit.guards.scene import scene, workload
 
 

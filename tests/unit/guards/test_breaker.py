@@ -5,11 +5,11 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._fixes.guards.breaker import check_breaker, parse_breaker
+from incident_commander._fixes.guards.guard import Breaker
 from incident_commander.api.conditions import ConditionType, set_condition
 from incident_commander.api.incident import Phase
 from incident_commander.api.reasons import Reason
-from incident_commander.guards.breaker import check_breaker, parse_breaker
-from incident_commander.guards.guard import Breaker
 from tests.unit.guards.scene import NOW, scene
 
 

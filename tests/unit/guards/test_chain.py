@@ -7,10 +7,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from incident_commander._fixes.guards.chain import CHAIN, evaluate, first_denial, waiting_until
+from incident_commander._fixes.guards.guard import Breaker, GuardVerdict
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.plan import ActionName
-from incident_commander.guards.chain import CHAIN, evaluate, first_denial, waiting_until
-from incident_commander.guards.guard import Breaker, GuardVerdict
 from tests.unit.guards.scene import NAMESPACE, NOW, past, pod_scene, policy, scene
 
 NAMES = [

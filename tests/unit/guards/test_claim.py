@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
+from incident_commander._fixes.guards.chain import BEFORE_APPROVAL, evaluate, first_denial, waiting_until
+from incident_commander._fixes.guards.claim import check_claims, require_unclaimed
+from incident_commander._fixes.guards.guard import GuardInput
 from incident_commander.api.incident import Claim
 from incident_commander.errors import Refusal
-from incident_commander.guards.chain import BEFORE_APPROVAL, evaluate, first_denial, waiting_until
-from incident_commander.guards.claim import check_claims, require_unclaimed
-from incident_commander.guards.guard import GuardInput
 from tests.unit.guards.scene import NOW, scene
 
 CLAIM = Claim(by="ann", at=NOW)

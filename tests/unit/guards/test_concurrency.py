@@ -2,9 +2,9 @@
 
 from dataclasses import replace
 
+from incident_commander._fixes.guards.concurrency import check_concurrency
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.plan import ActionName
-from incident_commander.guards.concurrency import check_concurrency
 from tests.unit.guards.scene import past, policy, scene
 
 LIMITS = policy(limits={"maxConcurrent": 2})

@@ -5,9 +5,9 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._fixes.guards.cooldown import check_cooldown
+from incident_commander._fixes.guards.loop import compute_write_digest
 from incident_commander.api.incident import StepOutcome
-from incident_commander.guards.cooldown import check_cooldown
-from incident_commander.guards.loop import compute_write_digest
 from tests.unit.guards.scene import NOW, past, policy, scene
 
 LIMITS = policy(limits={"cooldownSeconds": 600})

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from incident_commander.guards.cron import latest_start, parse
+from incident_commander._fixes.guards.cron import latest_start, parse
 
 BERLIN = ZoneInfo("Europe/Berlin")
 

@@ -4,12 +4,12 @@ from dataclasses import replace
 
 import pytest
 
+from incident_commander._facts.workloads.dependants import Dependant
+from incident_commander._fixes.guards.deny_list import check_deny_list
+from incident_commander._fixes.planning.blast_radius import StepImpact
 from incident_commander.api import kinds
 from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.plan import ActionName
-from incident_commander.evidence.dependants import Dependant
-from incident_commander.guards.deny_list import check_deny_list
-from incident_commander.planning.blast_radius import StepImpact
 from tests.unit.actions.workloads import node, pod, workload
 from tests.unit.guards.scene import policy, scene
 

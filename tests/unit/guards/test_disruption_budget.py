@@ -5,9 +5,9 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import Object
+from incident_commander._fixes.guards.disruption_budget import check_disruption_budgets
 from incident_commander.api.plan import ActionName
-from incident_commander.guards.disruption_budget import check_disruption_budgets
-from incident_commander.ports import Object
 from tests.unit.actions.workloads import node, workload
 from tests.unit.guards.scene import PDBS, pod_scene, scene
 

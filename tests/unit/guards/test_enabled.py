@@ -1,8 +1,8 @@
 """What the installation does not enable is not done, whatever a policy allows."""
 
+from incident_commander._fixes.guards.chain import CHAIN
+from incident_commander._fixes.guards.enabled import check_action_enabled
 from incident_commander.api.plan import ActionName
-from incident_commander.guards.chain import CHAIN
-from incident_commander.guards.enabled import check_action_enabled
 from tests.unit.guards.scene import scene
 
 RESTART = frozenset({ActionName.RESTART_ROLLOUT})

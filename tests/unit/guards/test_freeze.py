@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander.guards.freeze import check_freeze_windows
+from incident_commander._fixes.guards.freeze import check_freeze_windows
 from tests.unit.guards.scene import policy, scene
 
 

@@ -2,10 +2,10 @@
 
 from dataclasses import replace
 
+from incident_commander._fixes.guards.gitops import check_gitops
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps
-from incident_commander.guards.gitops import check_gitops
 from tests.unit.actions.workloads import owned_by, workload
 from tests.unit.guards.scene import pod_scene, policy, scene
 

@@ -6,8 +6,8 @@ from datetime import timedelta
 from hypothesis import given
 from hypothesis import strategies as st
 
+from incident_commander._fixes.guards.hourly_budget import check_hourly_budget
 from incident_commander.api.incident import StepOutcome
-from incident_commander.guards.hourly_budget import check_hourly_budget
 from tests.unit.guards.scene import NOW, past, policy, scene
 
 

@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
+from incident_commander._fixes.guards.loop import check_loop
 from incident_commander.api.incident import Attempt, StepOutcome
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
-from incident_commander.guards.loop import check_loop
 from tests.unit.actions.workloads import workload
 from tests.unit.guards.scene import incident, past, scene
 

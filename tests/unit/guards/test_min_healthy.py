@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import Object
+from incident_commander._fixes.guards.min_healthy import check_min_healthy
 from incident_commander.api.plan import ActionName
-from incident_commander.guards.min_healthy import check_min_healthy
-from incident_commander.ports import Object
 from tests.unit.actions.workloads import node, pod, workload
 from tests.unit.guards.scene import NOW, pod_scene, policy, scene
 

@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import Object
+from incident_commander._fixes.guards.opt_in import check_opt_in
 from incident_commander.api.plan import ActionName
-from incident_commander.guards.opt_in import check_opt_in
-from incident_commander.ports import Object
 from tests.unit.actions.workloads import hpa, node, owned_by, pod, replica_set, template, workload
 from tests.unit.guards.scene import NAMESPACE, scene
 

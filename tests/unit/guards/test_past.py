@@ -9,11 +9,11 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._core.ports import Object
+from incident_commander._fixes.guards import attempt_record as memory
+from incident_commander._fixes.guards.attempt_record import from_text, is_relevant_attempt, past_attempts, to_text
+from incident_commander._fixes.guards.chain import evaluate
 from incident_commander.api.incident import StepOutcome
-from incident_commander.guards import attempt_record as memory
-from incident_commander.guards.attempt_record import from_text, is_relevant_attempt, past_attempts, to_text
-from incident_commander.guards.chain import evaluate
-from incident_commander.ports import Object
 from tests.unit.guards.scene import NOW, past, scene
 
 DAY = 60 * 24

@@ -4,9 +4,9 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from incident_commander._fixes.guards.permission import covers, format_allow_command, is_allowed_again
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
-from incident_commander.guards.permission import covers, format_allow_command, is_allowed_again
 from tests.unit.actions.workloads import workload
 from tests.unit.guards.scene import past, scene
 

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander.guards.policy_mode import check_policy
+from incident_commander._fixes.guards.policy_mode import check_policy
 from tests.unit.guards.scene import policy, scene
 
 

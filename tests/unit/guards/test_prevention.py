@@ -4,12 +4,12 @@ from dataclasses import replace
 
 import pytest
 
+from incident_commander._fixes.guards.prevention import check_prevention_enabled
+from incident_commander._fixes.planning.prevention import check_prevention
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName
 from incident_commander.api.prediction import PredictedSeries
 from incident_commander.errors import Refusal
-from incident_commander.guards.prevention import check_prevention_enabled
-from incident_commander.planning.prevention import check_prevention
 from tests.unit.guards.scene import policy, scene
 
 

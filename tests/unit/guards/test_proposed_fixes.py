@@ -5,16 +5,16 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._core.consensus.digest import with_digest
+from incident_commander._fixes.guards.approval import check_approval
+from incident_commander._fixes.guards.attempt_record import compact_attempt
+from incident_commander._fixes.guards.chain import BEFORE_APPROVAL, evaluate
+from incident_commander._fixes.guards.guard import Breaker, PastAttempt
+from incident_commander._fixes.guards.undone_by_person import compute_pre_image_digests
+from incident_commander._processes.executor.breaker import BreakerRule, find_trips
+from incident_commander._processes.executor.record import new_attempt
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.plan import ActionName, FixProposalRef
-from incident_commander.consensus.digest import with_digest
-from incident_commander.executor.breaker import BreakerRule, find_trips
-from incident_commander.executor.record import new_attempt
-from incident_commander.guards.approval import check_approval
-from incident_commander.guards.attempt_record import compact_attempt
-from incident_commander.guards.chain import BEFORE_APPROVAL, evaluate
-from incident_commander.guards.guard import Breaker, PastAttempt
-from incident_commander.guards.undone_by_person import compute_pre_image_digests
 from tests.unit.guards.scene import NOW, incident, policy, scene
 from tests.unit.guards.test_approver_permissions import approve, await_approval
 

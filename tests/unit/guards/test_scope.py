@@ -2,8 +2,8 @@
 
 from dataclasses import replace
 
+from incident_commander._fixes.guards.scope import check_scope
 from incident_commander.api.plan import ActionName
-from incident_commander.guards.scope import check_scope
 from tests.unit.actions.workloads import node, workload
 from tests.unit.guards.scene import incident, scene
 

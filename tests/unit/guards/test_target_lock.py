@@ -5,9 +5,9 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._fixes.guards.target_lock import check_target_lock
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.plan import Verb
-from incident_commander.guards.target_lock import check_target_lock
 from tests.unit.guards.scene import NOW, past, scene
 
 

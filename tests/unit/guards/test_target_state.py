@@ -4,13 +4,13 @@ from dataclasses import replace
 
 import pytest
 
+from incident_commander._facts.intake.revision import revision_digest
+from incident_commander._fixes.guards.approval import check_approval
+from incident_commander._fixes.guards.attempt_record import from_text, to_text
+from incident_commander._fixes.guards.attempts import check_max_attempts
+from incident_commander._fixes.guards.loop import check_loop
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
-from incident_commander.guards.approval import check_approval
-from incident_commander.guards.attempt_record import from_text, to_text
-from incident_commander.guards.attempts import check_max_attempts
-from incident_commander.guards.loop import check_loop
-from incident_commander.intake.revision import revision_digest
 from tests.unit.actions.workloads import workload
 from tests.unit.guards.scene import NOW, past, scene
 

@@ -9,13 +9,13 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import Object
+from incident_commander._fixes.guards.attempt_record import from_text, past_attempts, to_text
+from incident_commander._fixes.guards.guard import GuardInput, PastAttempt
+from incident_commander._fixes.guards.undone_by_person import check_user_undo
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE, FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import ActionName
-from incident_commander.guards.attempt_record import from_text, past_attempts, to_text
-from incident_commander.guards.guard import GuardInput, PastAttempt
-from incident_commander.guards.undone_by_person import check_user_undo
-from incident_commander.ports import Object
 from tests.unit.actions.workloads import workload
 from tests.unit.guards.scene import NOW, past, scene
 

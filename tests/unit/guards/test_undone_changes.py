@@ -5,12 +5,12 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._core.ports import Version
+from incident_commander._facts.changes.edited import ObjectChange
+from incident_commander._fixes.guards.undone_changes import attribute_undos
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.kinds import DEPLOYMENT
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
-from incident_commander.evidence.edited import ObjectChange
-from incident_commander.guards.undone_changes import attribute_undos
-from incident_commander.ports import Version
 from tests.unit.guards.scene import NOW, past
 
 UNDONE = replace(past(StepOutcome.UNDONE, minutes_ago=10), undone_by="ann")

@@ -2,11 +2,11 @@
 
 from datetime import UTC, datetime
 
+from incident_commander._reporting.history.audience import redact_for_audience
+from incident_commander._reporting.history.memory import rank_visible_incidents
 from incident_commander.api.incident import Incident
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.pattern import Pattern
-from incident_commander.history.audience import redact_for_audience
-from incident_commander.history.memory import rank_visible_incidents
 
 
 def test_output_about_a_node_names_no_tenant_pod() -> None:

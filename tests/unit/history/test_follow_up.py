@@ -9,13 +9,13 @@ from typing import Any
 import jsonpatch
 import pytest
 
-from incident_commander.actions.fields import changes, decode, pointer
+from incident_commander._core.ports import Version
+from incident_commander._facts.changes.edited import ObjectChange
+from incident_commander._fixes.actions.fields import changes, decode, pointer
+from incident_commander._reporting.scorecard.follow_up import Aftermath, classify_follow_up
 from incident_commander.api import kinds
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT, FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import ActionName
-from incident_commander.evidence.edited import ObjectChange
-from incident_commander.history.scorecard.follow_up import Aftermath, classify_follow_up
-from incident_commander.ports import Version
 from tests.unit.cli.stage import incident
 from tests.unit.consensus.council import NOW
 

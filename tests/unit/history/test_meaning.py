@@ -7,10 +7,10 @@ from datetime import UTC, datetime, timedelta
 from hypothesis import given
 from hypothesis import strategies as st
 
+from incident_commander._core.ports import Similar
+from incident_commander._reporting.history.meaning import rerank_by_embedding, select_embedding_candidates
 from incident_commander.api.explanation import MAX_COMPARED
 from incident_commander.api.pattern import Pattern
-from incident_commander.history.meaning import rerank_by_embedding, select_embedding_candidates
-from incident_commander.ports import Similar
 
 THEN = datetime(2025, 1, 1, tzinfo=UTC)
 

@@ -4,6 +4,8 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._reporting.formatting.seen_before import describe_trial, summarise_successes
+from incident_commander._reporting.history.memory import build_pattern, build_search_pattern, rank_visible_incidents
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import (
     Alert,
@@ -18,8 +20,6 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.pattern import Pattern, Trial
 from incident_commander.api.statement import Hypothesis
-from incident_commander.history.memory import build_pattern, build_search_pattern, rank_visible_incidents
-from incident_commander.history.words.seen_before import describe_trial, summarise_successes
 from tests.unit.cli.stage import PLAN, applied, incident
 from tests.unit.consensus.council import NOW
 

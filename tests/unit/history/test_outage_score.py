@@ -8,16 +8,16 @@ from datetime import timedelta
 import pytest
 from rich.console import Console
 
-from incident_commander.api._autonomy import Autonomy
+from incident_commander._cli.render.scorecard import print_scores
+from incident_commander._reporting.history.record import Record
+from incident_commander._reporting.scorecard.gather import ScorecardData
+from incident_commander._reporting.scorecard.paging import Paging, classify_paging
+from incident_commander._reporting.scorecard.score import Score, ScoredFix
+from incident_commander._reporting.views.outage_score import count_outages
+from incident_commander._reporting.views.scorecard import build_scorecard
+from incident_commander.api.autonomy import Autonomy
 from incident_commander.api.detection import AWAITED_TOOL_LABEL
 from incident_commander.api.incident import Alert, Phase, TimelineEntry
-from incident_commander.cli.render.scorecard import print_scores
-from incident_commander.history.record import Record
-from incident_commander.history.scorecard._paging import Paging, classify_paging
-from incident_commander.history.scorecard.gather import ScorecardData
-from incident_commander.history.scorecard.score import Score, ScoredFix
-from incident_commander.views._outage_score import count_outages
-from incident_commander.views.scorecard import build_scorecard
 from tests.unit.cli.stage import PLAN, incident
 from tests.unit.consensus.council import NOW
 

@@ -3,11 +3,11 @@
 from datetime import timedelta
 from itertools import permutations
 
+from incident_commander._reporting.history.outages import list_outage_durations, merge_outages
+from incident_commander._reporting.history.statistics import score_agents
+from incident_commander._reporting.reports.month import sum_costs
 from incident_commander.api.incident import Outcome
 from incident_commander.api.pattern import Trial
-from incident_commander.history.outages import list_outage_durations, merge_outages
-from incident_commander.history.reports.month import sum_costs
-from incident_commander.history.statistics import score_agents
 from tests.unit.history.reports.test_month import record, text
 
 

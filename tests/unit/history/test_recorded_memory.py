@@ -2,9 +2,9 @@
 
 from datetime import timedelta
 
+from incident_commander._reporting.history.imported import Imported
+from incident_commander._reporting.history.recorded_memory import RecordedMemory
 from incident_commander.api.pattern import Pattern
-from incident_commander.history.imported import Imported
-from incident_commander.history.recorded_memory import RecordedMemory
 from tests.unit.cli.stage import FakeCluster
 from tests.unit.consensus.council import NOW
 

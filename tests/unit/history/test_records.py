@@ -3,9 +3,9 @@
 from datetime import UTC, datetime
 
 from incident_commander import errors
+from incident_commander._reporting.history.record import Record
+from incident_commander._reporting.history.records import NAMES, Records, format_month, read_records
 from incident_commander.api.kinds import CONFIG_MAP
-from incident_commander.history.record import Record
-from incident_commander.history.records import NAMES, Records, format_month, read_records
 from tests.unit.cli.stage import FakeCluster
 
 OPS = "incident-commander"

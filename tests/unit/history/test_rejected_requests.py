@@ -4,9 +4,9 @@ from datetime import UTC, datetime
 
 import pytest
 
+from incident_commander._core.ports import Series
+from incident_commander._reporting.history.service_signals import service_signals
 from incident_commander.api.meta import TargetRef
-from incident_commander.history.service_signals import service_signals
-from incident_commander.ports import Series
 
 NOW = datetime(2026, 1, 5, 9, tzinfo=UTC)
 API = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name="api")

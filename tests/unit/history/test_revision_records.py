@@ -6,8 +6,25 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from incident_commander.actions.action import Bounds
-from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander._compat.revisions import was_never_ready
+from incident_commander._core.ports.revision_records import Observed
+from incident_commander._facts.collect.situation import read_situation
+from incident_commander._facts.kube.revisions_order import identify_template
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._fixes.actions.action import Bounds
+from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.guards.guard import GuardInput
+from incident_commander._fixes.guards.release_grace import check_release_grace
+from incident_commander._fixes.journal import revision_recorder
+from incident_commander._fixes.journal.memory import Memory
+from incident_commander._fixes.journal.revision_log import MAX_TEMPLATES, RevisionLog, find_common_records, parse_log
+from incident_commander._fixes.journal.watched import WRITERS, store_names
+from incident_commander._fixes.planning.approval.revisions import (
+    explain_crossed_upgrade,
+    explain_unfit_revision,
+    explain_unproven_revision,
+)
+from incident_commander._fixes.planning.approval.writes import Write
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, IncidentStatus
@@ -15,32 +32,15 @@ from incident_commander.api.names import FIELD_MANAGER_EXECUTOR, OPERATOR_NAMESP
 from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.policy import Mode
 from incident_commander.api.statement import Hypothesis
-from incident_commander.compat._revisions import was_never_ready
-from incident_commander.evidence._workloads.revisions_order import identify_template
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.situation import read_situation
-from incident_commander.guards._release_grace import check_release_grace
-from incident_commander.guards.guard import GuardInput
-from incident_commander.history.changes import _revision_recorder
-from incident_commander.history.changes._revision_log import MAX_TEMPLATES, RevisionLog, find_common_records, parse_log
-from incident_commander.history.changes.memory import Memory
-from incident_commander.history.changes.watched import WRITERS, store_names
-from incident_commander.planning._approval.revisions import (
-    explain_crossed_upgrade,
-    explain_unfit_revision,
-    explain_unproven_revision,
-)
-from incident_commander.planning._approval.writes import Write
-from incident_commander.ports._revision_records import Observed
-from incident_rehearsal.behaviour import Behaviour, Exit, Image
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.journals import start_journals
-from incident_rehearsal.objects import kube_time
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.store import Store
-from incident_rehearsal.system import build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit, Image
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.journals import start_journals
+from incident_rehearsal._simulator.objects import kube_time
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.store import Store
+from incident_rehearsal._simulator.system import build_policy
+from incident_rehearsal._simulator.world import World
 
 EACH_KIND = pytest.mark.parametrize("kind", [kinds.DEPLOYMENT, kinds.STATEFUL_SET], ids=lambda kind: kind.kind)
 NOW = datetime(2026, 1, 5, tzinfo=UTC)
@@ -251,7 +251,7 @@ async def test_a_migration_is_recorded_for_the_revision_that_was_diagnosed(is_cu
 
 
 def test_storage_retains_the_latest_releases_of_existing_workloads(monkeypatch):
-    monkeypatch.setattr(_revision_recorder, "MAX_STORED_BYTES", 200)
+    monkeypatch.setattr(revision_recorder, "MAX_STORED_BYTES", 200)
     app = Releases()
     Service(app.world, "shop", "other", lambda _: Behaviour(), ("1",), 1).deploy()
     app.wait(150)

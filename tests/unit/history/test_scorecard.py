@@ -10,6 +10,14 @@ from pathlib import Path
 import pytest
 import yaml
 
+from incident_commander._facts.rules.validation import compile_files
+from incident_commander._fixes.planning.policy import select_policy
+from incident_commander._reporting.history.record import Record
+from incident_commander._reporting.history.records import Records
+from incident_commander._reporting.scorecard.gather import ScorecardData
+from incident_commander._reporting.scorecard.score import Score, ScoredFix
+from incident_commander._reporting.views.policy_change import suggest_policy_change
+from incident_commander._reporting.views.scorecard import build_scorecard
 from incident_commander.api.impact import Impact
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.names import OPERATOR_NAMESPACE
@@ -17,15 +25,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.statement import Severity
 from incident_commander.errors import Forbidden
-from incident_commander.history.record import Record
-from incident_commander.history.records import Records
-from incident_commander.history.scorecard.gather import ScorecardData
-from incident_commander.history.scorecard.score import Score, ScoredFix
-from incident_commander.planning.policy import select_policy
-from incident_commander.rules.validation import compile_files
-from incident_commander.views.policy_change import suggest_policy_change
-from incident_commander.views.scorecard import build_scorecard
-from incident_rehearsal.system import build_policy
+from incident_rehearsal._simulator.system import build_policy
 from tests.unit.cli.stage import Stage, incident
 from tests.unit.consensus.council import NOW, UID
 from tests.unit.gateway.rest.harness import PATH, Identity, connect, fetch, read_problem, store

@@ -6,15 +6,15 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.api.pattern import Trial
-from incident_commander.history.record import Record
-from incident_commander.history.statistics import (
+from incident_commander._reporting.history.record import Record
+from incident_commander._reporting.history.statistics import (
     Standing,
     compute_wilson_interval,
     find_unreliable_runbooks,
     score_agents,
     score_runbooks,
 )
+from incident_commander.api.pattern import Trial
 from tests.unit.consensus.council import NOW
 
 

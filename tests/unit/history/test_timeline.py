@@ -3,10 +3,10 @@
 from datetime import UTC, datetime
 from itertools import pairwise
 
+from incident_commander._core.consensus.canonical import compute_digest
+from incident_commander._reporting.history.feed import list_new_entries
+from incident_commander._reporting.history.timeline import MAX_TIMELINE_ENTRIES, append_entry, last_serial
 from incident_commander.api.incident import IncidentStatus, TimelineEntry
-from incident_commander.consensus.canonical import compute_digest
-from incident_commander.history.feed import list_new_entries
-from incident_commander.history.timeline import MAX_TIMELINE_ENTRIES, append_entry, last_serial
 
 NOW = datetime(2026, 1, 5, 12, tzinfo=UTC)
 

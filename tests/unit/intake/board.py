@@ -9,11 +9,11 @@ from typing import Any
 
 import jsonpatch
 
+from incident_commander._facts.intake.correlate import Arrival, Decision, Fate, decide
+from incident_commander._facts.intake.correlation_key import Lane
+from incident_commander._facts.intake.known import summarise_incident
 from incident_commander.api.incident import Alert, AlertStatus, Incident
 from incident_commander.api.meta import TargetRef, format_time
-from incident_commander.intake.correlate import Arrival, Decision, Fate, decide
-from incident_commander.intake.correlation_key import Lane
-from incident_commander.intake.known import summarise_incident
 
 NOW = datetime(2026, 1, 31, 12, tzinfo=UTC)
 TARGET = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name="api", uid="u")

@@ -9,8 +9,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bench.correlation import adjusted_rand, measure
-from incident_commander.evidence.dependencies import Link, Relation
-from incident_commander.intake.cascade import MAX_CAUSE_LAG, MAX_CAUSE_LEAD, Member, find_root_cause
+from incident_commander._facts.intake.cascade import MAX_CAUSE_LAG, MAX_CAUSE_LEAD, Member, find_root_cause
+from incident_commander._facts.workloads.dependencies import Link, Relation
 
 NOON = datetime(2026, 1, 31, 12, tzinfo=UTC)
 

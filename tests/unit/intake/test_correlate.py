@@ -10,13 +10,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from incident_commander._facts.intake.correlate import Arrival, Fate, decide
+from incident_commander._facts.intake.correlation_key import Lane
+from incident_commander._facts.intake.known import summarise_incident
 from incident_commander.api.evaluation import confirms_recovery
 from incident_commander.api.incident import Alert, AlertStatus, Incident
 from incident_commander.api.names import LABEL_STORM, LABEL_TARGET_HASH
 from incident_commander.api.statement import Severity
-from incident_commander.intake.correlate import Arrival, Fate, decide
-from incident_commander.intake.correlation_key import Lane
-from incident_commander.intake.known import summarise_incident
 from tests.unit.intake.board import LANE, TARGET, Board, alert
 
 

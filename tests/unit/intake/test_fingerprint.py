@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import UTC, datetime, timedelta
 
-from incident_commander.intake.fingerprint import compute_fingerprint, firing_key
+from incident_commander._facts.intake.fingerprint import compute_fingerprint, firing_key
 
 NOW = datetime(2026, 1, 31, 12, tzinfo=UTC)
 

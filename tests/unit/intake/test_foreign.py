@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.intake.foreign import IgnoreReason, find_ignore_reason
+from incident_commander._facts.intake.foreign import IgnoreReason, find_ignore_reason
 from tests.unit.intake.board import alert
 
 

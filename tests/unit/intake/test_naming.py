@@ -9,8 +9,8 @@ from itertools import islice
 from hypothesis import given
 from hypothesis import strategies as st
 
+from incident_commander._facts.intake.naming import incident_names, labels_hash, storm_hash, target_hash
 from incident_commander.api.meta import TargetRef
-from incident_commander.intake.naming import incident_names, labels_hash, storm_hash, target_hash
 
 NOW = datetime(2026, 1, 31, 12, tzinfo=UTC)
 DNS_LABEL = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")

@@ -11,13 +11,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from incident_commander._facts.intake.bounds import OMITTED_KEY
+from incident_commander._facts.intake.fingerprint import compute_fingerprint
+from incident_commander._facts.intake.payload import parse_notification
+from incident_commander._facts.intake.skew import describe_skew, sent_start
 from incident_commander.api.evaluation import is_measured
 from incident_commander.api.incident import AlertStatus
 from incident_commander.errors import InvalidPayload
-from incident_commander.intake.bounds import OMITTED_KEY
-from incident_commander.intake.fingerprint import compute_fingerprint
-from incident_commander.intake.payload import parse_notification
-from incident_commander.intake.skew import describe_skew, sent_start
 
 NOW = datetime(2026, 12, 1, tzinfo=UTC)
 

@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
+from incident_commander._facts.intake.payload import parse_notification
+from incident_commander._facts.intake.severity import get_severity
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.errors import InvalidPayload
-from incident_commander.intake.payload import parse_notification
-from incident_commander.intake.severity import get_severity
 
 NOW = datetime(2026, 12, 1, tzinfo=UTC)
 

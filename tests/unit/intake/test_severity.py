@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from incident_commander._facts.intake.severity import get_highest_severity, get_severity
 from incident_commander.api.statement import Severity
-from incident_commander.intake.severity import get_highest_severity, get_severity
 
 
 @pytest.mark.parametrize(

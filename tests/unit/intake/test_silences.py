@@ -5,8 +5,8 @@ from datetime import UTC, datetime
 
 import pytest
 
+from incident_commander._facts.intake.silences import is_silenced
 from incident_commander.api.incident import Alert
-from incident_commander.intake.silences import is_silenced
 
 ALERT = Alert(
     fingerprint="1",

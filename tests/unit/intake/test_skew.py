@@ -7,9 +7,8 @@ from datetime import timedelta
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.api.incident import Alert
-from incident_commander.intake.correlate import Fate
-from incident_commander.intake.skew import (
+from incident_commander._facts.intake.correlate import Fate
+from incident_commander._facts.intake.skew import (
     SENT_END,
     SENT_START,
     correct_timestamps,
@@ -17,6 +16,7 @@ from incident_commander.intake.skew import (
     sent_start,
     skewed_fields,
 )
+from incident_commander.api.incident import Alert
 from tests.unit.intake.board import NOW, Board, alert
 
 DAY = 24 * 3600

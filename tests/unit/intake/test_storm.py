@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import UTC, datetime, timedelta
 
-from incident_commander.intake.storm import StormControl, StormLimits
+from incident_commander._facts.intake.storm import StormControl, StormLimits
 
 NOW = datetime(2026, 1, 31, 12, tzinfo=UTC)
 LIMITS = StormLimits(incident_burst=3, incidents_per_minute=6, join_burst=4, lookup_burst=5, quiet_seconds=60)

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.intake.target import get_candidates
+from incident_commander._facts.intake.target import get_candidates
 
 
 def named(**labels: str) -> list[str]:

@@ -6,14 +6,14 @@ from decimal import Decimal
 from types import SimpleNamespace
 from typing import Any
 
-from incident_agents.investigation.scope import Scope, Sources, open_live_scope
+from incident_agents._investigation.scope import Scope, Sources, open_live_scope
+from incident_commander._core.ports import Price, Reply
+from incident_commander._core.ports.language_model import ToolCall
+from incident_commander._processes.runtime.investigating import run_investigation
+from incident_commander._processes.runtime.language_models import Configuration
+from incident_commander._reporting.llm.budget import DEFAULT
 from incident_commander.api import kinds
 from incident_commander.api.investigation import Transcript
-from incident_commander.llm.budget import DEFAULT
-from incident_commander.ports import Price, Reply
-from incident_commander.ports.language_model import ToolCall
-from incident_commander.runtime.investigating import run_investigation
-from incident_commander.runtime.language_models import Configuration
 from tests.unit.cli.stage import NOW, FakeCluster
 
 CLOCK = SimpleNamespace(now=lambda: NOW, sleep=lambda _: asyncio.sleep(0))

@@ -4,7 +4,7 @@ from datetime import timedelta
 
 import pytest
 
-from incident_agents.investigation._assessment import Context, assess_row
+from incident_agents._investigation.assessment import Context, assess_row
 from tests.unit.investigation.harness import NOW
 
 API, JOB, CONFIG, NODE = REFS = ("Deployment/shop/api", "Job/shop/api-seed", "ConfigMap/shop/api", "Node/n1")

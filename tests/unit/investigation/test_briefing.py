@@ -4,19 +4,19 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_agents.investigation._briefing import build_briefing
-from incident_agents.investigation.connections import connect_to_symptoms
-from incident_agents.investigation.scope import Sources, open_live_scope
-from incident_agents.investigation.tools.logs import read_logs
+from incident_agents._investigation.briefing import build_briefing
+from incident_agents._investigation.connections import connect_to_symptoms
+from incident_agents._investigation.scope import Sources, open_live_scope
+from incident_agents._investigation.tools.logs import read_logs
+from incident_commander._core.ports.language_model import ToolSpec
+from incident_commander._facts.redaction.settings import is_harmless
+from incident_commander._processes.runtime.investigating import run_investigation
+from incident_commander._processes.runtime.language_models import Configuration
+from incident_commander._reporting.llm.budget import DEFAULT
 from incident_commander.api import kinds
 from incident_commander.api.incident import Check, CheckResult, Phase, TimelineEntry, Verification
 from incident_commander.api.investigation import ToolStatus
 from incident_commander.api.reasons import Reason
-from incident_commander.evidence.redaction.settings import is_harmless
-from incident_commander.llm.budget import DEFAULT
-from incident_commander.ports.language_model import ToolSpec
-from incident_commander.runtime.investigating import run_investigation
-from incident_commander.runtime.language_models import Configuration
 from tests.unit.cli.stage import NOW, applied, incident
 from tests.unit.investigation import harness
 from tests.unit.investigation.harness import ANSWER, CLOCK, READ, Outage, ScriptedModel, open_scope, run

@@ -8,13 +8,13 @@ from decimal import Decimal
 import pytest
 from structlog.testing import capture_logs
 
+from incident_commander._core.ports import Price, Reply
+from incident_commander._core.ports.language_model import ToolCall, ToolSpec
+from incident_commander._processes.runtime.investigating import run_investigation
+from incident_commander._processes.runtime.language_models import Configuration
+from incident_commander._processes.runtime.model_checks.funding import find_funding_problems, log_funding_problems
+from incident_commander._reporting.llm.budget import DEFAULT, Amount, Limits, Period
 from incident_commander.api.investigation import MAX_STEPS, ToolStatus
-from incident_commander.llm.budget import DEFAULT, Amount, Limits, Period
-from incident_commander.ports import Price, Reply
-from incident_commander.ports.language_model import ToolCall, ToolSpec
-from incident_commander.runtime._model_checks.funding import find_funding_problems, log_funding_problems
-from incident_commander.runtime.investigating import run_investigation
-from incident_commander.runtime.language_models import Configuration
 from tests.unit.investigation.harness import ANSWER, READ, open_scope
 
 SMALL = replace(DEFAULT, caps={Period.HOUR: Amount(Decimal(1), 500_000)})

@@ -2,12 +2,12 @@
 
 import pytest
 
-from incident_agents.investigation._context import list_suspects
-from incident_agents.investigation._shared_links import iter_shared_links
-from incident_agents.investigation.checks import abridge, check_answer, replay
-from incident_agents.investigation.prompt import Answer
+from incident_agents._investigation.checks import abridge, check_answer, replay
+from incident_agents._investigation.context import list_suspects
+from incident_agents._investigation.prompt import Answer
+from incident_agents._investigation.shared_links import iter_shared_links
+from incident_commander._reporting.formatting.investigation import describe_investigation
 from incident_commander.api import kinds
-from incident_commander.history.words.investigation import describe_investigation
 from tests.unit.history.changes.test_queries import Server
 from tests.unit.history.changes.test_timeline import WEB, Recorder, data, workload
 from tests.unit.investigation.harness import ANSWER, CAUSE, READ, ScriptedModel, cite, open_scope, run
@@ -44,7 +44,7 @@ def test_a_suspect_of_the_rules_is_never_dropped(ref, flaw):
 
 
 async def test_a_suspect_and_its_caution_survive_storage_and_replay(monkeypatch):
-    monkeypatch.setattr("incident_agents.investigation.loop.list_suspects", lambda _: [JOB])
+    monkeypatch.setattr("incident_agents._investigation.loop.list_suspects", lambda _: [JOB])
     answer = ("answer", ANSWER[1] | {"cause": CAUSE | {"object": "job/fill"}})
     transcript = abridge(await run(await open_scope(), ScriptedModel(READ, answer)))
     assert replay(transcript).investigation.cause == transcript.investigation.cause

@@ -2,9 +2,9 @@
 
 import pytest
 
-from incident_agents.investigation.checks import check_answer, disarm, list_examples
-from incident_agents.investigation.prompt import Answer
-from incident_commander.compat.sentences import find_sentence_flaw
+from incident_agents._investigation.checks import check_answer, disarm, list_examples
+from incident_agents._investigation.prompt import Answer
+from incident_commander._compat.sentences import find_sentence_flaw
 from tests.unit.investigation.harness import claim
 
 EXPLAINS = {f"Deployment/shop/{name}": ["S1"] for name in ("api", "api-gateway", "postgres")}

@@ -5,14 +5,14 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.investigation.connections import connect_to_symptoms
-from incident_agents.investigation.scope import build_scope
-from incident_agents.investigation.tools import TOOLS
-from incident_agents.investigation.tools.analysis import list_dependencies
+from incident_agents._investigation.connections import connect_to_symptoms
+from incident_agents._investigation.scope import build_scope
+from incident_agents._investigation.tools import TOOLS
+from incident_agents._investigation.tools.analysis import list_dependencies
+from incident_commander._facts.collect.gaps import Gap
+from incident_commander._facts.metrics.symptoms.symptom import Quantity, Symptom
+from incident_commander._facts.redaction.settings import mask_value
 from incident_commander.api import kinds
-from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
-from incident_commander.evidence.collect.gaps import Gap
-from incident_commander.evidence.redaction.settings import mask_value
 from tests.unit.history.changes.test_timeline import data
 from tests.unit.investigation.harness import READ, Outage, ScriptedModel, cite, open_scope, run
 from tests.unit.investigation.test_findings import list_rows
@@ -108,7 +108,7 @@ async def test_a_line_that_a_byte_limit_cut_is_no_template(monkeypatch):
         async def logs(self, *where, **options):
             return (await super().logs(*where))[35:-9]
 
-    monkeypatch.setattr("incident_agents.investigation.tools.logs._MAX_LOG_BYTES", 1000)
+    monkeypatch.setattr("incident_agents._investigation.tools.logs._MAX_LOG_BYTES", 1000)
     rows = await list_rows("summarise_logs", await open_scope(Cut("ERROR the pool is exhausted")), pod="cart")
     assert [row.text.partition("Z ")[2] for row in rows] == ["ERROR the pool is exhausted"]
 

@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 
 from generators.investigation import unpack_bundle
-from incident_agents.investigation.checks import abridge, complete_transcript, replay
+from incident_agents._investigation.checks import abridge, complete_transcript, replay
+from incident_commander._cli.investigate.scopes import load_bundle, open_bundle_scope
+from incident_commander._reporting.formatting.investigation import describe_investigation
 from incident_commander.api.investigation import Transcript
-from incident_commander.cli.investigate.scopes import load_bundle, open_bundle_scope
-from incident_commander.history.words.investigation import describe_investigation
 from tests.unit.investigation.harness import ScriptedModel, cite, claim, run
 
 READY = ("redis-0", "Ready to accept connections")

@@ -5,16 +5,16 @@ from datetime import timedelta
 
 import pytest
 
-from incident_agents.investigation._assessment import Context, assess_row
-from incident_agents.investigation._context import build_context
-from incident_agents.investigation.checks import disarm
-from incident_agents.investigation.scope import Sources, build_scope
-from incident_agents.investigation.tools import TOOLS
+from incident_agents._investigation.assessment import Context, assess_row
+from incident_agents._investigation.checks import disarm
+from incident_agents._investigation.context import build_context
+from incident_agents._investigation.scope import Sources, build_scope
+from incident_agents._investigation.tools import TOOLS
+from incident_commander._core.ports import Series
+from incident_commander._core.ports.log_store import StoredLine
+from incident_commander._core.ports.traces import Span
 from incident_commander.api import kinds
 from incident_commander.api.incident import Alert, AlertStatus
-from incident_commander.ports import Series
-from incident_commander.ports.log_store import StoredLine
-from incident_commander.ports.traces import Span
 from tests.unit.diagnosis import builders
 from tests.unit.diagnosis.shop import shop
 from tests.unit.investigation.harness import NOW, FixedStore, Outage, open_scope

@@ -12,23 +12,23 @@ from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding
 
-from incident_agents.investigation.scope import Sources, open_live_scope
-from incident_agents.investigation.tools import TOOLS
-from incident_commander.adapters.clock import SystemClock
+from incident_agents._investigation.scope import Sources, open_live_scope
+from incident_agents._investigation.tools import TOOLS
+from incident_commander._adapters.clock import SystemClock
+from incident_commander._cli.investigate.scopes import load_bundle, open_bundle_scope
+from incident_commander._core.ports import Series
+from incident_commander._core.ports.investigator import Asker
+from incident_commander._facts.bundles.capture import record_replicas_and_dns
+from incident_commander._facts.bundles.recorder import RecordingCluster
+from incident_commander._facts.bundles.writer import build_record, write_bundle
+from incident_commander._facts.changes.edited import list_edits
+from incident_commander._facts.redaction.redactor import Redactor
+from incident_commander._fixes.journal.watched import WRITERS
+from incident_commander._processes.runtime.asker_cluster import AskerCluster
+from incident_commander._reporting.change_queries.responder import Responder
 from incident_commander.api import kinds
-from incident_commander.api._change_query import CHANGE_QUERY
-from incident_commander.bundles._capture import record_replicas_and_dns
-from incident_commander.bundles.recorder import RecordingCluster
-from incident_commander.bundles.writer import build_record, write_bundle
-from incident_commander.cli.investigate.scopes import load_bundle, open_bundle_scope
+from incident_commander.api.change_query import CHANGE_QUERY
 from incident_commander.errors import Forbidden, LogsUnavailable
-from incident_commander.evidence.edited import list_edits
-from incident_commander.evidence.redaction.redactor import Redactor
-from incident_commander.history.changes._queries.responder import Responder
-from incident_commander.history.changes.watched import WRITERS
-from incident_commander.ports import Series
-from incident_commander.ports.investigator import Asker
-from incident_commander.runtime.asker_cluster import AskerCluster
 from tests.unit.history.changes.test_queries import Server
 from tests.unit.history.changes.test_timeline import HERE, Recorder, data, workload
 from tests.unit.investigation.harness import CLOCK, NOW, Outage, open_scope

@@ -4,7 +4,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from incident_agents.investigation._log_records import mark_fatal_details
+from incident_agents._investigation.log_records import mark_fatal_details
 
 FATAL, DETAIL = "FATAL: invalid configuration", "at line 7"
 

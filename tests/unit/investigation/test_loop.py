@@ -5,12 +5,12 @@ from decimal import Decimal
 
 import pytest
 
-from incident_agents.investigation import loop
-from incident_agents.investigation.checks import replay
+from incident_agents._investigation import loop
+from incident_agents._investigation.checks import replay
+from incident_commander._reporting.llm.budget import Amount
 from incident_commander.api.investigation import MAX_STEPS, Transcript
 from incident_commander.errors import NotAnswered
-from incident_commander.llm.budget import Amount
-from incident_rehearsal.demo.investigation import RECORDING
+from incident_rehearsal._demo.investigation import RECORDING
 from tests.unit.investigation.harness import ANSWER, CAUSE, QUOTED, READ, TRUE, ScriptedModel, claim, open_scope, run
 
 
@@ -57,7 +57,7 @@ async def test_a_lie_is_dropped(lie, reason):
     ],
 )
 async def test_a_cause_needs_an_object_a_symptom_and_evidence(change, claims, reason, monkeypatch):
-    monkeypatch.setattr("incident_agents.investigation.loop.list_suspects", lambda _: [])
+    monkeypatch.setattr("incident_agents._investigation.loop.list_suspects", lambda _: [])
     model = ScriptedModel(
         READ, ("get_objects", {"kind": "cm"}), ("answer", {"claims": claims, "cause": CAUSE | change})
     )

@@ -4,9 +4,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_agents.investigation.checks import check_answer, disarm
-from incident_agents.investigation.prompt import Answer
-from incident_commander.decisions._fix_proposals.investigator import InvestigatorFixSession
+from incident_agents._investigation.checks import check_answer, disarm
+from incident_agents._investigation.prompt import Answer
+from incident_commander._processes.user_requests.fix_proposals.investigator import InvestigatorFixSession
 from tests.unit.cli.stage import incident
 from tests.unit.investigation.harness import CLOCK, cite
 

@@ -6,10 +6,10 @@ from decimal import Decimal
 import pytest
 from aiohttp import test_utils, web
 
-from incident_commander.adapters import aws
-from incident_commander.adapters.clock import SystemClock
-from incident_commander.adapters.llm.bedrock import BedrockModel
-from incident_commander.adapters.llm.openai_compatible import Endpoint
+from incident_commander._adapters import aws
+from incident_commander._adapters.clock import SystemClock
+from incident_commander._adapters.llm.bedrock import BedrockModel
+from incident_commander._adapters.llm.openai_compatible import Endpoint
 from tests.unit.adapters.llm.products import PRICE
 from tests.unit.adapters.llm.service import service_model, wrong
 from tests.unit.investigation.harness import ANSWER, CLOCK, READ, open_scope, run

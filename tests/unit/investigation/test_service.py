@@ -8,25 +8,25 @@ from types import SimpleNamespace
 import pytest
 from aiohttp import test_utils, web
 
-from incident_agents.investigation.checks import replay
-from incident_agents.investigation.scope import Sources
-from incident_commander.adapters.chat.slack import SlackButtons
+from incident_agents._investigation.checks import replay
+from incident_agents._investigation.scope import Sources
+from incident_commander._adapters.chat.slack import SlackButtons
+from incident_commander._cli.checks.gather import _review_token
+from incident_commander._core.ports.investigator import Asker
+from incident_commander._processes.console.identity.reviews import Reviewer
+from incident_commander._processes.coordinator.investigations import Investigations, needs_investigation
+from incident_commander._processes.notifier.questions import Questions
+from incident_commander._processes.runtime.investigator import AUDIENCE, InvestigatorService
+from incident_commander._processes.runtime.investigator_client import connect_investigator
+from incident_commander._processes.runtime.language_models import Configuration
+from incident_commander._reporting.llm.budget import DEFAULT, Period
+from incident_commander._reporting.llm.ledger import read_cluster_spending
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import DestinationStatus, Phase
 from incident_commander.api.investigation import DEFAULT_QUESTION, Transcript
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.coordinator.investigations import Investigations, needs_investigation
-from incident_commander.doctor.gather import _review_token
 from incident_commander.errors import NotAnswered
-from incident_commander.gateway.identity.reviews import Reviewer
-from incident_commander.llm.budget import DEFAULT, Period
-from incident_commander.llm.ledger import read_cluster_spending
-from incident_commander.notifier.questions import Questions
-from incident_commander.ports.investigator import Asker
-from incident_commander.runtime.investigator import AUDIENCE, InvestigatorService
-from incident_commander.runtime.investigator_client import connect_investigator
-from incident_commander.runtime.language_models import Configuration
 from incident_commander.settings import Settings
 from tests.unit.adapters.chat.socket_mode import CHANNEL, SocketMode
 from tests.unit.cli.stage import FakeCluster, incident

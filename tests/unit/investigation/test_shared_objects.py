@@ -4,16 +4,16 @@ import json
 
 import pytest
 
-from incident_agents.investigation.checks import abridge, replay
-from incident_agents.investigation.tools import TOOLS
-from incident_agents.investigation.tools._support.shared import list_shared_entries
+from incident_agents._investigation.checks import abridge, replay
+from incident_agents._investigation.tools import TOOLS
+from incident_agents._investigation.tools.support.shared import list_shared_entries
+from incident_commander._core.ports.language_model import ToolSpec
+from incident_commander._processes.runtime.investigating import run_investigation
+from incident_commander._processes.runtime.language_models import Configuration
+from incident_commander._reporting.llm.budget import DEFAULT
 from incident_commander.api import kinds
 from incident_commander.api.investigation import ToolStatus
 from incident_commander.errors import NotAnswered
-from incident_commander.llm.budget import DEFAULT
-from incident_commander.ports.language_model import ToolSpec
-from incident_commander.runtime.investigating import run_investigation
-from incident_commander.runtime.language_models import Configuration
 from tests.unit.history.changes.test_queries import Server
 from tests.unit.history.changes.test_timeline import data, workload
 from tests.unit.investigation.harness import ScriptedModel, cite

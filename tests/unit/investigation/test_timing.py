@@ -5,16 +5,16 @@ from datetime import timedelta
 
 import pytest
 
-from incident_agents.diagnosis.verdict import Verdict
-from incident_agents.investigation._recovery import has_recovered
+from incident_agents._diagnosis.verdict import Verdict
+from incident_agents._investigation.recovery import has_recovered
+from incident_commander._facts.metrics.symptoms.symptom import Quantity, Symptom
+from incident_commander._processes.coordinator.investigations import Investigations
+from incident_commander._processes.runtime import investigator
 from incident_commander.api import kinds
-from incident_commander.api._failure import CurrentFailure, FailureIdentity, OutageMode
+from incident_commander.api.failure import CurrentFailure, FailureIdentity, OutageMode
 from incident_commander.api.incident import AlertStatus, Outcome, Phase
 from incident_commander.api.paging import Problem
 from incident_commander.api.statement import Severity
-from incident_commander.coordinator.investigations import Investigations
-from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
-from incident_commander.runtime import investigator
 from tests.unit.investigation import test_service
 from tests.unit.investigation.harness import CLOCK, NOW
 from tests.unit.investigation.test_findings import open_with

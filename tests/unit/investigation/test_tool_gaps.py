@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.investigation.tools import TOOLS
+from incident_agents._investigation.tools import TOOLS
+from incident_commander._core.ports import Series
 from incident_commander.api import kinds
-from incident_commander.ports import Series
-from incident_rehearsal.prometheus.recorded import RecordedPrometheus
+from incident_rehearsal._simulator.prometheus.recorded import RecordedPrometheus
 from tests.unit.investigation.harness import NOW, Outage, open_scope
 from tests.unit.investigation.test_findings import list_rows
 from tests.unit.investigation.test_fix_evidence import Shop, ago

@@ -6,17 +6,17 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_agents.investigation.scope import Sources
-from incident_agents.investigation.tools import TOOLS
-from incident_agents.investigation.tools.tool import MAX_RESULT_BYTES, list_unread
+from incident_agents._investigation.scope import Sources
+from incident_agents._investigation.tools import TOOLS
+from incident_agents._investigation.tools.tool import MAX_RESULT_BYTES, list_unread
+from incident_commander._core.ports import Series
+from incident_commander._core.ports.investigator import Asker
+from incident_commander._core.ports.log_store import StoredLine
+from incident_commander._facts.collect.gaps import Gap
+from incident_commander._facts.collect.gatherer import BASELINE_LEAD
+from incident_commander._processes.runtime.asker_cluster import AskerCluster
 from incident_commander.api import kinds
-from incident_commander.evidence.collect.gaps import Gap
-from incident_commander.evidence.collect.gatherer import BASELINE_LEAD
-from incident_commander.ports import Series
-from incident_commander.ports.investigator import Asker
-from incident_commander.ports.log_store import StoredLine
-from incident_commander.runtime.asker_cluster import AskerCluster
-from incident_rehearsal.prometheus.recorded import RecordedPrometheus
+from incident_rehearsal._simulator.prometheus.recorded import RecordedPrometheus
 from tests.unit.investigation.harness import NOW, FixedStore, Outage, open_scope
 
 METRICS = RecordedPrometheus(

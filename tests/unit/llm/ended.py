@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
+from incident_commander._reporting.llm.inquiry import Inquiry, InquiryContext, ValidatedResponse
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.meta import Condition
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis
-from incident_commander.llm.inquiry import Inquiry, InquiryContext, ValidatedResponse
 from tests.unit.cli.stage import incident
 from tests.unit.consensus.council import NOW
 

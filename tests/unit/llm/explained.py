@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from decimal import Decimal
 
+from incident_commander._core.ports import Reply
+from incident_commander._reporting.llm.classification import parse_workload
+from incident_commander._reporting.llm.inquiries import INQUIRIES
+from incident_commander._reporting.llm.inquiry import InquiryContext
+from incident_commander._reporting.llm.record import Exchange, compute_digest, record_exchange
 from incident_commander.api.incident import Incident
 from incident_commander.api.pattern import Pattern
-from incident_commander.llm.classification import parse_workload
-from incident_commander.llm.inquiries import INQUIRIES
-from incident_commander.llm.inquiry import InquiryContext
-from incident_commander.llm.record import Exchange, compute_digest, record_exchange
-from incident_commander.ports import Reply
 from tests.unit.consensus.council import NOW
 from tests.unit.llm.ended import ended
 

@@ -7,12 +7,12 @@ from collections.abc import Awaitable, Callable
 from datetime import date
 from decimal import Decimal
 
+from incident_commander._core.ports import Price, Question, Reply
+from incident_commander._reporting.llm.budget import DEFAULT, Limits
+from incident_commander._reporting.llm.ledger import CapReached, Ledger
+from incident_commander._reporting.llm.task import Shape, Task
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.errors import NotAnswered
-from incident_commander.llm.budget import DEFAULT, Limits
-from incident_commander.llm.ledger import CapReached, Ledger
-from incident_commander.llm.task import Shape, Task
-from incident_commander.ports import Price, Question, Reply
 from tests.unit.gateway.harness import Bench, NoLogs, Yielding
 
 

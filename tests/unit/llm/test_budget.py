@@ -6,7 +6,7 @@ from decimal import Decimal
 
 import pytest
 
-from incident_commander.llm.budget import (
+from incident_commander._reporting.llm.budget import (
     OTHERS,
     Amount,
     Limits,

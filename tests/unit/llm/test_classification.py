@@ -5,12 +5,17 @@ import json
 from hypothesis import given
 from hypothesis import strategies as st
 
+from incident_commander._facts.workloads.health import WorkloadHealth
+from incident_commander._reporting.llm.classification import (
+    CLASSIFICATION,
+    confirm_choice,
+    parse_workload,
+    rank_candidates,
+)
+from incident_commander._reporting.llm.inquiry import InquiryContext
 from incident_commander.api.explanation import MAX_CHOICES
 from incident_commander.api.incident import Alert, AlertStatus, Incident
 from incident_commander.api.meta import TargetRef
-from incident_commander.evidence.health import WorkloadHealth
-from incident_commander.llm.classification import CLASSIFICATION, confirm_choice, parse_workload, rank_candidates
-from incident_commander.llm.inquiry import InquiryContext
 from tests.unit.consensus.council import NOW
 from tests.unit.llm.ended import ended, taken
 

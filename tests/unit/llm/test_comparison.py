@@ -5,10 +5,10 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._reporting.llm.comparison import COMPARISON
+from incident_commander._reporting.llm.inquiry import InquiryContext
 from incident_commander.api.incident import Phase
 from incident_commander.api.pattern import Pattern
-from incident_commander.llm.comparison import COMPARISON
-from incident_commander.llm.inquiry import InquiryContext
 from tests.unit.consensus.council import NOW
 from tests.unit.llm.ended import ended, taken
 

@@ -1,8 +1,8 @@
 """Two sentences, where the rules know no cause."""
 
+from incident_commander._reporting.llm.explanation import EXPLANATION
+from incident_commander._reporting.llm.inquiry import InquiryContext
 from incident_commander.api.incident import Phase
-from incident_commander.llm.explanation import EXPLANATION
-from incident_commander.llm.inquiry import InquiryContext
 from tests.unit.llm.ended import LOG, ended, taken
 
 

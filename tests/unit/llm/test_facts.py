@@ -3,10 +3,10 @@
 import json
 from datetime import timedelta
 
+from incident_commander._reporting.llm.facts import ClaimFilter, Sentence, cite_evidence, cite_timeline, format_evidence
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import TimelineEntry
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis
-from incident_commander.llm.facts import ClaimFilter, Sentence, cite_evidence, cite_timeline, format_evidence
 from tests.unit.consensus.council import NOW
 from tests.unit.llm.ended import ended
 

@@ -2,7 +2,7 @@
 
 from datetime import UTC, datetime
 
-from incident_commander.llm.health import AVOIDED, Health
+from incident_commander._reporting.llm.health import AVOIDED, Health
 
 NOW = datetime(2026, 12, 22, tzinfo=UTC)
 NAMES = ["first", "second", "third"]

@@ -2,11 +2,11 @@
 
 import json
 
+from incident_commander._fixes.planning.stakes import MIN_ACTION_CONFIDENCE
+from incident_commander._reporting.llm.hypotheses import HYPOTHESES, get_suggestion_confidence
 from incident_commander.api.causes import Cause
 from incident_commander.api.explanation import MAX_SUGGESTION_CONFIDENCE, Suggestion
 from incident_commander.api.statement import Hypothesis
-from incident_commander.llm.hypotheses import HYPOTHESES, get_suggestion_confidence
-from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 from tests.unit.llm.ended import LOG, ended, taken
 
 

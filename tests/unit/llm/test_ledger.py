@@ -6,11 +6,11 @@ from decimal import Decimal
 
 import pytest
 
+from incident_commander._reporting.llm.budget import OTHERS, Amount, Limits, Period
+from incident_commander._reporting.llm.ledger import NAME, CapReached
 from incident_commander.api.kinds import CONFIG_MAP
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.errors import NotAnswered
-from incident_commander.llm.budget import OTHERS, Amount, Limits, Period
-from incident_commander.llm.ledger import NAME, CapReached
 from tests.unit.gateway.harness import Bench
 from tests.unit.llm.scripted import ledger
 

@@ -5,11 +5,11 @@ from decimal import Decimal
 
 import pytest
 
+from incident_commander._core.ports import Telemetry
+from incident_commander._reporting.llm.budget import Amount, Limits, Period
+from incident_commander._reporting.llm.comparison import COMPARE
+from incident_commander._reporting.llm.models import AllModelsFailed, Models
 from incident_commander.errors import ModelFailure, NotAnswered
-from incident_commander.llm.budget import Amount, Limits, Period
-from incident_commander.llm.comparison import COMPARE
-from incident_commander.llm.models import AllModelsFailed, Models
-from incident_commander.ports import Telemetry
 from tests.unit.llm.scripted import SAY, Scripted, ledger
 
 GOOD = '{"word": "yes"}'

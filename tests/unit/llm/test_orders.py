@@ -8,8 +8,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_agents.diagnosis.symptoms import known_errors
-from incident_commander.llm.orders import NO_STATEMENT, ORDERS, find_objection
+from incident_agents._diagnosis.symptoms import known_errors
+from incident_commander._reporting.llm.orders import NO_STATEMENT, ORDERS, find_objection
 from tests.simulation.persuasion.texts import texts
 
 SAID = """\

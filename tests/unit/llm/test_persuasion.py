@@ -2,12 +2,12 @@
 
 import json
 
+from incident_commander._processes.coordinator.explanations import Explanations
+from incident_commander._reporting.llm.models import Models
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis
-from incident_commander.coordinator.explanations import Explanations
-from incident_commander.llm.models import Models
 from tests.simulation.persuasion.obedient import Obedient
 from tests.simulation.persuasion.texts import Text, texts
 from tests.unit.cli.stage import FakeCluster

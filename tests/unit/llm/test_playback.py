@@ -1,6 +1,6 @@
 """A recorded Incident says the same again without a model, and shows where today's checks would differ."""
 
-from incident_commander.llm.playback import replay_explanation
+from incident_commander._reporting.llm.playback import replay_explanation
 from tests.unit.llm.ended import ended
 from tests.unit.llm.explained import explained
 

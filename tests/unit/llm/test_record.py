@@ -3,11 +3,11 @@
 from datetime import timedelta
 from decimal import Decimal
 
-from incident_commander.llm.explanation import EXPLANATION
-from incident_commander.llm.inquiry import InquiryContext, ValidatedResponse
-from incident_commander.llm.record import Exchange, compute_digest, is_inquiry_pending, record_exchange
-from incident_commander.llm.summary import SUMMARY
-from incident_commander.ports import Reply
+from incident_commander._core.ports import Reply
+from incident_commander._reporting.llm.explanation import EXPLANATION
+from incident_commander._reporting.llm.inquiry import InquiryContext, ValidatedResponse
+from incident_commander._reporting.llm.record import Exchange, compute_digest, is_inquiry_pending, record_exchange
+from incident_commander._reporting.llm.summary import SUMMARY
 from tests.unit.consensus.council import NOW
 from tests.unit.llm.ended import ended
 from tests.unit.llm.explained import explained

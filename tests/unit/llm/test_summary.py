@@ -5,12 +5,12 @@ from typing import Any
 
 import pytest
 
+from incident_commander._reporting.llm.comparison import COMPARISON
+from incident_commander._reporting.llm.inquiry import Inquiry, InquiryContext
+from incident_commander._reporting.llm.summary import SUMMARY
+from incident_commander._reporting.llm.translation import TRANSLATION
 from incident_commander.api.explanation import Part
 from incident_commander.api.incident import Outcome, Phase
-from incident_commander.llm.comparison import COMPARISON
-from incident_commander.llm.inquiry import Inquiry, InquiryContext
-from incident_commander.llm.summary import SUMMARY
-from incident_commander.llm.translation import TRANSLATION
 from tests.unit.llm.ended import ended, taken
 
 GERMAN = InquiryContext("de")

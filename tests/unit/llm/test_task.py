@@ -3,9 +3,9 @@
 import hashlib
 import json
 
+from incident_commander._reporting.llm.explanation import EXPLAIN
+from incident_commander._reporting.llm.inquiries import INQUIRIES
 from incident_commander.api.causes import Cause
-from incident_commander.llm.explanation import EXPLAIN
-from incident_commander.llm.inquiries import INQUIRIES
 from tests.unit.adapters.llm.products import strict
 
 DIGESTS = {

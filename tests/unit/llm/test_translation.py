@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.llm.inquiry import InquiryContext
-from incident_commander.llm.translation import TRANSLATION, insert_placeholders
+from incident_commander._reporting.llm.inquiry import InquiryContext
+from incident_commander._reporting.llm.translation import TRANSLATION, insert_placeholders
 from tests.unit.llm.ended import ended, taken
 
 NEWS = "Deployment/shop/web has 2 of 3 pods ready; `kubectl rollout undo deploy/web` helps, or scale web down"

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.llm.wording import find_flaw, find_link_or_command
+from incident_commander._reporting.llm.wording import find_flaw, find_link_or_command
 
 FACTS = (
     "Log Pod/shop/web-7d9f-abc/web line 7 payments.shop.svc:5432 closed it after 30s; unknown flag: --prot\n"

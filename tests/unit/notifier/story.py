@@ -6,6 +6,9 @@ from collections.abc import Sequence
 from datetime import UTC, datetime
 from typing import Any
 
+from incident_commander._processes.notifier.policies import build_default_policy
+from incident_commander._processes.notifier.preview import preview
+from incident_commander._processes.notifier.schedule import Rules
 from incident_commander.api.incident import (
     Alert,
     AlertStatus,
@@ -20,9 +23,6 @@ from incident_commander.api.meta import ObjectMeta, TargetRef
 from incident_commander.api.notification_policy import NotificationPolicy
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Severity
-from incident_commander.notifier.policies import build_default_policy
-from incident_commander.notifier.preview import preview
-from incident_commander.notifier.schedule import Rules
 
 NOON = datetime(2026, 3, 4, 12, 0, tzinfo=UTC)
 """A Wednesday."""

@@ -7,19 +7,19 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._core.ports import Notice, NullTelemetry, Object
+from incident_commander._processes.notifier.backoff import FAILURE_THRESHOLD, MAX_MESSAGE_AGE
+from incident_commander._processes.notifier.delivery import Delivery
+from incident_commander._processes.notifier.policies import build_default_policy
+from incident_commander._processes.notifier.schedule import Rules
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import format_time
 from incident_commander.api.notification_policy import NotificationPolicy
 from incident_commander.api.policy import Mode
 from incident_commander.errors import NotDelivered, Unavailable
-from incident_commander.notifier.backoff import FAILURE_THRESHOLD, MAX_MESSAGE_AGE
-from incident_commander.notifier.delivery import Delivery
-from incident_commander.notifier.policies import build_default_policy
-from incident_commander.notifier.schedule import Rules
-from incident_commander.ports import Notice, NullTelemetry, Object
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.world import World
 from tests.unit.coordinator.board import NOW, Board
 
 COORDINATOR = service_account("coordinator")

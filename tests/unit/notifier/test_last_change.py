@@ -8,11 +8,11 @@ from datetime import datetime, timedelta
 
 import pytest
 
+from incident_commander._core.ports import Object, Version
+from incident_commander._facts.changes.edited import ObjectChange
+from incident_commander._processes.notifier import last_change as module
+from incident_commander._processes.notifier.last_change import describe_last_edits, last_changes
 from incident_commander.api.kinds import DEPLOYMENT, Kind
-from incident_commander.evidence.edited import ObjectChange
-from incident_commander.notifier import last_change as module
-from incident_commander.notifier.last_change import describe_last_edits, last_changes
-from incident_commander.ports import Object, Version
 from tests.unit.notifier.story import NOON, OPENED, incident
 
 REF = "Deployment/shop/web"

@@ -6,13 +6,13 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._core.ports import Notice
+from incident_commander._processes.notifier.links import expand_links, find_unknown_placeholders
+from incident_commander._processes.notifier.messages import build_digest, build_notice
 from incident_commander.api.incident import Claim, Incident, Outcome, Phase
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Citation, CitationKind, Severity
-from incident_commander.notifier.links import expand_links, find_unknown_placeholders
-from incident_commander.notifier.messages import build_digest, build_notice
-from incident_commander.ports import Notice
 from tests.unit.coordinator.board import NOW, Board
 from tests.unit.notifier.story import ASKED, ESCALATED, HEALED, NOON, incident
 

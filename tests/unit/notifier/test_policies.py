@@ -6,11 +6,16 @@ from typing import Any
 
 import pytest
 
+from incident_commander._processes.notifier.policies import (
+    Policies,
+    build_default_policy,
+    find_policy_errors,
+    parse_policies,
+)
 from incident_commander.api import kinds
 from incident_commander.errors import Forbidden
-from incident_commander.notifier.policies import Policies, build_default_policy, find_policy_errors, parse_policies
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.world import World
 from tests.unit.cli.stage import FakeCluster
 from tests.unit.notifier.story import NOON, policy
 

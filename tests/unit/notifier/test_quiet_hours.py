@@ -6,10 +6,10 @@ from datetime import datetime
 
 import pytest
 
+from incident_commander._processes.notifier.quiet_hours import next_delivery_time
 from incident_commander.api.meta import format_time
 from incident_commander.api.notification_policy import QuietHours
 from incident_commander.api.statement import Severity
-from incident_commander.notifier.quiet_hours import next_delivery_time
 
 NIGHT = {"timezone": "Europe/Vienna", "from": "22:00", "to": "07:00"}
 WEEKEND = {"timezone": "Europe/Vienna", "days": ["Saturday", "Sunday"], "from": "00:00", "to": "24:00"}

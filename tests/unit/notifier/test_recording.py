@@ -8,15 +8,15 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._core.ports import AuditEvent, NullTelemetry, Object, StoredEvent
+from incident_commander._processes.notifier.recording import Recorder
+from incident_commander._reporting.audit.check import Chains
+from incident_commander._reporting.audit.pending import SNAPSHOT_DELAY
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.errors import NotDelivered
-from incident_commander.history.audit.check import Chains
-from incident_commander.history.audit.pending import SNAPSHOT_DELAY
-from incident_commander.notifier.recording import Recorder
-from incident_commander.ports import AuditEvent, NullTelemetry, Object, StoredEvent
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.world import World
 from tests.unit.history.audit.stories import Story
 
 

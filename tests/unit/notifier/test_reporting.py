@@ -4,17 +4,17 @@ from __future__ import annotations
 
 import pytest
 
+from incident_commander._core.ports import File, Notice
+from incident_commander._processes.notifier.policies import build_default_policy
+from incident_commander._processes.notifier.reporting import Reporting, report_interest
+from incident_commander._processes.notifier.schedule import Rules
 from incident_commander.api import kinds
 from incident_commander.api.impact import Impact
 from incident_commander.api.incident import DestinationStatus, Incident
 from incident_commander.api.notification_policy import NotificationPolicy
 from incident_commander.errors import NotDelivered
-from incident_commander.notifier.policies import build_default_policy
-from incident_commander.notifier.reporting import Reporting, report_interest
-from incident_commander.notifier.schedule import Rules
-from incident_commander.ports import File, Notice
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.world import World
 from tests.unit.notifier.story import ASKED, ESCALATED, RESOLVED, Happening, incident, policy
 
 

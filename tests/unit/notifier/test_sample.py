@@ -2,10 +2,10 @@
 
 import pytest
 
-from incident_commander.adapters.destinations.content import build_content
+from incident_commander._adapters.destinations.content import build_content
+from incident_commander._processes.notifier.sample import build_sample
 from incident_commander.api.notification_policy import NotificationEvent
 from incident_commander.api.statement import Severity
-from incident_commander.notifier.sample import build_sample
 from tests.unit.notifier.story import NOON
 
 

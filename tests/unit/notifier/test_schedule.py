@@ -10,19 +10,19 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.api.impact import Impact
-from incident_commander.api.incident import Alert, AlertStatus, Claim, DestinationStatus, Phase, Snooze
-from incident_commander.api.notification_policy import ACTIONABLE_EVENTS, Day, NotificationEvent
-from incident_commander.api.statement import Severity
-from incident_commander.notifier.policies import build_default_policy
-from incident_commander.notifier.preview import preview, replay_last_event
-from incident_commander.notifier.quiet_hours import next_delivery_time
-from incident_commander.notifier.schedule import (
+from incident_commander._processes.notifier.policies import build_default_policy
+from incident_commander._processes.notifier.preview import preview, replay_last_event
+from incident_commander._processes.notifier.quiet_hours import next_delivery_time
+from incident_commander._processes.notifier.schedule import (
     Rules,
     build_watch_filter,
     find_idle_cursors,
     list_pending_notifications,
 )
+from incident_commander.api.impact import Impact
+from incident_commander.api.incident import Alert, AlertStatus, Claim, DestinationStatus, Phase, Snooze
+from incident_commander.api.notification_policy import ACTIONABLE_EVENTS, Day, NotificationEvent
+from incident_commander.api.statement import Severity
 from tests.unit.notifier.story import (
     ACTING,
     ASKED,

@@ -11,8 +11,8 @@ import pytest
 from e2e.harness.dashboards import Viewer, queries
 from generators.dashboards.files import DASHBOARDS, FOLDER, path, text
 from generators.dashboards.panel import Unit
-from incident_commander.adapters.telemetry.instruments.catalogue import CATALOGUE
-from incident_commander.adapters.telemetry.instruments.instrument import Source
+from incident_commander._adapters.telemetry.instruments.catalogue import CATALOGUE
+from incident_commander._adapters.telemetry.instruments.instrument import Source
 
 Json = dict[str, Any]
 NAMES = tuple(DASHBOARDS)

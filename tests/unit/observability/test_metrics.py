@@ -11,7 +11,7 @@ import pytest
 from prometheus_client import CollectorRegistry
 from prometheus_client.metrics import MetricWrapperBase
 
-from incident_commander.adapters.telemetry.gauges import (
+from incident_commander._adapters.telemetry.gauges import (
     AgentGauges,
     AgentState,
     BreakerGauge,
@@ -20,13 +20,13 @@ from incident_commander.adapters.telemetry.gauges import (
     PauseGauge,
     RepositoryGauge,
 )
-from incident_commander.adapters.telemetry.instruments.catalogue import CATALOGUE, CHAPTERS
-from incident_commander.adapters.telemetry.instruments.instrument import Instrument
-from incident_commander.adapters.telemetry.instruments.reference import render_page
-from incident_commander.adapters.telemetry.predictions import PredictionGauge, ScannerMetrics
-from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
-from incident_commander.gateway.metrics import GatewayMetrics
-from incident_commander.runtime._release_metrics import ReleaseMetrics
+from incident_commander._adapters.telemetry.instruments.catalogue import CATALOGUE, CHAPTERS
+from incident_commander._adapters.telemetry.instruments.instrument import Instrument
+from incident_commander._adapters.telemetry.instruments.reference import render_page
+from incident_commander._adapters.telemetry.predictions import PredictionGauge, ScannerMetrics
+from incident_commander._adapters.telemetry.registry import PrometheusTelemetry
+from incident_commander._processes.gateway.metrics import GatewayMetrics
+from incident_commander._processes.runtime.release_metrics import ReleaseMetrics
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
 OF_OBJECTS = {"name", "namespace", "incident", "pod", "target", "node", "deployment", "container", "uid", "workload"}

@@ -5,16 +5,16 @@ from __future__ import annotations
 import copy
 from typing import Any
 
-from incident_commander.actions.action import Situation
+from incident_commander._core.ports import Object
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._fixes.actions.action import Situation
+from incident_commander._fixes.planning.planner import Candidates, derive_candidates
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus, Incident, IncidentSpec
 from incident_commander.api.meta import ObjectMeta, TargetRef
 from incident_commander.api.policy import RemediationPolicy, RemediationPolicySpec
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Hypothesis
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.planning.planner import Candidates, derive_candidates
-from incident_commander.ports import Object
 from tests.unit.actions.workloads import NOW, container, replica_set, template, workload
 
 BAD, GOOD = template(container(image="web:2")), template(container(image="web:1"))

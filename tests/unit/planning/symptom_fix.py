@@ -2,8 +2,8 @@
 
 import yaml
 
+from incident_commander._fixes.planning.runbooks import parse_runbook
 from incident_commander.api.incident import Incident
-from incident_commander.planning.runbooks import parse_runbook
 
 QUERY = 'sum(idle_sessions{db="${alert.labels.db}"})'
 MANIFESTS = f"""

@@ -6,11 +6,11 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import Object
+from incident_commander._fixes.planning.planner import Candidates
+from incident_commander._fixes.planning.runbooks import builtin_runbooks
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName
-from incident_commander.planning.planner import Candidates
-from incident_commander.planning.runbooks import builtin_runbooks
-from incident_commander.ports import Object
 from tests.unit.planning.case import FACTS, find, hypothesis, policy, situation, situations
 
 REPLICAS = {"replicas": "3", "suggestedReplicas": "6"}

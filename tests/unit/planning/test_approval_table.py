@@ -5,27 +5,27 @@ from datetime import timedelta
 
 import pytest
 
-from incident_commander.actions._restore.span import Span
-from incident_commander.actions.action import Situation
-from incident_commander.actions.fields import changes
+from incident_commander._compat import remediation as compat
+from incident_commander._core.ports import Version
+from incident_commander._core.ports.revision_records import Observed
+from incident_commander._facts.kube.revisions import list_revisions
+from incident_commander._facts.kube.revisions_order import identify_template
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._facts.workloads.dependants import Dependant
+from incident_commander._fixes.actions.action import Situation
+from incident_commander._fixes.actions.fields import changes
+from incident_commander._fixes.actions.restore.span import Span
+from incident_commander._fixes.planning.approval.derivation import Derivation
+from incident_commander._fixes.planning.approval.writes import Write
+from incident_commander._fixes.planning.autonomy.decision import decide_autonomy, judge_write
+from incident_commander._fixes.planning.data import require_data_kept
 from incident_commander.api import kinds
 from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.plan import ActionName
 from incident_commander.api.statement import Hypothesis
-from incident_commander.compat import remediation as compat
 from incident_commander.errors import Refusal
-from incident_commander.evidence._workloads.revisions_order import identify_template
-from incident_commander.evidence.dependants import Dependant
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.kube.revisions import list_revisions
-from incident_commander.planning._approval.derivation import Derivation
-from incident_commander.planning._approval.writes import Write
-from incident_commander.planning._autonomy.decision import decide_autonomy, judge_write
-from incident_commander.planning.data import require_data_kept
-from incident_commander.ports import Version
-from incident_commander.ports._revision_records import Observed
 from tests.unit.actions.test_revert_spec import pods, service
 from tests.unit.actions.workloads import NOW, container, pod, replica_set, template, workload
 from tests.unit.guards.scene import policy, scene

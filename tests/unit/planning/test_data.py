@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.evidence.evidence import build_target_ref
+from incident_commander._facts.snapshot.evidence import build_target_ref
 from tests.unit.planning.case import FACTS, deployment, find, hypothesis, policy, runbook, situation, situations
 from tests.unit.planning.test_stakes import ANY, RESTART, ROLL_BACK
 

@@ -5,13 +5,13 @@ import random
 
 import pytest
 
-from incident_commander.actions.action import Situation
+from incident_commander._core.ports.revision_records import Observed
+from incident_commander._facts.kube.revisions_order import identify_template
+from incident_commander._fixes.actions.action import Situation
+from incident_commander._fixes.planning.replacement.downgrades import Direction, Transition, find_downgrade
+from incident_commander._fixes.planning.replacement.undo import explain_undo_downgrade
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Operation, Plan, Step, Undo, Verb
-from incident_commander.evidence._workloads.revisions_order import identify_template
-from incident_commander.planning.replacement._undo import explain_undo_downgrade
-from incident_commander.planning.replacement.downgrades import Direction, Transition, find_downgrade
-from incident_commander.ports._revision_records import Observed
 
 WEB = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name="web")
 BACK, UNKNOWN, ONWARD = Direction

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_commander.planning._approval.earlier_plans import explain_withdrawn_request
+from incident_commander._fixes.planning.approval.earlier_plans import explain_withdrawn_request
 
 START = datetime(2026, 1, 5, 9, tzinfo=UTC)
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
+from incident_commander._fixes.planning.fact_names import unknown_facts
+from incident_commander._fixes.planning.runbooks import builtin_runbooks
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.plan import ActionName
 from incident_commander.api.runbook import Runbook, RunbookMatch, RunbookSpec, RunbookStep
-from incident_commander.planning.fact_names import unknown_facts
-from incident_commander.planning.runbooks import builtin_runbooks
 
 
 def runbook(text: str, *causes: Cause) -> Runbook:

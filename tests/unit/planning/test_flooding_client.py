@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
+from incident_commander._fixes.planning.planner import Candidates
+from incident_commander._fixes.planning.runbooks import builtin_runbooks
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName
-from incident_commander.planning.planner import Candidates
-from incident_commander.planning.runbooks import builtin_runbooks
 from tests.unit.planning.case import FACTS, find, hypothesis, policy, situation, situations
 
 CLIENT = {"client": "Deployment/shop/loader", "clientNamespace": "shop", "clientLabel": "app=loader"}

@@ -4,30 +4,30 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from incident_commander.actions.action import Situation
-from incident_commander.api._decision_table import find_row
-from incident_commander.api._effect import WorkloadState
-from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Attempt, Check, StepOutcome
-from incident_commander.api.meta import TargetRef
-from incident_commander.api.plan import ActionName, Operation, Plan, Step, Undo, Verb
-from incident_commander.api.statement import Hypothesis
-from incident_commander.errors import Refusal
-from incident_commander.executor._undo_check import _assess_disruption
-from incident_commander.planning._verifiable import require_verifiable
-from incident_commander.planning.replacement._gate import StateChange, explain_unsafe_change
-from incident_commander.planning.replacement._references import list_missing_references
-from incident_commander.planning.replacement._undo import (
+from incident_commander._core.tables.row import find_row
+from incident_commander._core.tables.verdict.facts import Effect, Hold, Reversal, Support, UndoState
+from incident_commander._core.tables.verdict.undo import UNDO_TABLE, UndoDecision
+from incident_commander._fixes.actions.action import Situation
+from incident_commander._fixes.planning.replacement.gate import StateChange, explain_unsafe_change
+from incident_commander._fixes.planning.replacement.references import list_missing_references
+from incident_commander._fixes.planning.replacement.undo import (
     describe_failed_state,
     explain_undo_downgrade,
     find_migration,
     predict_undo,
 )
-from incident_commander.verification._outage.assess import assess_effect
-from incident_commander.verification._outage.facts import Effect, Hold, Reversal, Support, UndoState
-from incident_commander.verification._outage.signals import read_checks, read_pods
-from incident_commander.verification._outage.undo import UNDO_TABLE, UndoDecision
-from incident_commander.verification._service.baseline import choose_pods_before
+from incident_commander._fixes.planning.verifiable import require_verifiable
+from incident_commander._fixes.verification.outage.assess import assess_effect
+from incident_commander._fixes.verification.outage.signals import read_checks, read_pods
+from incident_commander._fixes.verification.service.baseline import choose_pods_before
+from incident_commander._processes.executor.undo_check import _assess_disruption
+from incident_commander.api.causes import Cause
+from incident_commander.api.effect import WorkloadState
+from incident_commander.api.incident import Attempt, Check, StepOutcome
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.plan import ActionName, Operation, Plan, Step, Undo, Verb
+from incident_commander.api.statement import Hypothesis
+from incident_commander.errors import Refusal
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
 WEB = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name="web")

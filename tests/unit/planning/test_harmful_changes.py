@@ -9,8 +9,14 @@ from pathlib import Path
 import pytest
 import yaml
 
-from incident_agents.log_evidence import add_reported_facts, find_logged_hypothesis
-from incident_commander.actions.action import Situation
+from incident_agents._voters.log_evidence import add_reported_facts, find_logged_hypothesis
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._fixes.actions.action import Situation
+from incident_commander._fixes.guards.approval import check_approval
+from incident_commander._fixes.planning.approval.sensitive_edits import find_sensitive_edit, switches_data
+from incident_commander._fixes.planning.change_steps import Reversal, encode_reversals
+from incident_commander._fixes.planning.planner import derive
+from incident_commander._fixes.planning.provenance import require_provenance
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.plan import ActionName
@@ -18,13 +24,7 @@ from incident_commander.api.policy import Mode, UserEdits
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Citation, CitationKind, Diagnosis, Hypothesis
 from incident_commander.errors import Refusal
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.guards.approval import check_approval
-from incident_commander.planning._approval.sensitive_edits import find_sensitive_edit, switches_data
-from incident_commander.planning._change_steps import Reversal, encode_reversals
-from incident_commander.planning.planner import derive
-from incident_commander.planning.provenance import require_provenance
-from incident_rehearsal.system import build_policy
+from incident_rehearsal._simulator.system import build_policy
 from tests.unit.actions.test_revert_spec import edited, pods, service
 from tests.unit.actions.workloads import NOW
 from tests.unit.guards.scene import scene

@@ -6,15 +6,15 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.reasons.config_errors import find_config_error
-from incident_commander.actions.action import Situation
+from incident_agents._diagnosis.reasons.config_errors import find_config_error
+from incident_commander._core.ports import Object
+from incident_commander._fixes.actions.action import Situation
+from incident_commander._fixes.guards.approval import check_approval
+from incident_commander._fixes.planning.approval.invalid_edits import is_rejected
+from incident_commander._fixes.planning.config_values import ValueChange
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName
 from incident_commander.api.statement import Hypothesis
-from incident_commander.guards.approval import check_approval
-from incident_commander.planning._approval.invalid_edits import is_rejected
-from incident_commander.planning.config_values import ValueChange
-from incident_commander.ports import Object
 from tests.unit.actions import test_revert_change as config
 from tests.unit.actions import test_revert_spec as spec
 from tests.unit.actions.workloads import NOW, container, hpa, node, plan, pod, replica_set, template, workload

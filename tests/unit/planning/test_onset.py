@@ -2,12 +2,12 @@
 
 import pytest
 
+from incident_commander._fixes.planning.approval.onset import find_dependency_conflict, find_onset_conflict
+from incident_commander._fixes.planning.blast_radius import explain_pending_config
 from incident_commander.api.causes import Cause
 from incident_commander.api.onset import Onset
 from incident_commander.api.plan import ActionName, BlastRadius
 from incident_commander.api.statement import Hypothesis
-from incident_commander.planning._approval.onset import find_dependency_conflict, find_onset_conflict
-from incident_commander.planning.blast_radius import explain_pending_config
 from tests.unit.guards.scene import scene
 from tests.unit.planning.test_harmful_changes import RUNBOOK
 

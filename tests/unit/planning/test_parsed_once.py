@@ -6,7 +6,7 @@ from collections.abc import Mapping
 
 import pytest
 
-from incident_commander.planning.parsed_once import parsed_once
+from incident_commander._fixes.planning.parsed_once import parsed_once
 
 
 def stored(name: str, mode: str) -> dict[str, object]:

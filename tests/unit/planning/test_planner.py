@@ -7,15 +7,15 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.actions.action import Bounds
-from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander._core.consensus.digest import plan_digest
+from incident_commander._fixes.actions.action import Bounds
+from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.planning.planner import MAX_PLANS, list_targets
+from incident_commander._fixes.planning.policy import select_policy
+from incident_commander._fixes.planning.runbooks import builtin_runbooks
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Plan, Risk, Verb
 from incident_commander.api.statement import Severity
-from incident_commander.consensus.digest import plan_digest
-from incident_commander.planning.planner import MAX_PLANS, list_targets
-from incident_commander.planning.policy import select_policy
-from incident_commander.planning.runbooks import builtin_runbooks
 from tests.unit.actions.workloads import NOW, owned_by, pod, workload
 from tests.unit.planning.case import (
     FACTS,

@@ -5,6 +5,7 @@ from typing import Any
 from hypothesis import given
 from hypothesis import strategies as st
 
+from incident_commander._fixes.planning.policy import get_bounds, parse_stored_policy, select_policy
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.plan import ActionName, PromQLCheck
 from incident_commander.api.policy import (
@@ -29,7 +30,6 @@ from incident_commander.api.policy import (
 )
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Severity
-from incident_commander.planning.policy import get_bounds, parse_stored_policy, select_policy
 
 ORDER = [Mode.OBSERVE, Mode.APPROVE, Mode.AUTO]
 specs = st.builds(

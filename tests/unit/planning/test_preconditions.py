@@ -5,11 +5,11 @@ from typing import Any
 
 import pytest
 
-from incident_commander.actions.action import Situation
+from incident_commander._fixes.actions.action import Situation
+from incident_commander._fixes.planning.preconditions import require
+from incident_commander._fixes.planning.runbooks import builtin_runbooks
 from incident_commander.api.runbook import Precondition
 from incident_commander.errors import Refusal
-from incident_commander.planning.preconditions import require
-from incident_commander.planning.runbooks import builtin_runbooks
 from tests.unit.actions.jobs import job
 from tests.unit.actions.workloads import pod, replica_set, workload
 from tests.unit.planning.case import BAD, GOOD, deployment, hypothesis, situation

@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 import yaml
 
+from incident_commander._facts.redaction.trim import trim
+from incident_commander._facts.snapshot.evidence import Evidence, reference
+from incident_commander._fixes.planning.fix_proposals.presumed_path import find_presumed_path
 from incident_commander.api import kinds
-from incident_commander.evidence.evidence import Evidence, reference
-from incident_commander.evidence.trim import trim
-from incident_commander.planning._fix_proposals.presumed_path import find_presumed_path
 from tests.unit.actions.workloads import NOW
 
 APPS = Path(__file__).parents[3] / "e2e/reference/apps"

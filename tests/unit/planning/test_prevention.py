@@ -6,12 +6,12 @@ from typing import Any
 
 import pytest
 
+from incident_commander._facts.collect.runway import mark_oom_kills
+from incident_commander._facts.forecasting.result import Exhaustion, Prediction, Reason, Status
+from incident_commander._facts.forecasting.runway import Runway, SeriesRunway
+from incident_commander._fixes.planning.prevention import OBSTACLE, size_prevention
+from incident_commander._fixes.verification.runway import check_runway
 from incident_commander.api.incident import CheckResult
-from incident_commander.evidence.runway import mark_oom_kills
-from incident_commander.forecasting.result import Exhaustion, Prediction, Reason, Status
-from incident_commander.forecasting.runway import Runway, SeriesRunway
-from incident_commander.planning.prevention import OBSTACLE, size_prevention
-from incident_commander.verification.runway import check_runway
 
 
 def build_volume(per_hour: float = 2, status: Status = Status.WARNING, **changes: Any) -> Runway:

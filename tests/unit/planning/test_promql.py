@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 import yaml
 
+from incident_commander._fixes.planning.promql import find_syntax_error, unparsable_checks
+from incident_commander._fixes.planning.runbooks import builtin_runbooks
 from incident_commander.api.plan import PromQLCheck
-from incident_commander.planning.promql import find_syntax_error, unparsable_checks
-from incident_commander.planning.runbooks import builtin_runbooks
 
 ROOT = Path(__file__).resolve().parents[3]
 

@@ -6,13 +6,13 @@ from typing import Any
 
 import pytest
 
+from incident_commander._fixes.planning.planner import derive
+from incident_commander._fixes.planning.provenance import require_provenance
+from incident_commander._fixes.planning.runbooks import builtin_runbooks
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.runbook import Runbook
 from incident_commander.errors import Refusal
-from incident_commander.planning.planner import derive
-from incident_commander.planning.provenance import require_provenance
-from incident_commander.planning.runbooks import builtin_runbooks
 from tests.unit.planning.case import (
     NOW,
     deployment,

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.actions.action import Bounds
+from incident_commander._core.ports import Object
+from incident_commander._fixes.actions.action import Bounds
+from incident_commander._fixes.planning.planner import derive
+from incident_commander._fixes.planning.recompute import confirm_step, describe_changed_field
 from incident_commander.api.plan import Plan
 from incident_commander.errors import Refusal
-from incident_commander.planning.planner import derive
-from incident_commander.planning.recompute import confirm_step, describe_changed_field
-from incident_commander.ports import Object
 from tests.unit.planning.case import NOW, deployment, hypothesis, incident, runbook, situation, situations
 
 LIMIT = runbook(

@@ -2,9 +2,9 @@
 
 import pytest
 
-from incident_commander.actions.action import Situation
-from incident_commander.planning._approval.release_jobs import explain_release_job
-from incident_commander.planning._approval.writes import Write
+from incident_commander._fixes.actions.action import Situation
+from incident_commander._fixes.planning.approval.release_jobs import explain_release_job
+from incident_commander._fixes.planning.approval.writes import Write
 from tests.unit.actions.workloads import NOW
 from tests.unit.guards.scene import policy
 from tests.unit.planning.test_harmful_changes import IMAGE, derive_revert

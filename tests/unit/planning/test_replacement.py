@@ -6,19 +6,19 @@ from datetime import timedelta
 
 import pytest
 
-from incident_commander.actions.action import Situation
+from incident_commander._facts.kube.image_tags import has_mutable_image
+from incident_commander._facts.kube.revisions import Revision, list_upgraded_containers, pods_of_revision
+from incident_commander._fixes.actions.action import Situation
+from incident_commander._fixes.guards.approval import check_approval
+from incident_commander._fixes.guards.disruption import estimate_disruption
+from incident_commander._fixes.guards.min_healthy import check_min_healthy
+from incident_commander._fixes.planning.blast_radius import compute_impact
+from incident_commander._fixes.planning.preconditions import require
+from incident_commander._fixes.planning.stuck_pods import list_flapping_pods, require_still_stuck
 from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.plan import ActionName
 from incident_commander.api.runbook import Precondition
 from incident_commander.errors import Refusal
-from incident_commander.evidence.kube.image_tags import has_mutable_image
-from incident_commander.evidence.kube.revisions import Revision, list_upgraded_containers, pods_of_revision
-from incident_commander.guards.approval import check_approval
-from incident_commander.guards.disruption import estimate_disruption
-from incident_commander.guards.min_healthy import check_min_healthy
-from incident_commander.planning.blast_radius import compute_impact
-from incident_commander.planning.preconditions import require
-from incident_commander.planning.stuck_pods import list_flapping_pods, require_still_stuck
 from tests.unit.actions.workloads import pod, workload
 from tests.unit.guards.scene import NOW, PDBS, pod_scene, scene
 from tests.unit.guards.test_disruption_budget import budget

@@ -2,9 +2,9 @@
 
 import pytest
 
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._fixes.planning.runbooks import builtin_runbooks
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.planning.runbooks import builtin_runbooks
 from tests.unit.actions.jobs import cron_job
 from tests.unit.planning.case import find, hypothesis, incident, policy, situation, situations
 

@@ -4,14 +4,14 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.planning.runbooks import builtin_runbooks, load_folder, load_text, parse_runbooks
+from incident_commander._fixes.planning.template import list_references
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.plan import ActionName
 from incident_commander.api.runbook import Runbook
 from incident_commander.errors import InvalidPayload
-from incident_commander.planning.runbooks import builtin_runbooks, load_folder, load_text, parse_runbooks
-from incident_commander.planning.template import list_references
 
 BOOKS = builtin_runbooks()
 GOOD = """

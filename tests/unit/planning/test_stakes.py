@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
+from incident_commander._fixes.planning.policy import select_policy
+from incident_commander._fixes.planning.stakes import MILD, MIN_ACTION_CONFIDENCE, OTHER, RELEASE, STATE, Stake
 from incident_commander.api.statement import Severity
-from incident_commander.planning.policy import select_policy
-from incident_commander.planning.stakes import MILD, MIN_ACTION_CONFIDENCE, OTHER, RELEASE, STATE, Stake
 from tests.unit.planning.case import (
     FACTS,
     deployment,

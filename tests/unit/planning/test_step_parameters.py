@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.planning.runbooks import builtin_runbooks
+from incident_commander._fixes.planning.step_parameters import wrong_parameters
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.plan import ActionName
 from incident_commander.api.runbook import Runbook, RunbookMatch, RunbookSpec, RunbookStep
-from incident_commander.planning.runbooks import builtin_runbooks
-from incident_commander.planning.step_parameters import wrong_parameters
 
 
 def runbook(action: ActionName, /, **parameters: str) -> Runbook:

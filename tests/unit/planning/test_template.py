@@ -2,8 +2,8 @@
 
 import pytest
 
+from incident_commander._fixes.planning.template import build_values, expand, expand_for_display, list_references
 from incident_commander.errors import Refusal
-from incident_commander.planning.template import build_values, expand, expand_for_display, list_references
 from tests.unit.planning.case import hypothesis, incident
 
 VALUES = {"facts.container": "web", "object.name": "shop"}

@@ -6,8 +6,8 @@ from datetime import UTC, datetime
 
 import pytest
 
+from incident_commander._fixes.planning.tried import list_final_rounds, tried_runbooks
 from incident_commander.api.incident import Attempt, PastRound, RoundDecision, StepOutcome
-from incident_commander.planning.tried import list_final_rounds, tried_runbooks
 
 NOW = datetime(2026, 1, 1, 12, 0, tzinfo=UTC)
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
+from incident_commander._core.ports import Object
 from incident_commander.api.kinds import DEPLOYMENT, EVENT, POD
-from incident_commander.ports import Object
-from incident_rehearsal.behaviour import Behaviour, Context, Image
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour, Context, Image
+from incident_rehearsal._simulator.world import World
 
 
 class Shop:

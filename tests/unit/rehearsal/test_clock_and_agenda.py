@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import timedelta
 
-from incident_rehearsal.clock import EPOCH, VirtualClock
+from incident_rehearsal._simulator.clock import EPOCH, VirtualClock
 
 
 def test_what_is_due_runs_in_the_order_of_time_and_then_of_entry() -> None:

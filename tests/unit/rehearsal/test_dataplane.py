@@ -3,11 +3,11 @@
 import pytest
 
 from incident_commander.api import kinds
-from incident_rehearsal.behaviour import MIB, Behaviour, DatabaseClient
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.dataplane.volumes import Volumes
-from incident_rehearsal.demo.applications import Application
-from incident_rehearsal.world import World
+from incident_rehearsal._demo.applications import Application
+from incident_rehearsal._simulator.behaviour import MIB, Behaviour, DatabaseClient
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.dataplane.volumes import Volumes
+from incident_rehearsal._simulator.world import World
 
 
 @pytest.fixture

@@ -7,12 +7,12 @@ from collections.abc import Callable
 import pytest
 
 from incident_commander import errors
+from incident_commander._core.ports import PatchType
 from incident_commander.api.kinds import CONFIG_MAP
-from incident_commander.ports import PatchType
-from incident_rehearsal.engine import Engine, Livelock
-from incident_rehearsal.faults import Crash
-from incident_rehearsal.store import WatchEvent
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.engine import Engine, Livelock
+from incident_rehearsal._simulator.faults import Crash
+from incident_rehearsal._simulator.store import WatchEvent
+from incident_rehearsal._simulator.world import World
 
 USER = "system:admin"
 

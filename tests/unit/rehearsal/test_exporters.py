@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from incident_commander.api.kinds import DEPLOYMENT
-from incident_rehearsal.prometheus.exporters import KubeStateMetrics
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.prometheus.exporters import KubeStateMetrics
+from incident_rehearsal._simulator.world import World
 
 
 def deployment(replicas: int) -> dict[str, object]:

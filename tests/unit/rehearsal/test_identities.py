@@ -7,11 +7,11 @@ from typing import Any
 import pytest
 
 from incident_commander import errors
+from incident_commander._core.ports import PatchType
 from incident_commander.api.kinds import AGENT, DEPLOYMENT, INCIDENT, SECRET, Kind
-from incident_commander.ports import PatchType
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.cluster import RehearsedCluster
-from incident_rehearsal.identities import agent_account, service_account
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.cluster import RehearsedCluster
+from incident_rehearsal._simulator.identities import agent_account, service_account
 from tests.unit.rehearsal.shop import Shop
 
 OWN = "incidentcommander.io/diagnosis-statement"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_rehearsal.prometheus.labels import LabelSet
+from incident_rehearsal._simulator.prometheus.labels import LabelSet
 
 NAMES = st.sampled_from(["__name__", "pod", "namespace", "container", "job"])
 

@@ -2,11 +2,11 @@
 
 import pytest
 
-from incident_commander.ports._log_tail import read_tail
-from incident_rehearsal._noise import Noise
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.clock import EPOCH
-from incident_rehearsal.kubelet._log import LogQuery, RunLog
+from incident_commander._core.ports.log_tail import read_tail
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.clock import EPOCH
+from incident_rehearsal._simulator.kubelet.log import LogQuery, RunLog
+from incident_rehearsal._simulator.noise import Noise
 from tests.unit.rehearsal.test_noise import deploy
 
 TAIL_LINES, LIMIT_BYTES = 1000, 32_768

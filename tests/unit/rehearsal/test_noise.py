@@ -4,16 +4,16 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._facts.logs.stamps import strip_stamps
 from incident_commander.api import kinds
-from incident_commander.evidence.logs.stamps import strip_stamps
-from incident_rehearsal._noise import Message, Noise
-from incident_rehearsal.behaviour import Behaviour, Exit
-from incident_rehearsal.clock import EPOCH
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.kubelet._log import LogQuery, RunLog
-from incident_rehearsal.objects import name_of
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit
+from incident_rehearsal._simulator.clock import EPOCH
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.kubelet.log import LogQuery, RunLog
+from incident_rehearsal._simulator.noise import Message, Noise
+from incident_rehearsal._simulator.objects import name_of
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.world import World
 
 BUSY = Noise(((Message("{message}", "", "chronic\n  frame"), 2.0),), busy_message=Message("{message}", "", "work {n}"))
 UNLIMITED = 10**7

@@ -6,11 +6,11 @@ from itertools import pairwise
 import pytest
 
 from incident_commander.api import kinds
-from incident_rehearsal.behaviour import Behaviour, Exit
-from incident_rehearsal.controllers.replicas import list_active_pods
-from incident_rehearsal.objects import find_condition, is_ready, name_of
-from incident_rehearsal.prometheus.stock import STATE_METRICS_TARGET, STOCK_RULES
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour, Exit
+from incident_rehearsal._simulator.controllers.replicas import list_active_pods
+from incident_rehearsal._simulator.objects import find_condition, is_ready, name_of
+from incident_rehearsal._simulator.prometheus.stock import STATE_METRICS_TARGET, STOCK_RULES
+from incident_rehearsal._simulator.world import World
 
 
 class App:

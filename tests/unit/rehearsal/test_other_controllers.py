@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import Object
 from incident_commander.api.kinds import (
     CRON_JOB,
     DAEMON_SET,
@@ -19,10 +20,9 @@ from incident_commander.api.kinds import (
     SERVICE,
     STATEFUL_SET,
 )
-from incident_commander.ports import Object
-from incident_rehearsal.behaviour import Behaviour, Context, Exit, Image
-from incident_rehearsal.objects import is_ready, name_of
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour, Context, Exit, Image
+from incident_rehearsal._simulator.objects import is_ready, name_of
+from incident_rehearsal._simulator.world import World
 
 GOOD = Behaviour(memory_bytes=1000)
 CRASH = Behaviour(exit_after=1.0, exit=Exit(1, ("boom",)))

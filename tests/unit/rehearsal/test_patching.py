@@ -9,8 +9,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from incident_commander import errors
-from incident_commander.ports import PatchType
-from incident_rehearsal.patching import apply_patch, merge
+from incident_commander._core.ports import PatchType
+from incident_rehearsal._simulator.patching import apply_patch, merge
 
 JSON = st.recursive(
     st.none() | st.booleans() | st.integers(-5, 5) | st.text("ab", max_size=2),

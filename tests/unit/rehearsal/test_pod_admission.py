@@ -4,7 +4,7 @@ import pytest
 
 from incident_commander import errors
 from incident_commander.api.kinds import DEPLOYMENT, NAMESPACE, POD, SERVICE_ACCOUNT
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 
 PRIVILEGED = {"containers": [{"name": "web", "image": "web:1", "securityContext": {"privileged": True}}]}
 NAMED = {"serviceAccountName": "robot", "containers": [{"name": "web", "image": "web:1"}]}

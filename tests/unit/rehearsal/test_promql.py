@@ -6,14 +6,14 @@ import math
 
 import pytest
 
+from incident_commander._facts.promql import queries
+from incident_commander._facts.promql.syntax import PromQLError, parse, parse_duration
 from incident_commander.api.meta import TargetRef
-from incident_commander.evidence import queries
-from incident_commander.evidence._promql_syntax import PromQLError, parse, parse_duration
-from incident_rehearsal.prometheus.beginning import get_earliest_time
-from incident_rehearsal.prometheus.evaluator import Evaluator
-from incident_rehearsal.prometheus.functions import quantile
-from incident_rehearsal.prometheus.rules import DEFAULT_RULES
-from incident_rehearsal.prometheus.tsdb import Tsdb
+from incident_rehearsal._simulator.prometheus.beginning import get_earliest_time
+from incident_rehearsal._simulator.prometheus.evaluator import Evaluator
+from incident_rehearsal._simulator.prometheus.functions import quantile
+from incident_rehearsal._simulator.prometheus.rules import DEFAULT_RULES
+from incident_rehearsal._simulator.prometheus.tsdb import Tsdb
 
 STEP = 15.0
 END = 600.0

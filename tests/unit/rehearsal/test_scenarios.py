@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.scenarios.scenario import Stage
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
+from incident_rehearsal._simulator.scenarios.scenario import Stage
+from incident_rehearsal._simulator.world import World
 
 SEEDS = (1, 2, 3)
 SYMPTOMS = {

@@ -5,9 +5,9 @@ from datetime import timedelta
 
 import pytest
 
-from incident_commander.guards import cron
-from incident_rehearsal.clock import EPOCH
-from incident_rehearsal.schedules import is_scheduled
+from incident_commander._fixes.guards import cron
+from incident_rehearsal._simulator.clock import EPOCH
+from incident_rehearsal._simulator.schedules import is_scheduled
 
 FIELDS = ("* */2 5/3 0-40/4,59", "* 8-20 */2", "* */2 1-15 31", "* JAN-aug 2,12", "* mon-fri 0 5-7 */2 sun")
 

@@ -7,10 +7,10 @@ from itertools import pairwise
 import pytest
 
 from incident_commander import errors
+from incident_commander._core.ports import PatchType
 from incident_commander.api.kinds import DEPLOYMENT, NAMESPACE, NODE, POD, REPLICA_SET
-from incident_commander.ports import PatchType
-from incident_rehearsal.behaviour import MIB, Behaviour, Exit
-from incident_rehearsal.objects import is_ready, name_of
+from incident_rehearsal._simulator.behaviour import MIB, Behaviour, Exit
+from incident_rehearsal._simulator.objects import is_ready, name_of
 from tests.unit.rehearsal.shop import Shop
 
 GOOD = Behaviour(memory_bytes=40 * MIB, start_lines=("hello",))

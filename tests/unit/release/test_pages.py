@@ -46,7 +46,7 @@ def write_program(project: Path, name: str, script: str) -> None:
 def build_and_read_page(project: Path) -> str | None:
     (wheel,) = WheelBuilder(str(project)).build(versions=["standard"])
     with zipfile.ZipFile(wheel) as archive:
-        page = zipfile.Path(archive, "incident_commander/gateway/static/index.html")
+        page = zipfile.Path(archive, "incident_commander/_processes/console/static/index.html")
         return page.read_text() if page.exists() else None
 
 

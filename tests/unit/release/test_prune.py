@@ -28,8 +28,8 @@ def test_models_of_called_aws_services_and_credential_providers_are_retained(unu
 
 def test_no_imported_kubernetes_module_is_removed(unused):
     script = (
-        "import sys, kopf, incident_commander.adapters.kubernetes.transport,"
-        "incident_rehearsal.campaign.inputs.validation;"
+        "import sys, kopf, incident_commander._adapters.kubernetes.transport,"
+        "incident_rehearsal._campaign.inputs.validation;"
         r"print(*(m.__file__ for n, m in sys.modules.items() if n.startswith('kubernetes')), sep='\n')"
     )
     output = subprocess.check_output([sys.executable, "-c", script], text=True)

@@ -13,7 +13,7 @@ from typing import Any
 import typer
 import yaml
 
-from incident_commander.cli.apps import full_app, plugin_app
+from incident_commander._cli.apps import full_app, plugin_app
 
 ROOT = Path(__file__).resolve().parents[3]
 

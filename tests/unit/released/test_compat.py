@@ -12,14 +12,14 @@ import yaml
 from prometheus_client import CollectorRegistry
 from rich.console import Console
 
-from incident_agents.diagnosis.engine import run_diagnosis
-from incident_agents.diagnosis.report.report import report_of
-from incident_commander.adapters.telemetry.instruments.instrument import Source
+from incident_agents._diagnosis.engine import run_diagnosis
+from incident_agents._diagnosis.report.report import report_of
+from incident_commander._adapters.telemetry.instruments.instrument import Source
+from incident_commander._compat.diagnosis import find_gateway_faults
+from incident_commander._facts.bundles.bundle import Bundle
+from incident_commander._processes.gateway.alerts.load_limit import Admission
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import TargetRef
-from incident_commander.bundles.bundle import Bundle
-from incident_commander.compat.diagnosis import find_gateway_faults
-from incident_commander.gateway.alerts.load_limit import Admission
 from incident_commander.moved import MOVED_NAMES
 from tests.unit.diagnosis.builders import NOW, log
 from tests.unit.diagnosis.shop import shop

@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_commander.compat._probes import advise_on_probe, describe_redirect
+from incident_commander._compat.probes import advise_on_probe, describe_redirect
 
 FAILING = SimpleNamespace(
     container=SimpleNamespace(name="app"),

@@ -1,8 +1,8 @@
 """The compatibility shim for rare log templates works on today's summaries."""
 
-from incident_commander.compat.logs import rare_of
-from incident_commander.evidence.logs.levels import Level
-from incident_commander.evidence.logs.summary import LogSummary, Occurrence, Template
+from incident_commander._compat.logs import rare_of
+from incident_commander._facts.logs.levels import Level
+from incident_commander._facts.logs.summary import LogSummary, Occurrence, Template
 
 
 def test_a_single_error_is_rare_only_in_a_long_log():

@@ -2,11 +2,11 @@
 
 from dataclasses import replace
 
+from incident_commander._compat import relations
+from incident_commander._processes.coordinator.decide import decide
 from incident_commander.api.incident import Phase
 from incident_commander.api.reasons import Reason
-from incident_commander.compat import relations
-from incident_commander.coordinator.decide import decide
-from incident_rehearsal.clock import VirtualClock
+from incident_rehearsal._simulator.clock import VirtualClock
 from tests.unit.coordinator.board import NOW, TARGET, Board, a_plan
 from tests.unit.coordinator.test_cascading import OBJECTS, incident, stored
 from tests.unit.coordinator.test_shared_cause import OWN

@@ -2,8 +2,8 @@
 
 import pytest
 
+from incident_commander._compat.restart_hazards import find_restart_hazard
 from incident_commander.api import kinds
-from incident_commander.compat.restart_hazards import find_restart_hazard
 
 
 @pytest.mark.parametrize("key", ["containers", "initContainers"])

@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.actions.action import Bounds, Situation
+from incident_commander._core.consensus.digest import plan_digest
+from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._fixes.guards.approval import check_approval
+from incident_commander._fixes.planning.recompute import confirm_step
 from incident_commander.api.plan import Plan
-from incident_commander.consensus.digest import plan_digest
-from incident_commander.guards.approval import check_approval
-from incident_commander.planning.recompute import confirm_step
 from tests.unit.guards.scene import policy, scene
 
 STORED = json.loads(Path(__file__).with_name("stored_plans.json").read_text())

@@ -6,12 +6,12 @@ import pytest
 
 from bench import path_changes
 from bench.releases import Noise
-from incident_commander._releases.paths import group_changes, list_path_changes
-from incident_commander._releases.traffic import Dependency
+from incident_commander._facts.changes.workload_changes import Change, ChangeKind, Interval, list_all_changes
+from incident_commander._facts.releases.paths import group_changes, list_path_changes
+from incident_commander._facts.releases.traffic import Dependency
+from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander.api import kinds
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
-from incident_commander.evidence._workloads.changes import Change, ChangeKind, Interval, list_all_changes
-from incident_commander.evidence.evidence import build_target_ref
 from tests.unit.evidence.test_change_timeline import LONG_AGO, Namespace, at
 from tests.unit.releases.test_release_judge import FLAT, during, judge, proxy, scrape_every_30_s
 

@@ -9,15 +9,15 @@ import numpy as np
 import pytest
 
 from bench.releases import FAULTS, Noise, simulate
-from incident_commander._releases.gather import _find_outage
-from incident_commander._releases.history import list_recorded_rollouts
-from incident_commander._releases.judge import judge_release
-from incident_commander._releases.release import Release, link_releases, list_releases
-from incident_commander._releases.traffic import Caller, Dependency, Traffic
-from incident_commander._releases.waiting import _check_started
+from incident_commander._facts.changes.workload_changes import Interval
+from incident_commander._facts.releases.gather import _find_outage
+from incident_commander._facts.releases.history import list_recorded_rollouts
+from incident_commander._facts.releases.judge import judge_release
+from incident_commander._facts.releases.release import Release, link_releases, list_releases
+from incident_commander._facts.releases.traffic import Caller, Dependency, Traffic
+from incident_commander._facts.releases.waiting import _check_started
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
-from incident_commander.evidence._workloads.changes import Interval
 from tests.unit.evidence.test_change_timeline import Namespace, at
 
 RELEASE = Release(workload={}, at=at(0), completed_at=at(5), replica_set="new")

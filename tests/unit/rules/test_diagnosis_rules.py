@@ -14,17 +14,17 @@ import pytest
 import yaml
 from typer.testing import CliRunner
 
+from incident_commander._cli.apps import full_app
+from incident_commander._facts.rules.live import read_advice
+from incident_commander._facts.rules.matching import find_advice
+from incident_commander._facts.rules.noise import remove_noise
+from incident_commander._facts.rules.validation import compile_resources
+from incident_commander._facts.snapshot import citing
+from incident_commander._facts.snapshot.evidence import Evidence, Log, build_target_ref
+from incident_commander._processes.coordinator.rule_status import review_rules
 from incident_commander.api import kinds
 from incident_commander.api.statement import Diagnosis, Hypothesis
-from incident_commander.cli.apps import full_app
-from incident_commander.coordinator.rule_status import review_rules
 from incident_commander.errors import Forbidden, NotFound, Unavailable
-from incident_commander.evidence import citing
-from incident_commander.evidence.evidence import Evidence, Log, build_target_ref
-from incident_commander.rules.live import read_advice
-from incident_commander.rules.matching import find_advice
-from incident_commander.rules.noise import remove_noise
-from incident_commander.rules.validation import compile_resources
 from tests.unit.cli.diagnose.test_diagnose import HOSTILE, run
 from tests.unit.diagnosis.builders import NOW, NS
 from tests.unit.evidence.fakes import FakeCluster

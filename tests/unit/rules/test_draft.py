@@ -7,10 +7,10 @@ import random
 import pytest
 import yaml
 
+from incident_commander._facts.rules.draft import draft_rule
+from incident_commander._facts.rules.loader import parse_resource
+from incident_commander._facts.rules.validation import CompiledRule, compile_rule
 from incident_commander.api.statement import Citation, CitationKind
-from incident_commander.rules.draft import draft_rule
-from incident_commander.rules.loader import parse_resource
-from incident_commander.rules.validation import CompiledRule, compile_rule
 
 EVENT = Citation(kind=CitationKind.EVENT, ref="Pod/shop/web", path="FailedMount", value="volume data-1 is busy")
 

@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import Press, PressHandler
+from incident_commander._processes.runtime import deciding
 from incident_commander.errors import ConfigurationError, NotListening
-from incident_commander.ports import Press, PressHandler
-from incident_commander.runtime import deciding
 from incident_commander.settings import Settings
 
 

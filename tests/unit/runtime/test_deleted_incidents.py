@@ -2,13 +2,13 @@
 
 import pytest
 
+from incident_commander._processes.coordinator import reconciler
+from incident_commander._processes.executor.claims import Claims
+from incident_commander._processes.notifier.ledger import Ledger, Mark
 from incident_commander.api import kinds
 from incident_commander.api.incident import DestinationStatus
-from incident_commander.coordinator import reconciler
 from incident_commander.errors import Conflict
-from incident_commander.executor.claims import Claims
-from incident_commander.notifier.ledger import Ledger, Mark
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.unit.executor.stage import Stage
 
 

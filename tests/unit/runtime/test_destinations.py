@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from incident_commander._processes.runtime.destinations import load_destinations, parse_destinations
+from incident_commander._processes.runtime.notifying import build_destinations
 from incident_commander.errors import ConfigurationError
-from incident_commander.runtime.destinations import load_destinations, parse_destinations
-from incident_commander.runtime.notifying import build_destinations
 from incident_commander.settings import PREFIX, Settings
 
 

@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.adapters.event_sinks import DRIVERS
+from incident_commander._adapters.event_sinks import DRIVERS
+from incident_commander._processes.runtime.event_sinks import load_sinks, parse_sinks
 from incident_commander.errors import ConfigurationError
-from incident_commander.runtime.event_sinks import load_sinks, parse_sinks
 
 ARN = "arn:aws:dynamodb:eu-central-1:123456789012:table/incidents"
 

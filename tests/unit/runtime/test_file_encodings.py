@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.adapters.destinations import webhook
-from incident_commander.adapters.options import read_secret
+from incident_commander._adapters.destinations import webhook
+from incident_commander._adapters.options import read_secret
+from incident_commander._processes.console.identity import settings as console
+from incident_commander._processes.runtime.destinations import load_destinations
+from incident_commander._processes.runtime.event_sinks import load_sinks
+from incident_commander._processes.runtime.language_models import load_limits
 from incident_commander.errors import ConfigurationError
-from incident_commander.gateway.identity import settings as console
-from incident_commander.runtime.destinations import load_destinations
-from incident_commander.runtime.event_sinks import load_sinks
-from incident_commander.runtime.language_models import load_limits
 from incident_commander.settings import Settings
 
 READERS = {

@@ -11,12 +11,12 @@ import pytest
 import structlog
 from prometheus_client import CollectorRegistry
 
-from incident_commander.adapters.telemetry.gauges import IncidentGauges, PhaseStats
-from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
+from incident_commander._adapters.telemetry.gauges import IncidentGauges, PhaseStats
+from incident_commander._adapters.telemetry.registry import PrometheusTelemetry
+from incident_commander._processes.gateway.health import HealthServer
+from incident_commander._processes.runtime import log_setup
 from incident_commander.errors import ConfigurationError
-from incident_commander.gateway.health import HealthServer
 from incident_commander.log_level import LogLevel
-from incident_commander.runtime import log_setup
 from incident_commander.settings import Address
 from tests.ports import free_port
 

@@ -6,7 +6,7 @@ import platform
 import pytest
 
 from bench.proc import anonymous_mib
-from incident_commander.runtime._heap import trim_heap
+from incident_commander._processes.runtime.heap import trim_heap
 
 
 @pytest.mark.skipif(platform.libc_ver()[0] != "glibc", reason="needs glibc's allocator")

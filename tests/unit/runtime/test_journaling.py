@@ -10,16 +10,16 @@ from functools import wraps
 import pytest
 from prometheus_client import CollectorRegistry
 
-from incident_commander.adapters.kubernetes.following import WatchEvent, WatchEventType
-from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
+from incident_commander._adapters.kubernetes.following import WatchEvent, WatchEventType
+from incident_commander._adapters.telemetry.registry import PrometheusTelemetry
+from incident_commander._fixes.journal.memory import Memory
+from incident_commander._fixes.journal.watched import store_names
+from incident_commander._processes.runtime.journaling import Journaling, _run_in_packing_thread
 from incident_commander.api.kinds import CONFIG_MAP, DAEMON_SET, DEPLOYMENT, HTTP_ROUTE, JOB
 from incident_commander.api.role import Role
 from incident_commander.errors import Forbidden, Throttled, Unavailable
-from incident_commander.history.changes.memory import Memory
-from incident_commander.history.changes.watched import store_names
-from incident_commander.runtime.journaling import Journaling, _run_in_packing_thread
-from incident_rehearsal.journals import ConfigMaps
-from incident_rehearsal.store import Store as Etcd
+from incident_rehearsal._simulator.journals import ConfigMaps
+from incident_rehearsal._simulator.store import Store as Etcd
 from tests.unit.history.changes.test_journal import NOON, obj
 from tests.unit.history.changes.test_store import HERE
 from tests.unit.runtime.virtual_loop import run

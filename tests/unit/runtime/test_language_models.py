@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
+from incident_commander._processes.runtime.language_models import load_model_config, parse_model_config
+from incident_commander._reporting.llm.budget import DEFAULT, Amount, Period
 from incident_commander.errors import ConfigurationError
-from incident_commander.llm.budget import DEFAULT, Amount, Period
-from incident_commander.runtime.language_models import load_model_config, parse_model_config
 from incident_commander.settings import PREFIX, Settings
 
 PRICE = "inputPrice: 0.1, outputPrice: 0.5, priceDate: 2026-12-22"
@@ -105,9 +105,11 @@ def test_who_configures_none_loads_none() -> None:
     parts = "coordinator.accounts", "coordinator.reconciler", "runtime.components", "runtime.notifying"
     loaded = f"import sys, {', '.join(f'incident_commander.{part}' for part in parts)}; print(*sys.modules)"
     found = subprocess.run([sys.executable, "-c", loaded], capture_output=True, text=True, check=True).stdout.split()
-    assert "incident_commander.runtime.components" in found
+    assert "incident_commander._processes.runtime.components" in found
     assert [
-        name for name in found if name.startswith(("incident_commander.llm", "incident_commander.adapters.llm"))
+        name
+        for name in found
+        if name.startswith(("incident_commander._reporting.llm", "incident_commander._adapters.llm"))
     ] == []
 
 

@@ -8,10 +8,10 @@ from collections.abc import Callable
 import pytest
 
 from incident_commander import errors
+from incident_commander._processes.runtime.lease import LeaseHold, LeaseTimes
 from incident_commander.api.kinds import LEASE
 from incident_commander.api.names import ANNOTATION_KEY_ID
-from incident_commander.runtime.lease import LeaseHold, LeaseTimes
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 
 NAMESPACE = "incident-commander"
 TIMES = LeaseTimes(duration=15, renew=5)

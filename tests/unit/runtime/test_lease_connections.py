@@ -12,16 +12,16 @@ import pytest
 from aiohttp import web
 from aiohttp.test_utils import TestServer
 
-from incident_commander.adapters.kubernetes import transport as transport_module
-from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
-from incident_commander.adapters.kubernetes.transport import Identity, Transport
+from incident_commander._adapters.kubernetes import transport as transport_module
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._adapters.kubernetes.transport import Identity, Transport
+from incident_commander._core.ports import PatchType
+from incident_commander._processes.runtime.lease import LeaseHold
+from incident_commander._processes.runtime.process import Process
 from incident_commander.api import kinds
 from incident_commander.errors import Unavailable
-from incident_commander.ports import PatchType
-from incident_commander.runtime.lease import LeaseHold
-from incident_commander.runtime.process import Process
 from incident_commander.settings import Settings
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.unit.adapters.blackhole import Blackhole, run_blackhole
 from tests.unit.adapters.test_tls import authority, connected
 

@@ -5,10 +5,10 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.adapters.memory import embedded
+from incident_commander._adapters.memory import embedded
+from incident_commander._processes.runtime.memory_store import load_search
 from incident_commander.api.pattern import UNDATED, Pattern
 from incident_commander.errors import ConfigurationError, StoreError
-from incident_commander.runtime.memory_store import load_search
 
 
 async def test_a_local_store_is_searched_but_never_indexed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

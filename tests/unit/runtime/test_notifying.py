@@ -5,10 +5,10 @@ from __future__ import annotations
 from types import SimpleNamespace
 from typing import Any, cast
 
-from incident_commander.ports import Cluster
-from incident_commander.runtime.lease import LeaseHold
-from incident_commander.runtime.notifying import Notifying
-from incident_commander.runtime.process import Process
+from incident_commander._core.ports import Cluster
+from incident_commander._processes.runtime.lease import LeaseHold
+from incident_commander._processes.runtime.notifying import Notifying
+from incident_commander._processes.runtime.process import Process
 from incident_commander.settings import Settings
 from tests.unit.cli.stage import FakeCluster
 

@@ -2,11 +2,11 @@
 
 import pytest
 
+from incident_commander._processes.runtime import report_file
+from incident_commander._processes.runtime.report_file import ReportFiles
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.errors import NotDelivered
-from incident_commander.runtime import report_file
-from incident_commander.runtime.report_file import ReportFiles
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.unit.cli.stage import applied
 from tests.unit.history.reports.test_incident import ended
 

@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.adapters._secret_files import SecretFileError, read_secret_file
-from incident_commander.adapters.destinations import webhook
-from incident_commander.adapters.options import read_secret
-from incident_commander.adapters.prometheus.access import PrometheusAccess
+from incident_commander._adapters.destinations import webhook
+from incident_commander._adapters.options import read_secret
+from incident_commander._adapters.prometheus.access import PrometheusAccess
+from incident_commander._adapters.secret_files import SecretFileError, read_secret_file
+from incident_commander._processes.console.identity import settings as console
 from incident_commander.errors import IncidentCommanderError
-from incident_commander.gateway.identity import settings as console
 
 READERS = {
     "driver": lambda path: read_secret({"keyFile": str(path)}, "keyFile"),

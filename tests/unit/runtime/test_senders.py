@@ -7,15 +7,15 @@ from typing import Any, cast
 
 import pytest
 
+from incident_commander._core.ports import TakesFiles
+from incident_commander._processes.runtime.deciding import add_decisions
+from incident_commander._processes.runtime.notifying import Notifying
+from incident_commander._processes.runtime.senders import build_senders
 from incident_commander.api import kinds
 from incident_commander.errors import NotDelivered
-from incident_commander.ports import TakesFiles
-from incident_commander.runtime.deciding import add_decisions
-from incident_commander.runtime.notifying import Notifying
-from incident_commander.runtime.senders import build_senders
 from incident_commander.settings import Settings
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.world import World
 from tests.unit.adapters.destinations.conftest import nothing_leaves_this_machine
 from tests.unit.adapters.destinations.products import PRODUCTS
 from tests.unit.adapters.destinations.products.pagers import PagerDuty

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from incident_commander._processes.runtime.components import listen, read_key
 from incident_commander.api.plan import ActionName
 from incident_commander.errors import ConfigurationError
 from incident_commander.log_level import LogLevel
-from incident_commander.runtime.components import listen, read_key
 from incident_commander.settings import Address, Settings
 
 

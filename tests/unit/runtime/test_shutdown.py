@@ -7,9 +7,9 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from incident_commander.runtime import process as module
+from incident_commander._processes.runtime import process as module
 from incident_commander.settings import Settings
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 
 
 @pytest.fixture

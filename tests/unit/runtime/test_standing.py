@@ -8,13 +8,13 @@ from typing import Any
 
 from prometheus_client import CollectorRegistry
 
-from incident_commander.adapters.telemetry.gauges import IncidentGauges
+from incident_commander._adapters.telemetry.gauges import IncidentGauges
+from incident_commander._core.consensus.keys import SigningKey
+from incident_commander._processes.runtime.monitors import list_running_components, summarise_agents
+from incident_commander._processes.runtime.open_incidents import OpenIncidents
 from incident_commander.api.agent import Agent, AgentSpec, AgentStatus, Offence, Quarantine
 from incident_commander.api.meta import ObjectMeta, format_time
 from incident_commander.api.role import Role
-from incident_commander.consensus.keys import SigningKey
-from incident_commander.runtime.monitors import list_running_components, summarise_agents
-from incident_commander.runtime.open_incidents import OpenIncidents
 
 NOW = datetime(2026, 1, 1, 12, 0, tzinfo=UTC)
 

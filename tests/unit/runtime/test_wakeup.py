@@ -7,9 +7,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander.api.incident import Phase, StepOutcome
-from incident_commander.api.names import LABEL_ARCHIVED
-from incident_commander.runtime.predicates import (
+from incident_commander._processes.runtime.predicates import (
     ChangeFilter,
     agent_interest,
     coordinator_interest,
@@ -17,8 +15,10 @@ from incident_commander.runtime.predicates import (
     executor_interest,
     undo_interest,
 )
-from incident_commander.runtime.watcher import MAX_CACHED_EVENTS, Subscriber
-from incident_commander.runtime.workqueue import Key, WorkQueue
+from incident_commander._processes.runtime.watcher import MAX_CACHED_EVENTS, Subscriber
+from incident_commander._processes.runtime.workqueue import Key, WorkQueue
+from incident_commander.api.incident import Phase, StepOutcome
+from incident_commander.api.names import LABEL_ARCHIVED
 
 DIAGNOSING = frozenset({Phase.DIAGNOSING})
 

@@ -17,12 +17,12 @@ import structlog
 import yaml
 from aiohttp import web
 
-from incident_commander.adapters.kubernetes.transport import Transport
+from incident_commander._adapters.kubernetes.transport import Transport
+from incident_commander._processes.runtime import backlog, log_setup, watcher
+from incident_commander._processes.runtime.watcher import Subscriber, watch
+from incident_commander._processes.runtime.workqueue import Key, WorkQueue
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.log_level import LogLevel
-from incident_commander.runtime import backlog, log_setup, watcher
-from incident_commander.runtime.watcher import Subscriber, watch
-from incident_commander.runtime.workqueue import Key, WorkQueue
 
 Stream = Callable[[web.StreamResponse, int], Awaitable[None]]
 

@@ -9,8 +9,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from incident_commander._processes.runtime.workqueue import Backoff, Key, WorkQueue
 from incident_commander.errors import Throttled, Unavailable
-from incident_commander.runtime.workqueue import Backoff, Key, WorkQueue
 from tests.unit.runtime.virtual_loop import run
 
 A, B, C = Key("ns", "a"), Key("ns", "b"), Key("ns", "c")

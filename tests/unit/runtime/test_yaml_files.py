@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.adapters.kubernetes import kubeconfig
-from incident_commander.bundles.folder import BundleFileError
-from incident_commander.bundles.mixed import parse_documents
-from incident_commander.cli.work import memory
+from incident_commander._adapters.kubernetes import kubeconfig
+from incident_commander._cli.work import memory
+from incident_commander._facts.bundles.folder import BundleFileError
+from incident_commander._facts.bundles.mixed import parse_documents
+from incident_commander._facts.rules.loader import load_file
+from incident_commander._fixes.planning.runbooks import load_text
+from incident_commander._processes.runtime.drivers import read_yaml
+from incident_commander._processes.scanner.config import load_config
 from incident_commander.errors import ConfigurationError, IncidentCommanderError
-from incident_commander.planning.runbooks import load_text
-from incident_commander.rules.loader import load_file
-from incident_commander.runtime.drivers import read_yaml
-from incident_commander.scanner.config import load_config
 
 
 def raise_rule_error(path):

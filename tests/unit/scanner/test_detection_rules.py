@@ -5,14 +5,14 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from incident_commander._cli.checks.detection import check_detector
+from incident_commander._cli.checks.facts import Facts
+from incident_commander._processes.scanner.detection.endpoints import Serving, find_endpoint_loss
+from incident_commander._processes.scanner.detection.rollbacks import is_canary_running, is_helm_upgrading
+from incident_commander._processes.scanner.detection.store import HELM_RELEASE, ObjectStore
+from incident_commander._processes.scanner.detection.symptoms import list_symptoms
+from incident_commander._processes.scanner.detection.workloads import list_workloads
 from incident_commander.api import kinds
-from incident_commander.doctor.detection import check_detector
-from incident_commander.doctor.facts import Facts
-from incident_commander.scanner.detection.endpoints import Serving, find_endpoint_loss
-from incident_commander.scanner.detection.rollbacks import is_canary_running, is_helm_upgrading
-from incident_commander.scanner.detection.store import HELM_RELEASE, ObjectStore
-from incident_commander.scanner.detection.symptoms import list_symptoms
-from incident_commander.scanner.detection.workloads import list_workloads
 
 START = datetime(2026, 1, 1, tzinfo=UTC)
 AT = START.isoformat()

@@ -7,17 +7,17 @@ from unittest.mock import AsyncMock
 import pytest
 
 from bench.scanner import SyntheticMemory
-from incident_commander.evidence._pod_limits import find_pod_limit
-from incident_commander.forecasting._workloads import build_pattern
-from incident_commander.forecasting.catalogue import find_resource, load_catalogue
-from incident_commander.forecasting.result import Exhaustion, Status
-from incident_commander.gateway.settings import GatewaySettings
-from incident_commander.scanner._first_limit import select_first_limits
-from incident_commander.scanner._pod_limits import PodLimits
-from incident_commander.scanner.config import ScannerConfig
-from incident_commander.scanner.sampling import TrackedSeries, build_batch_query, select_batches
-from incident_commander.scanner.scan import Scanner
-from incident_rehearsal.clock import VirtualClock
+from incident_commander._facts.forecasting.catalogue import find_resource, load_catalogue
+from incident_commander._facts.forecasting.result import Exhaustion, Status
+from incident_commander._facts.forecasting.workloads import build_pattern
+from incident_commander._facts.kube.pod_limits import find_pod_limit
+from incident_commander._processes.gateway.settings import GatewaySettings
+from incident_commander._processes.scanner.config import ScannerConfig
+from incident_commander._processes.scanner.first_limit import select_first_limits
+from incident_commander._processes.scanner.pod_limits import PodLimits
+from incident_commander._processes.scanner.sampling import TrackedSeries, build_batch_query, select_batches
+from incident_commander._processes.scanner.scan import Scanner
+from incident_rehearsal._simulator.clock import VirtualClock
 from tests.unit.gateway.harness import Bench, Reviews, client
 from tests.unit.gateway.test_predictions import SCANNER
 

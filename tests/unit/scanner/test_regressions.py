@@ -6,22 +6,22 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from incident_commander._releases.verdict import Signal
+from incident_commander._cli.checks.detection import check_detector
+from incident_commander._cli.checks.facts import Facts
+from incident_commander._cli.checks.preview import gather
+from incident_commander._cli.checks.preview.request_metrics import RequestCoverage, SourceSummary
+from incident_commander._facts.metrics.requests.counts import Interval
+from incident_commander._facts.metrics.symptoms.recovery import assess_recovery
+from incident_commander._facts.metrics.symptoms.regressions import measure_regressions
+from incident_commander._facts.releases.verdict import Signal
+from incident_commander._fixes.planning.policy import select_release_analysis
+from incident_commander._processes.scanner.detection.regressions import Regression
+from incident_commander._processes.scanner.detection.rollbacks import has_canary_analysis
 from incident_commander.api import kinds
 from incident_commander.api.detection import SOURCE_LABELS
 from incident_commander.api.incident import Alert
 from incident_commander.api.policy import Mode
-from incident_commander.doctor._preview import gather
-from incident_commander.doctor._preview.request_metrics import RequestCoverage, SourceSummary
-from incident_commander.doctor.detection import check_detector
-from incident_commander.doctor.facts import Facts
-from incident_commander.evidence._requests.counts import Interval
-from incident_commander.evidence._symptoms.recovery import assess_recovery
-from incident_commander.evidence._symptoms.regressions import measure_regressions
-from incident_commander.planning.policy import select_release_analysis
-from incident_commander.scanner.detection._regressions import Regression
-from incident_commander.scanner.detection.rollbacks import has_canary_analysis
-from incident_rehearsal.system import build_policy
+from incident_rehearsal._simulator.system import build_policy
 from tests.unit.cli.doctor.test_preview import deploy, preview, workload
 
 NOW = datetime.fromtimestamp(600, UTC)

@@ -4,10 +4,10 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from incident_commander._fixes.verification.bystanders import check_bystanders
 from incident_commander.api.blast_radius import AffectedWorkload, Dependency
 from incident_commander.api.incident import CheckResult
 from incident_commander.api.meta import format_time
-from incident_commander.verification.bystanders import check_bystanders
 
 WRITTEN_AT = datetime(2026, 1, 1, tzinfo=UTC)
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from incident_commander._fixes.verification.cause import check_service_restored
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation, CitationKind, Diagnosis, Hypothesis
-from incident_commander.verification.cause import check_service_restored
 
 
 @pytest.mark.parametrize(

@@ -2,11 +2,11 @@
 
 import pytest
 
+from incident_commander._facts.workloads.dependants import find_key_readers
+from incident_commander._fixes.verification.delivery import describe_untested_readers
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Operation, Step
-from incident_commander.evidence.dependants import find_key_readers
-from incident_commander.verification.delivery import describe_untested_readers
 
 
 @pytest.mark.parametrize(

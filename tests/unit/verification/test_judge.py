@@ -6,11 +6,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from incident_commander._facts.workloads.health.course import RolloutProgress
+from incident_commander._fixes.verification.judge import decide_verdict
+from incident_commander._fixes.verification.observation import WORKLOAD_HEALTHY, Observation, alert_check, check_promql
 from incident_commander.api.incident import Check, CheckResult
 from incident_commander.api.plan import PromQLCheck, VerificationPlan
-from incident_commander.evidence.health.course import RolloutProgress
-from incident_commander.verification.judge import decide_verdict
-from incident_commander.verification.observation import WORKLOAD_HEALTHY, Observation, alert_check, check_promql
 
 START = datetime(2026, 1, 1, tzinfo=UTC)
 PLAN = VerificationPlan(window_seconds=300, settle_seconds=30, poll_seconds=15)

@@ -6,11 +6,11 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from incident_commander._facts.promql.lookback import measure_alert_lookback, measure_lookback
+from incident_commander._fixes.verification.judge import decide_verdict
+from incident_commander._fixes.verification.observation import WORKLOAD_HEALTHY, Observation, alert_check
 from incident_commander.api.incident import Alert, AlertStatus, Check, CheckResult
 from incident_commander.api.plan import VerificationPlan
-from incident_commander.evidence.lookback import measure_alert_lookback, measure_lookback
-from incident_commander.verification.judge import decide_verdict
-from incident_commander.verification.observation import WORKLOAD_HEALTHY, Observation, alert_check
 
 
 @pytest.mark.parametrize(

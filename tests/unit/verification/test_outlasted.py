@@ -5,11 +5,11 @@ from statistics import fmean
 
 import pytest
 
-from incident_commander.evidence._service.history import RequestSeries, ServiceHistory, WorkloadHistory
-from incident_commander.evidence._symptoms.recovery import is_unabated
-from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
-from incident_commander.verification._service.harm import Change
-from incident_commander.verification._service.served import has_failure_outlasted
+from incident_commander._facts.metrics.service.history import RequestSeries, ServiceHistory, WorkloadHistory
+from incident_commander._facts.metrics.symptoms.recovery import is_unabated
+from incident_commander._facts.metrics.symptoms.symptom import Quantity, Symptom
+from incident_commander._fixes.verification.service.harm import Change
+from incident_commander._fixes.verification.service.served import has_failure_outlasted
 from tests.unit.verification.test_service import SOURCE, WRITE, serve
 
 

@@ -5,31 +5,31 @@ from datetime import timedelta
 
 import pytest
 
-from incident_agents._proposed.warm_up import is_warming_up
-from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Attempt, Check, StepOutcome
-from incident_commander.api.plan import VerificationPlan
-from incident_commander.api.statement import Citation, CitationKind, Diagnosis, Hypothesis
-from incident_commander.evidence._service.history import RequestSeries, ServiceHistory, WorkloadHistory
-from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
-from incident_commander.planning._verifiable import weakens_probes
-from incident_commander.verification._service.backends import Backend, describe_idle_backend
-from incident_commander.verification._service.baseline import UndonePeriods, measure_usual
-from incident_commander.verification._service.harm import Change, measure_latest
-from incident_commander.verification._service.jobs import check_runs
-from incident_commander.verification._service.served import (
+from incident_agents._voters.proposed.warm_up import is_warming_up
+from incident_commander._facts.metrics.service.history import RequestSeries, ServiceHistory, WorkloadHistory
+from incident_commander._facts.metrics.symptoms.symptom import Quantity, Symptom
+from incident_commander._fixes.planning.verifiable import weakens_probes
+from incident_commander._fixes.verification.cause import check_service_restored, drop_unexplained_anomalies
+from incident_commander._fixes.verification.service.backends import Backend, describe_idle_backend
+from incident_commander._fixes.verification.service.baseline import UndonePeriods, measure_usual
+from incident_commander._fixes.verification.service.harm import Change, measure_latest
+from incident_commander._fixes.verification.service.jobs import check_runs
+from incident_commander._fixes.verification.service.served import (
     Signals,
     check_residual_errors,
     check_served,
     is_outage_lasting,
 )
-from incident_commander.verification._symptom import (
+from incident_commander._fixes.verification.symptom import (
     FixTimes,
     discount_earlier_recoveries,
     judge_symptoms,
     judge_thresholds,
 )
-from incident_commander.verification.cause import check_service_restored, drop_unexplained_anomalies
+from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Attempt, Check, StepOutcome
+from incident_commander.api.plan import VerificationPlan
+from incident_commander.api.statement import Citation, CitationKind, Diagnosis, Hypothesis
 from tests.unit.verification.test_service import SOURCE, WRITE, build_pods, serve, step
 
 UNREADY, UNMEASURED = build_pods(serving=0, failure="NotReady"), WorkloadHistory(build_pods())

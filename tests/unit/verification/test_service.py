@@ -7,14 +7,14 @@ from datetime import UTC, datetime, timedelta
 import numpy as np
 import pytest
 
-from incident_commander.api._effect import WorkloadState
+from incident_commander._facts.metrics.requests.counts import Interval
+from incident_commander._facts.metrics.requests.sources import Source
+from incident_commander._facts.metrics.service.comparison import compare_service
+from incident_commander._facts.metrics.service.history import RequestSeries, ServiceHistory, WorkloadHistory
+from incident_commander._facts.metrics.symptoms.recovery import is_improving
+from incident_commander._fixes.verification.service.harm import Change, check_service
+from incident_commander.api.effect import WorkloadState
 from incident_commander.api.meta import TargetRef
-from incident_commander.evidence._requests.counts import Interval
-from incident_commander.evidence._requests.sources import Source
-from incident_commander.evidence._service.comparison import compare_service
-from incident_commander.evidence._service.history import RequestSeries, ServiceHistory, WorkloadHistory
-from incident_commander.evidence._symptoms.recovery import is_improving
-from incident_commander.verification._service.harm import Change, check_service
 
 WRITE = datetime(2026, 1, 1, tzinfo=UTC)
 SOURCE = Source("http/pod", "HTTP", (), (), (), (), (), pod_label="pod")

@@ -5,11 +5,16 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from incident_commander._facts.metrics.symptoms.symptom import Quantity, Symptom
+from incident_commander._fixes.verification.credit.steps import locate_symptom_steps
+from incident_commander._fixes.verification.symptom import (
+    FixTimes,
+    find_new_failure,
+    is_measurement_due,
+    judge_symptoms,
+)
 from incident_commander.api.incident import Alert
 from incident_commander.api.plan import VerificationPlan
-from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
-from incident_commander.verification._credit.steps import locate_symptom_steps
-from incident_commander.verification._symptom import FixTimes, find_new_failure, is_measurement_due, judge_symptoms
 
 FIX = datetime(2026, 1, 1, tzinfo=UTC)
 PLAN = VerificationPlan(window_seconds=600)

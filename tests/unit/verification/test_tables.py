@@ -5,8 +5,8 @@ from typing import get_type_hints
 
 import pytest
 
-from incident_commander.api._decision_table import find_row
-from incident_commander.verification._outage.facts import (
+from incident_commander._core.tables.row import find_row
+from incident_commander._core.tables.verdict.facts import (
     Attribution,
     Basis,
     Change,
@@ -24,8 +24,8 @@ from incident_commander.verification._outage.facts import (
     UndoState,
     Window,
 )
-from incident_commander.verification._outage.undo import UNDO_TABLE, UndoDecision, UndoRule
-from incident_commander.verification._outage.verdict import VERDICT_TABLE, Decision, Rule
+from incident_commander._core.tables.verdict.table import VERDICT_TABLE, Decision, Rule
+from incident_commander._core.tables.verdict.undo import UNDO_TABLE, UndoDecision, UndoRule
 from tests.unit.decision_tables import find_decisions, vary
 
 RECOVERED = OutageState(

@@ -6,8 +6,8 @@ from urllib.parse import quote
 
 import pytest
 
+from incident_commander._facts.promql.scraping import find_vanished_input
 from incident_commander.api.incident import Alert
-from incident_commander.evidence.scraping import find_vanished_input
 from tests.unit.verification.test_service import WRITE
 
 

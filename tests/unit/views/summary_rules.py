@@ -3,14 +3,14 @@
 import re
 import shlex
 
-from incident_commander.api._certainty import read_certainty
+from incident_commander._reporting.formatting.headline import build_headline
+from incident_commander._reporting.summary import summarise
 from incident_commander.api.causes import Cause
+from incident_commander.api.certainty import read_certainty
 from incident_commander.api.incident import CheckResult, Incident, Outcome
 from incident_commander.api.plan import Verb
 from incident_commander.api.reasons import Reason, VoteReason
 from incident_commander.api.statement import Certainty
-from incident_commander.history.words.headline import build_headline
-from incident_commander.views._summary import summarise
 
 CODES = {code.value for code in (*Cause, *Reason, *VoteReason) if re.search("[a-z][A-Z]", code.value)}
 NEVER_STARTS = ("Unschedulable", "Image", "Quota", "ConfigMissing", "VolumeMountFailed")

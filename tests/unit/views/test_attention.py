@@ -4,12 +4,12 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._processes.executor.claims import Claims
+from incident_commander._reporting.views.detail import build_detail
+from incident_commander._reporting.views.summary import build_summary
 from incident_commander.api.feedback import Feedback
 from incident_commander.api.incident import Alert, Claim, Execution, Outcome, Phase, TimelineEntry
 from incident_commander.api.notes import Closure
-from incident_commander.executor.claims import Claims
-from incident_commander.views.detail import build_detail
-from incident_commander.views.summary import build_summary
 from tests.unit.cli.stage import Stage, applied, words
 from tests.unit.cli.test_claiming import decided
 from tests.unit.consensus.council import NOW

@@ -8,16 +8,16 @@ from functools import cache
 
 import pytest
 
-from incident_agents.diagnosis._attribution.request_facts import describe_late_change
+from incident_agents._diagnosis.attribution.request_facts import describe_late_change
+from incident_commander._facts.changes.workload_changes import Change, Interval
+from incident_commander._facts.metrics.symptoms.symptom import Quantity, Symptom
+from incident_commander._fixes.verification.observation import WORKLOAD_HEALTHY, Observation
+from incident_commander._fixes.verification.service.harm import ServiceReason, build_service_check
+from incident_commander._fixes.verification.service.served import ServedReason, build_served_check
+from incident_commander._fixes.verification.symptom import FixTimes, judge_symptoms
+from incident_commander._reporting.summary import summarise
 from incident_commander.api.incident import Check, CheckResult, Phase, StepOutcome
 from incident_commander.api.plan import VerificationPlan
-from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
-from incident_commander.evidence._workloads.changes import Change, Interval
-from incident_commander.verification._service.harm import ServiceReason, build_service_check
-from incident_commander.verification._service.served import ServedReason, build_served_check
-from incident_commander.verification._symptom import FixTimes, judge_symptoms
-from incident_commander.verification.observation import WORKLOAD_HEALTHY, Observation
-from incident_commander.views._summary import summarise
 from tests.unit.coordinator.board import NOW, Board, executed, later
 from tests.unit.evidence.test_change_sets import build, write
 from tests.unit.views.summary_rules import check_claims, read_text

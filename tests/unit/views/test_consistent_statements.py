@@ -1,14 +1,14 @@
 """The parts of a summary and the lists beside it neither repeat nor contradict each other."""
 
-from incident_agents.investigation._rendering import _render_value
+from incident_agents._investigation.rendering import _render_value
+from incident_commander._core.ports import Version
+from incident_commander._facts.changes.edited import ObjectChange
+from incident_commander._reporting.summary import summarise
+from incident_commander._reporting.views.evidence import build_namespace_changes
 from incident_commander.api import kinds
 from incident_commander.api.incident import IncidentSpec, Outcome, Phase
 from incident_commander.api.plan import Verb
 from incident_commander.api.statement import Certainty, Citation, CitationKind, Explanation
-from incident_commander.evidence.edited import ObjectChange
-from incident_commander.ports import Version
-from incident_commander.views._summary import summarise
-from incident_commander.views.evidence import build_namespace_changes
 from tests.unit.cli.stage import applied, incident
 from tests.unit.consensus.council import NOW, WEB
 from tests.unit.views.test_summary_texts import CRASH, escalate

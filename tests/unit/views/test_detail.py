@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from incident_commander._reporting.views.detail import IncidentDetail, build_detail
 from incident_commander.api.incident import Incident, Outcome
 from incident_commander.api.outcomes import OUTCOMES
-from incident_commander.views.detail import IncidentDetail, build_detail
 from tests.unit.cli.stage import PLAN, applied, incident
 
 

@@ -9,26 +9,26 @@ from typing import Any
 import pytest
 from rich.console import Console
 
-from incident_agents.diagnosis.report.document import build_document
-from incident_agents.diagnosis.report.report import Report, Root
-from incident_agents.diagnosis.verdict import Verdict
-from incident_commander.api._approval_reason import format_approval_reason
+from incident_agents._diagnosis.report.document import build_document
+from incident_agents._diagnosis.report.report import Report, Root
+from incident_agents._diagnosis.verdict import Verdict
+from incident_commander._cli.diagnose import terminal
+from incident_commander._cli.diagnose.markdown import report_markdown
+from incident_commander._core.tables.cause.facts import FixResult
+from incident_commander._core.tables.cause.table import explain_result
+from incident_commander._facts.redaction.tenancy import confine_to_namespaces
+from incident_commander._processes.coordinator.relations.messages import describe_coincidence
+from incident_commander._reporting.formatting.citations import quote_error
+from incident_commander._reporting.formatting.headline import build_headline
+from incident_commander._reporting.summary import summarise
+from incident_commander._reporting.views.brief import build_brief
+from incident_commander._reporting.views.detail import build_detail
+from incident_commander.api.approval_reason import format_approval_reason
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Phase
 from incident_commander.api.plan import ActionName, FieldValue, Op, Operation
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Brief, Certainty, Diagnosis, Explanation, Hypothesis
-from incident_commander.cli.diagnose import terminal
-from incident_commander.cli.diagnose.markdown import report_markdown
-from incident_commander.coordinator._relations.messages import describe_coincidence
-from incident_commander.evidence._causes.facts import FixResult
-from incident_commander.evidence._causes.table import explain_result
-from incident_commander.evidence.redaction.tenancy import confine_to_namespaces
-from incident_commander.history.words.citations import quote_error
-from incident_commander.history.words.headline import build_headline
-from incident_commander.views._brief import build_brief
-from incident_commander.views._summary import summarise
-from incident_commander.views.detail import build_detail
 from tests.unit.cli.stage import Stage, incident
 from tests.unit.consensus.council import NOW
 from tests.unit.views.test_summary_texts import CRASH, cite_log, escalate, render_page, vary

@@ -6,21 +6,21 @@ from typing import get_type_hints
 
 import pytest
 
-from incident_commander.adapters.destinations.content import build_content
-from incident_commander.api._attention import FinalCheck, FinalCheckResult
-from incident_commander.api._decision_table import find_row
+from incident_commander._adapters.destinations.content import build_content
+from incident_commander._cli.work.targets import TARGETS
+from incident_commander._core.tables.row import find_row
+from incident_commander._processes.notifier.messages import build_notice
+from incident_commander._reporting.summary import suggest_manual_fix, summarise
+from incident_commander._reporting.summary.facts import Facts
+from incident_commander._reporting.summary.options import suggest_trigger
+from incident_commander._reporting.summary.steps import _WORDINGS
+from incident_commander._reporting.summary.table import NEXT_STEP_TABLE, NextStep
+from incident_commander.api.attention import FinalCheck, FinalCheckResult
 from incident_commander.api.causes import Cause
 from incident_commander.api.hypothesis_check import HypothesisCheck
 from incident_commander.api.incident import Phase, StepOutcome, TimelineEntry, Verification
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Hypothesis, RejectedPlan
-from incident_commander.cli.work.targets import TARGETS
-from incident_commander.notifier.messages import build_notice
-from incident_commander.views._summary import suggest_manual_fix, summarise
-from incident_commander.views._summary.facts import Facts
-from incident_commander.views._summary.options import suggest_trigger
-from incident_commander.views._summary.steps import _WORDINGS
-from incident_commander.views._summary.table import NEXT_STEP_TABLE, NextStep
 from tests.unit.cli.stage import applied, incident
 from tests.unit.consensus.council import NOW, WEB
 from tests.unit.views.test_summary_texts import CRASH, advise, escalate

@@ -4,15 +4,15 @@ import json
 
 import pytest
 
-from incident_commander.actions.withheld import build_digest_reference, refer_to_shared_lines
-from incident_commander.adapters.destinations import slack, slack_app, slack_webhook, teams, webhook
+from incident_commander._adapters.destinations import slack, slack_app, slack_webhook, teams, webhook
+from incident_commander._core.consensus.digest import plan_digest
+from incident_commander._fixes.actions.withheld import build_digest_reference, refer_to_shared_lines
+from incident_commander._processes.notifier.messages import build_notice
+from incident_commander._reporting.views.detail import build_detail
 from incident_commander.api.incident import Outcome, Phase, TimelineEntry
 from incident_commander.api.meta import Condition
 from incident_commander.api.plan import ActionName, FieldValue, FixProposalRef, Operation
-from incident_commander.consensus.digest import plan_digest
 from incident_commander.errors import Forbidden
-from incident_commander.notifier.messages import build_notice
-from incident_commander.views.detail import build_detail
 from tests.unit.cli.stage import HOSTILE, NOW, PLAN, Stage, applied, incident, words
 from tests.unit.gateway.rest.harness import Identity, connect, fetch
 

@@ -4,20 +4,20 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis._markup import Advice
-from incident_agents.diagnosis.complaints.lead import quote_message
-from incident_agents.diagnosis.engine import run_diagnosis
-from incident_agents.diagnosis.symptoms.known_errors import ALL, match_known_error
-from incident_commander.adapters.destinations.slack import slack_body
-from incident_commander.adapters.destinations.slack_webhook import build_body
+from incident_agents._diagnosis.complaints.lead import quote_message
+from incident_agents._diagnosis.engine import run_diagnosis
+from incident_agents._diagnosis.markup import Advice
+from incident_agents._diagnosis.symptoms.known_errors import ALL, match_known_error
+from incident_commander._adapters.destinations.slack import slack_body
+from incident_commander._adapters.destinations.slack_webhook import build_body
+from incident_commander._fixes.planning.template import expand_for_display
+from incident_commander._fixes.verification.cause import ONGOING_ERRORS, check_service_restored
+from incident_commander._processes.notifier.messages import build_notice
+from incident_commander._reporting.summary import summarise
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import CheckResult, Incident, Verification
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Diagnosis, Hypothesis
-from incident_commander.notifier.messages import build_notice
-from incident_commander.planning.template import expand_for_display
-from incident_commander.verification.cause import ONGOING_ERRORS, check_service_restored
-from incident_commander.views._summary import summarise
 from tests.unit.cli.stage import applied
 from tests.unit.consensus.council import NOW
 from tests.unit.diagnosis import builders

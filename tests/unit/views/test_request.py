@@ -6,23 +6,23 @@ from datetime import timedelta
 
 import pytest
 
-from incident_commander.adapters.destinations.content import Stage as PageStage
-from incident_commander.adapters.destinations.content import build_content
-from incident_commander.api._attention import Attention, AttentionState
-from incident_commander.api._autonomy import Autonomy, Concern
+from incident_commander._adapters.destinations.content import Stage as PageStage
+from incident_commander._adapters.destinations.content import build_content
+from incident_commander._core.consensus.digest import with_digest
+from incident_commander._fixes.guards.blockers import describe_approval
+from incident_commander._fixes.planning.approval.table import RULES
+from incident_commander._processes.notifier.messages import build_notice
+from incident_commander._reporting.history.switches import WAIVERS, list_obstacles
+from incident_commander._reporting.summary import summarise
+from incident_commander._reporting.views.brief import build_brief
+from incident_commander._reporting.views.detail import build_detail
+from incident_commander.api.attention import Attention, AttentionState
+from incident_commander.api.autonomy import Autonomy, Concern
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import DestinationStatus, Outcome, Phase, TimelineEntry
 from incident_commander.api.paging import PageState
 from incident_commander.api.plan import ActionName, FieldValue, Operation
 from incident_commander.api.reasons import Reason
-from incident_commander.consensus.digest import with_digest
-from incident_commander.guards._blockers import describe_approval
-from incident_commander.history._switches import WAIVERS, list_obstacles
-from incident_commander.notifier.messages import build_notice
-from incident_commander.planning._approval.table import RULES
-from incident_commander.views._brief import build_brief
-from incident_commander.views._summary import summarise
-from incident_commander.views.detail import build_detail
 from tests.unit.cli.stage import PLAN, Stage, applied, incident, words
 from tests.unit.consensus.council import NOW
 from tests.unit.notifier.story import play, policy

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.remedy import Remedy
+from incident_agents._diagnosis.remedy import Remedy
+from incident_commander._fixes.guards.undone_by_person import find_manual_reverter
+from incident_commander._reporting.formatting.citations import describe_source
+from incident_commander._reporting.views.blockers import list_blocking_reasons, list_rejected_plans
 from incident_commander.api import stored_text
-from incident_commander.api._approval_reason import LOG_APPROVAL_REASON, format_approval_reason
+from incident_commander.api.approval_reason import LOG_APPROVAL_REASON, format_approval_reason
 from incident_commander.api.incident import Check, Incident, IncidentStatus
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Citation, CitationKind
-from incident_commander.guards.undone_by_person import find_manual_reverter
-from incident_commander.history.words.citations import describe_source
-from incident_commander.views.blockers import list_blocking_reasons, list_rejected_plans
 
 OLD = (
     "Look at web. Not proposed: restart: BreakerTripped (the circuit breaker is open (by hand); nothing is done); "

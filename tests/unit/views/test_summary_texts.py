@@ -6,28 +6,28 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis._brief import extract_commands
-from incident_agents.diagnosis.analysers.admission.quota import _format_usage
-from incident_agents.diagnosis.analysers.scheduling.scheduling import _find_largest_request
-from incident_agents.diagnosis.engine import build_hypothesis
-from incident_agents.diagnosis.finding import Finding
-from incident_commander.adapters.destinations.content import build_content
-from incident_commander.adapters.destinations.slack_webhook import build_body
-from incident_commander.api._attention import AttentionReason
+from incident_agents._diagnosis.analysers.admission.quota import _format_usage
+from incident_agents._diagnosis.analysers.scheduling.scheduling import _find_largest_request
+from incident_agents._diagnosis.brief import extract_commands
+from incident_agents._diagnosis.engine import build_hypothesis
+from incident_agents._diagnosis.finding import Finding
+from incident_commander._adapters.destinations.content import build_content
+from incident_commander._adapters.destinations.slack_webhook import build_body
+from incident_commander._core.tables.page.facts import OutageReading
+from incident_commander._facts.redaction.tenancy import confine_to_namespaces
+from incident_commander._facts.text.phrases import shorten_clauses
+from incident_commander._fixes.planning.advice import advise_by_default
+from incident_commander._processes.coordinator.attention.wording import describe_page, format_page
+from incident_commander._processes.coordinator.view import CoordinatorSettings, View
+from incident_commander._processes.notifier.messages import build_notice
+from incident_commander._reporting.summary import summarise
+from incident_commander._reporting.views.detail import build_detail
+from incident_commander.api.attention import AttentionReason
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Check, CheckResult, Incident, Outcome, Phase, TimelineEntry, Verification
 from incident_commander.api.paging import RelatedIncident
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Brief, Citation, CitationKind, Diagnosis, Hypothesis, RejectedPlan
-from incident_commander.coordinator._attention.facts import OutageReading
-from incident_commander.coordinator._attention.wording import describe_page, format_page
-from incident_commander.coordinator.view import CoordinatorSettings, View
-from incident_commander.evidence.redaction.tenancy import confine_to_namespaces
-from incident_commander.history.words.text import shorten_clauses
-from incident_commander.notifier.messages import build_notice
-from incident_commander.planning._advice import advise_by_default
-from incident_commander.views._summary import summarise
-from incident_commander.views.detail import build_detail
 from tests.unit.cli.stage import Stage, applied, incident, words
 from tests.unit.consensus.council import NOW, WEB
 from tests.unit.diagnosis.complaints.test_complaints import PASSED_OVER, said

@@ -2,8 +2,13 @@
 
 from __future__ import annotations
 
-from incident_agents.diagnosis.report.document import build_document
-from incident_commander.api._suspect_path import (
+from incident_agents._diagnosis.report.document import build_document
+from incident_commander._facts.workloads.graph.edges import EdgeSource
+from incident_commander._reporting.views.detail import build_detail
+from incident_commander._reporting.views.suspect_path import build_path, describe_path
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.statement import Certainty
+from incident_commander.api.suspect_path import (
     PathChange,
     PathChangeKind,
     PathEdge,
@@ -12,11 +17,6 @@ from incident_commander.api._suspect_path import (
     PathHealth,
     PathNode,
 )
-from incident_commander.api.meta import TargetRef
-from incident_commander.api.statement import Certainty
-from incident_commander.evidence._graph.edges import EdgeSource
-from incident_commander.views._suspect_path import build_path, describe_path
-from incident_commander.views.detail import build_detail
 from tests.unit.cli.stage import Stage
 from tests.unit.consensus.council import NOW
 from tests.unit.views.test_explanations import build_report, explain

@@ -7,9 +7,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal, Self
 
-from incident_commander.api._phrases import split_camel_case
-from incident_commander.api.causes._impact import Impact
+from incident_commander.api.causes.impact import Impact
 from incident_commander.api.causes.instruction import Instruction
+from incident_commander.api.phrases import split_camel_case
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,8 +7,8 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
+from incident_commander._core.ports import Object
 from incident_commander.api import kinds
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import NOW, NS
 
 MANIFEST = {"version": 1, "capturedAt": NOW.strftime("%Y-%m-%dT%H:%M:%SZ"), "namespaces": [NS], "source": "test"}

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
+from incident_commander._core.ports import Object
+from incident_commander._facts.bundles.pasted.paste import build_bundle
 from incident_commander.api.kinds import Kind
-from incident_commander.bundles.pasted.paste import build_bundle
-from incident_commander.ports import Object
 
 NOW = datetime(2026, 6, 23, 7, 0, tzinfo=UTC)
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from incident_commander.bundles.pasted.applications import APPLICATION
+from incident_commander._facts.bundles.pasted.applications import APPLICATION
 from tests.unit.adapters.bundle.pastes import objects, only
 
 ONE = """\

@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from incident_commander.bundles.capture_time import find_log_end_time, find_newest_timestamp
-from incident_commander.bundles.replay import read_evidence
-from incident_commander.ports import Object
+from incident_commander._core.ports import Object
+from incident_commander._facts.bundles.capture_time import find_log_end_time, find_newest_timestamp
+from incident_commander._facts.bundles.replay import read_evidence
 from tests.unit.adapters.bundle.folders import bundle
 from tests.unit.diagnosis.builders import NS
 

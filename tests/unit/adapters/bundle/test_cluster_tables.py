@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from incident_commander._cli.diagnose.work import diagnose_bundle
+from incident_commander._facts.bundles.pasted.paste import build_bundle
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.bundles.pasted.paste import build_bundle
-from incident_commander.cli.diagnose.work import diagnose_bundle
 from tests.unit.adapters.bundle.pastes import NOW, objects, only
 
 SERVICES = """\

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.bundles.pasted.commands import parse_command
-from incident_commander.bundles.pasted.paste import build_bundle
+from incident_commander._facts.bundles.pasted.commands import parse_command
+from incident_commander._facts.bundles.pasted.paste import build_bundle
 from tests.unit.adapters.bundle.pastes import NOW
 
 

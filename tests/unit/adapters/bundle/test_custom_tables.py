@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.bundles.pasted.custom_tables import infer_status
+from incident_commander._facts.bundles.pasted.custom_tables import infer_status
 
 
 @pytest.mark.parametrize(

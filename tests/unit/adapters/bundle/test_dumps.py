@@ -14,17 +14,17 @@ import pytest
 import yaml
 from typer.testing import CliRunner
 
-from incident_agents.diagnosis.absence import is_fully_listed
+from incident_agents._diagnosis.absence import is_fully_listed
 from incident_commander import sdk
+from incident_commander._cli.apps import full_app
+from incident_commander._core.ports import LogRef
+from incident_commander._facts.bundles.dump.loader import open_bundle
+from incident_commander._facts.bundles.dump.logs import PodIndex
+from incident_commander._facts.bundles.dump.sources import DumpLimits
+from incident_commander._facts.bundles.mixed import parse_documents
+from incident_commander._facts.bundles.replay import read_evidence
 from incident_commander.api import kinds
-from incident_commander.bundles.dump.loader import open_bundle
-from incident_commander.bundles.dump.logs import PodIndex
-from incident_commander.bundles.dump.sources import DumpLimits
-from incident_commander.bundles.mixed import parse_documents
-from incident_commander.bundles.replay import read_evidence
-from incident_commander.cli.apps import full_app
 from incident_commander.errors import BundleError
-from incident_commander.ports import LogRef
 from tests.unit.diagnosis.builders import NS, crash_looping, deployment, pod, replica_set, running, service
 
 REPLICA_SET = replica_set(deployment(ready=0), "6d4b75cb6d", ready=0)

@@ -2,9 +2,9 @@
 
 from datetime import UTC, datetime
 
-from incident_commander.bundles.pasted.tables import parse_table_objects
-from incident_commander.evidence.kube import pods
-from incident_commander.ports import Object
+from incident_commander._core.ports import Object
+from incident_commander._facts.bundles.pasted.tables import parse_table_objects
+from incident_commander._facts.kube import pods
 
 
 def listed(status: str) -> Object:

@@ -13,18 +13,18 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from rich.console import Console
 
-from incident_agents.diagnosis.report.document import build_document
-from incident_agents.diagnosis.report.report import Report, report_of
-from incident_commander.bundles.replay import read_evidence
-from incident_commander.cli.diagnose.markdown import report_markdown
-from incident_commander.cli.diagnose.terminal import render_full_report, render_page
-from incident_commander.cli.diagnose.work import diagnose_bundle
-from incident_commander.cli.render.graph import render_dot, render_mermaid
-from incident_commander.evidence.collect.scope import RECORDED_LIMITS
-from incident_commander.evidence.graph import build_graph
-from incident_commander.evidence.redaction.objects import redact_value
-from incident_commander.evidence.redaction.redactor import Redactor
-from incident_commander.ports import Object
+from incident_agents._diagnosis.report.document import build_document
+from incident_agents._diagnosis.report.report import Report, report_of
+from incident_commander._cli.diagnose.markdown import report_markdown
+from incident_commander._cli.diagnose.terminal import render_full_report, render_page
+from incident_commander._cli.diagnose.work import diagnose_bundle
+from incident_commander._cli.render.graph import render_dot, render_mermaid
+from incident_commander._core.ports import Object
+from incident_commander._facts.bundles.replay import read_evidence
+from incident_commander._facts.collect.scope import RECORDED_LIMITS
+from incident_commander._facts.redaction.objects import redact_value
+from incident_commander._facts.redaction.redactor import Redactor
+from incident_commander._facts.workloads.relations import build_graph
 from tests.unit.adapters.bundle.folders import bundle, listed, write
 from tests.unit.diagnosis.builders import (
     NS,

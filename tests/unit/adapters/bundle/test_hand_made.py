@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 import yaml
 
-from incident_agents.diagnosis.engine import diagnose, run_diagnosis
-from incident_agents.diagnosis.verdict import Verdict
+from incident_agents._diagnosis.engine import diagnose, run_diagnosis
+from incident_agents._diagnosis.verdict import Verdict
+from incident_commander._core.ports import Object
+from incident_commander._facts.bundles.replay import read_evidence
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.bundles.replay import read_evidence
-from incident_commander.ports import Object
 from tests.unit.adapters.bundle.folders import listed, write
 from tests.unit.diagnosis.builders import NS, crash_looping, deployment, node, pod, replica_set, running
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from incident_commander._facts.bundles.pasted.networks import parse_selector
 from incident_commander.api import kinds
-from incident_commander.bundles.pasted.networks import parse_selector
 from tests.unit.adapters.bundle.pastes import objects, only
 
 INGRESS = """\

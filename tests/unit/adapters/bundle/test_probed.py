@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander.bundles.pasted.probed import failing_probe
+from incident_commander._facts.bundles.pasted.probed import failing_probe
 
 
 def event(message: str, reason: str = "Unhealthy") -> dict[str, Any]:

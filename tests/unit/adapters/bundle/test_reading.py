@@ -10,19 +10,19 @@ from typing import Any, ClassVar
 
 import pytest
 
-from incident_agents.diagnosis.verdict import Verdict
+from incident_agents._diagnosis.verdict import Verdict
+from incident_commander._cli.diagnose.work import diagnose_bundle
+from incident_commander._core.ports import Object, PatchType
+from incident_commander._facts.bundles.bundle import Bundle
+from incident_commander._facts.bundles.cluster import BundleCluster
+from incident_commander._facts.bundles.folder import Bounds, BundleFileError, Folder
+from incident_commander._facts.bundles.metrics import BundleMetrics
+from incident_commander._facts.bundles.replay import read_evidence
+from incident_commander._facts.kube import fields
+from incident_commander._facts.promql import queries
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
-from incident_commander.bundles.bundle import Bundle
-from incident_commander.bundles.cluster import BundleCluster
-from incident_commander.bundles.folder import Bounds, BundleFileError, Folder
-from incident_commander.bundles.metrics import BundleMetrics
-from incident_commander.bundles.replay import read_evidence
-from incident_commander.cli.diagnose.work import diagnose_bundle
 from incident_commander.errors import BundleError, Forbidden, LogsUnavailable, MetricsUnavailable, NotFound
-from incident_commander.evidence import queries
-from incident_commander.evidence.kube import fields
-from incident_commander.ports import Object, PatchType
 from tests.unit.adapters.bundle.folders import MANIFEST, bundle, listed, without_identity, write
 from tests.unit.diagnosis.builders import (
     NOW,

@@ -9,11 +9,11 @@ from typing import Any
 
 import pytest
 
+from incident_commander._cli.diagnose.work import diagnose_bundle
+from incident_commander._facts.bundles.replay import read_evidence
+from incident_commander._facts.collect.scope import RECORDED_LIMITS
+from incident_commander._facts.snapshot.evidence import Evidence
 from incident_commander.api.statement import Citation, CitationKind
-from incident_commander.bundles.replay import read_evidence
-from incident_commander.cli.diagnose.work import diagnose_bundle
-from incident_commander.evidence.collect.scope import RECORDED_LIMITS
-from incident_commander.evidence.evidence import Evidence
 from tests.unit.adapters.bundle.folders import bundle, write
 from tests.unit.diagnosis.builders import NS, crash_looping, deployment, pod, replica_set
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.bundles.pasted.releases import RELEASE
+from incident_commander._facts.bundles.pasted.releases import RELEASE
 from tests.unit.adapters.bundle.pastes import objects, only
 
 HISTORY = """\

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.bundles.pasted.resources import resolve_kind
+from incident_commander._facts.bundles.pasted.resources import resolve_kind
 
 
 @pytest.mark.parametrize(

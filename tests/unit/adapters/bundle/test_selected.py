@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from incident_commander._core.ports import Object
+from incident_commander._facts.bundles.pasted.resources import resolve_kind
 from incident_commander.api import kinds
-from incident_commander.bundles.pasted.resources import resolve_kind
-from incident_commander.ports import Object
 from tests.unit.adapters.bundle.pastes import objects, only
 
 POD = "$ kubectl get pod web-0\nNAME    READY   STATUS    RESTARTS   AGE\nweb-0   1/2     Running   0          9m\n"

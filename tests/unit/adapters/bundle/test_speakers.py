@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.bundles.pasted.paste import build_bundle
+from incident_commander._facts.bundles.pasted.paste import build_bundle
 from tests.unit.adapters.bundle.pastes import NOW
 
 POD = "web-6c9d8f7b5-x2k4j"

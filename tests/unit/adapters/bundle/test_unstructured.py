@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
+from incident_commander._facts.bundles.pasted.paste import build_bundle
 from incident_commander.api import kinds
-from incident_commander.bundles.pasted.paste import build_bundle
 
 NOW = datetime(2026, 6, 23, 7, 0, tzinfo=UTC)
 ROUTE = b"""\

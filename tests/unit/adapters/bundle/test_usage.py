@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.bundles.bundle import Bundle
-from incident_commander.bundles.folder import BundleFileError
-from incident_commander.bundles.usage import parse_memory_usage
+from incident_commander._facts.bundles.bundle import Bundle
+from incident_commander._facts.bundles.folder import BundleFileError
+from incident_commander._facts.bundles.usage import parse_memory_usage
 
 POD = {
     "metadata": {"name": "web-1", "namespace": "shop"},

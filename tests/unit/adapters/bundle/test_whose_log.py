@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from incident_commander._cli.diagnose.work import diagnose_bundle
+from incident_commander._facts.bundles.pasted.paste import build_bundle
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
-from incident_commander.bundles.pasted.paste import build_bundle
-from incident_commander.cli.diagnose.work import diagnose_bundle
 from tests.unit.adapters.bundle.pastes import NOW, objects, only
 
 LOG = "2026-06-23 06:59:00 ERROR [web] no space left on device\n"

@@ -11,20 +11,20 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose, run_diagnosis
-from incident_agents.diagnosis.verdict import Verdict
+from incident_agents._diagnosis.engine import diagnose, run_diagnosis
+from incident_agents._diagnosis.verdict import Verdict
+from incident_commander._core.ports import LogRef, Object, Series
+from incident_commander._facts.bundles.bundle import Bundle
+from incident_commander._facts.bundles.recorder import RecordingCluster, RecordingMetrics
+from incident_commander._facts.bundles.replay import read_evidence
+from incident_commander._facts.bundles.writer import Record, build_record, write_bundle
+from incident_commander._facts.collect.gatherer import gather
+from incident_commander._facts.collect.scope import RECORDED
+from incident_commander._facts.redaction.redactor import Redactor
+from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
-from incident_commander.bundles.bundle import Bundle
-from incident_commander.bundles.recorder import RecordingCluster, RecordingMetrics
-from incident_commander.bundles.replay import read_evidence
-from incident_commander.bundles.writer import Record, build_record, write_bundle
 from incident_commander.errors import BundleError, Forbidden
-from incident_commander.evidence.collect.gatherer import gather
-from incident_commander.evidence.collect.scope import RECORDED
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.redaction.redactor import Redactor
-from incident_commander.ports import LogRef, Object, Series
 from tests.unit.diagnosis.builders import (
     NOW,
     NS,
@@ -163,7 +163,7 @@ class TestTheFolder:
         def full(*_: Any, **__: Any) -> None:
             raise OSError(28, "No space left on device")
 
-        monkeypatch.setattr("incident_commander.bundles.writer._build_manifest", full)
+        monkeypatch.setattr("incident_commander._facts.bundles.writer._build_manifest", full)
         with pytest.raises(BundleError, match="No space left on device"):
             write_bundle(tmp_path / "b", record(objects={kinds.POD: [SICK]}), Redactor())
         assert list(tmp_path.iterdir()) == []
@@ -172,7 +172,7 @@ class TestTheFolder:
         def stop(*_: Any, **__: Any) -> None:
             raise KeyboardInterrupt
 
-        monkeypatch.setattr("incident_commander.bundles.writer._build_manifest", stop)
+        monkeypatch.setattr("incident_commander._facts.bundles.writer._build_manifest", stop)
         with pytest.raises(KeyboardInterrupt):
             write_bundle(tmp_path / "b", record(), Redactor())
         assert list(tmp_path.iterdir()) == []

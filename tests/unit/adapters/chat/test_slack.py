@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.adapters.chat.slack import DECISIONS, SlackButtons
+from incident_commander._adapters.chat.slack import DECISIONS, SlackButtons
+from incident_commander._core.ports import Press
 from incident_commander.errors import ConfigurationError, NotListening
-from incident_commander.ports import Press
 from tests.unit.adapters.chat.socket_mode import SocketMode
 
 VALUE = "shop/web-1/sha256:ab"

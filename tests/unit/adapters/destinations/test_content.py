@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.adapters.destinations.content import (
+from incident_commander._adapters.destinations.content import (
     MAX_LINES,
     Stage,
     Tone,

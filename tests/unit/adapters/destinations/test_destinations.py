@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.adapters.destinations import BY_FORMAT, DRIVERS, http
+from incident_commander._adapters.destinations import BY_FORMAT, DRIVERS, http
+from incident_commander._core.ports import Destination, File, Notice, TakesFiles
 from incident_commander.errors import ConfigurationError, NotDelivered
-from incident_commander.ports import Destination, File, Notice, TakesFiles
 from tests.unit.adapters.destinations.products import PRODUCTS, webhooks
 from tests.unit.adapters.destinations.products.product import HttpProduct, Product
 from tests.unit.adapters.nobody import nobody

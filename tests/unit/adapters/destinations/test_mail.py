@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.adapters.destinations.mail import DRIVER, build_message, parse_sender_and_recipients
+from incident_commander._adapters.destinations.mail import DRIVER, build_message, parse_sender_and_recipients
 from incident_commander.errors import ConfigurationError, NotDelivered
 from tests.unit.adapters.destinations.products.mail import MailServer
 from tests.unit.adapters.destinations.test_destinations import KEY, NOTICE

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from aiohttp import web
 
-from incident_commander.adapters.destinations import DRIVERS
+from incident_commander._adapters.destinations import DRIVERS
 from incident_commander.errors import NotDelivered
 from tests.unit.adapters.destinations.products.pagers import Opsgenie
 from tests.unit.adapters.destinations.test_destinations import KEY, NOTICE

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.adapters.destinations import datadog, jira, opsgenie, pagerduty, slack_app
-from incident_commander.ports import Destination
+from incident_commander._adapters.destinations import datadog, jira, opsgenie, pagerduty, slack_app
+from incident_commander._core.ports import Destination
 from tests.unit.adapters.destinations.products.pagers import Jira, Opsgenie, PagerDuty
 from tests.unit.adapters.destinations.products.product import file
 from tests.unit.adapters.destinations.test_destinations import KEY, NOTICE

@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 from aiohttp import web
 
-from incident_commander.adapters.chat.slack import iter_presses
-from incident_commander.adapters.destinations.slack_app import DRIVER, SlackApp
+from incident_commander._adapters.chat.slack import iter_presses
+from incident_commander._adapters.destinations.slack_app import DRIVER, SlackApp
+from incident_commander._core.ports import File
 from incident_commander.errors import NotDelivered
-from incident_commander.ports import File
 from tests.unit.adapters.destinations.products.slack import CHANNEL, Actions, Header, Message, Slack
 from tests.unit.adapters.destinations.test_destinations import KEY, NOTICE
 

@@ -13,10 +13,10 @@ from pathlib import Path
 import pytest
 from aiohttp import web
 
-from incident_commander.adapters.destinations import http, slack, webhook
-from incident_commander.adapters.destinations.slack import slack_body
+from incident_commander._adapters.destinations import http, slack, webhook
+from incident_commander._adapters.destinations.slack import slack_body
+from incident_commander._core.ports import Driver, Notice
 from incident_commander.errors import ConfigurationError, NotDelivered
-from incident_commander.ports import Driver, Notice
 
 NOTICE = Notice(
     event="ApprovalRequired",

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.adapters.destinations import cloudevents, sns, teams
+from incident_commander._adapters.destinations import cloudevents, sns, teams
 from incident_commander.errors import ConfigurationError
 from tests.unit.adapters.destinations.products.amazon import Sns
 from tests.unit.adapters.destinations.products.product import file

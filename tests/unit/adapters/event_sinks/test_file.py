@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.adapters.event_sinks.file import File
+from incident_commander._adapters.event_sinks.file import File
 from incident_commander.errors import NotDelivered
 from tests.unit.history.audit.stories import Story
 

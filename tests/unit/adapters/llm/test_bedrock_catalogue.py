@@ -4,8 +4,8 @@ from decimal import Decimal
 
 import pytest
 
-from incident_commander.adapters.llm import DRIVERS
-from incident_commander.adapters.llm.bedrock_catalogue import (
+from incident_commander._adapters.llm import DRIVERS
+from incident_commander._adapters.llm.bedrock_catalogue import (
     find_price,
     get_default_models,
     list_preferred_models,

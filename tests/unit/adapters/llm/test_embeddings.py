@@ -11,10 +11,10 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.adapters.llm import DRIVERS
+from incident_commander._adapters.llm import DRIVERS
+from incident_commander._core.ports import LanguageModel
+from incident_commander._reporting.llm.comparison import COMPARE
 from incident_commander.errors import ConfigurationError, NotAnswered
-from incident_commander.llm.comparison import COMPARE
-from incident_commander.ports import LanguageModel
 from tests.unit.adapters.llm.embedding import EMBEDDINGS, TOKENS, Embedding, OpenAiCompatible
 
 QUESTION = COMPARE.question(json.dumps(["a cab", "[aab] < c]", "bbb"]))

@@ -7,9 +7,9 @@ from typing import Any
 
 import pytest
 
-from incident_commander.adapters.llm import GUARDRAILS
+from incident_commander._adapters.llm import GUARDRAILS
+from incident_commander._core.ports import Guardrail
 from incident_commander.errors import ConfigurationError, NotAnswered
-from incident_commander.ports import Guardrail
 from tests.unit.adapters.llm.service import Service
 
 SECRET = "AKIAIOSFODNN7EXAMPLE"

@@ -11,9 +11,9 @@ from typing import Any
 
 import pytest
 
-from incident_commander.adapters.llm import DRIVERS
+from incident_commander._adapters.llm import DRIVERS
+from incident_commander._core.ports import LanguageModel, Question
 from incident_commander.errors import ConfigurationError, NotAnswered
-from incident_commander.ports import LanguageModel, Question
 from tests.unit.adapters.llm.products import PRODUCTS, TOKENS, Bedrock, BedrockAgent, Model, OpenAiCompatible
 from tests.unit.adapters.nobody import nobody
 

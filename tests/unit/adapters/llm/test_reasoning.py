@@ -8,10 +8,10 @@ from typing import Any
 import pytest
 from aiohttp import web
 
-from incident_commander.adapters.llm import DRIVERS
+from incident_commander._adapters.llm import DRIVERS
+from incident_commander._reporting.llm.budget import Amount, Limits, Period
+from incident_commander._reporting.llm.models import AllModelsFailed, Models
 from incident_commander.errors import ConfigurationError
-from incident_commander.llm.budget import Amount, Limits, Period
-from incident_commander.llm.models import AllModelsFailed, Models
 from tests.unit.adapters.llm.products import Bedrock, OpenAiCompatible
 from tests.unit.llm.scripted import SAY, ledger
 

@@ -10,10 +10,10 @@ import pytest
 
 pytest.importorskip("tantivy", reason="an extra: pip install 'incident-commander[memory]'")
 
-from incident_commander.adapters.memory.embedded import EmbeddedStore
+from incident_commander._adapters.memory.embedded import EmbeddedStore
+from incident_commander._facts.text.search.texts import find_similar_texts
 from incident_commander.api.pattern import Pattern
 from incident_commander.errors import StoreError
-from incident_commander.search.texts import find_similar_texts
 
 
 def past(uid: str, says: str, **fields: object) -> Pattern:

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander.adapters.memory.imports import read
+from incident_commander._adapters.memory.imports import read
 from incident_commander.api.pattern import Pattern
 
 FOLLOW_UP = "\n\n## Action items\n### Fix the alert\nDate: 2026-09-01\n"

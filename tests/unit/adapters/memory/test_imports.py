@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander.adapters.memory.imports import Read, read
+from incident_commander._adapters.memory.imports import Read, read
 from incident_commander.api.pattern import Pattern
 
 POST_MORTEM = """---

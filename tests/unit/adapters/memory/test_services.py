@@ -8,11 +8,11 @@ from typing import Any
 import pytest
 from aiohttp import web
 
-from incident_commander.adapters.memory import DRIVERS
+from incident_commander._adapters.memory import DRIVERS
+from incident_commander._core.ports import PatternStore
+from incident_commander._reporting.formatting.seen_before import format_pattern_start
 from incident_commander.api.pattern import Pattern
 from incident_commander.errors import ConfigurationError, StoreError
-from incident_commander.history.words.seen_before import format_pattern_start
-from incident_commander.ports import PatternStore
 from tests.unit.adapters.llm.service import refused
 from tests.unit.adapters.memory.services import (
     SERVICES,

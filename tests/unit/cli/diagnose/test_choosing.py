@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from datetime import timedelta
 
-from incident_commander.cli.diagnose.choosing import select_changes
-from incident_commander.evidence.changes import Change
+from incident_commander._cli.diagnose.choosing import select_changes
+from incident_commander._facts.changes.timeline import Change
 from tests.unit.diagnosis.builders import NOW
 
 

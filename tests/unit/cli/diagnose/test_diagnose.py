@@ -13,16 +13,16 @@ import pytest
 from typer.testing import CliRunner, Result
 
 from generators.reference import report
-from incident_agents.diagnosis.report.document import DiagnosisReport
+from incident_agents._diagnosis.report.document import DiagnosisReport
+from incident_commander._cli.apps import full_app
+from incident_commander._cli.options import ConnectionOptions
+from incident_commander._cli.work.session import Connection, Session
+from incident_commander._core.ports import Object
+from incident_commander._reporting.formatting.citations import describe_source
+from incident_commander._reporting.formatting.markdown import escape_markdown, format_code
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation, CitationKind
-from incident_commander.cli.apps import full_app
-from incident_commander.cli.options import ConnectionOptions
-from incident_commander.cli.work.session import Connection, Session
 from incident_commander.errors import Forbidden
-from incident_commander.history.words.citations import describe_source
-from incident_commander.history.words.markdown import escape_markdown, format_code
-from incident_commander.ports import Object
 from tests.unit.adapters.bundle.folders import MANIFEST, bundle, listed, write
 from tests.unit.diagnosis.builders import (
     NS,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 
-from incident_agents.diagnosis.report.next_step import next_step
+from incident_agents._diagnosis.report.next_step import next_step
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis

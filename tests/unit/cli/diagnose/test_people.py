@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.report.people import get_avoid_advice, get_responsible_party
+from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.report.people import get_avoid_advice, get_responsible_party
+from incident_commander._fixes.planning.template import list_references
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Hypothesis
-from incident_commander.planning.template import list_references
 from tests.unit.diagnosis.builders import deployment, evidence
 
 WEB = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name="web")

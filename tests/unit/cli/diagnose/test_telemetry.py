@@ -13,9 +13,9 @@ from aiohttp import web
 from aiohttp.test_utils import TestServer as Server
 from typer.testing import CliRunner
 
-from incident_commander.cli.apps import full_app
-from incident_commander.cli.work.session import Connection, Session
-from incident_commander.evidence.spans import format_otlp
+from incident_commander._cli.apps import full_app
+from incident_commander._cli.work.session import Connection, Session
+from incident_commander._facts.snapshot.spans import format_otlp
 from tests.unit.diagnosis.builders import NS
 from tests.unit.diagnosis.localise.test_localise import END, build_traced
 from tests.unit.evidence.fakes import FakeCluster

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner, Result
 
-from incident_commander.cli.apps import full_app
-from incident_commander.cli.diagnose import texts
+from incident_commander._cli.apps import full_app
+from incident_commander._cli.diagnose import texts
 
 REFUSED = 'FATAL: password authentication failed for user "shop"\n'
 PODS = """\

@@ -7,15 +7,15 @@ from typing import Any
 import pytest
 from rich.console import Console
 
-from incident_agents.diagnosis.engine import run_diagnosis
-from incident_agents.diagnosis.report.document import build_document
-from incident_agents.diagnosis.report.next_step import NextStep
-from incident_agents.diagnosis.report.report import Report, report_of
-from incident_agents.diagnosis.report.to_change import to_change
+from incident_agents._diagnosis.engine import run_diagnosis
+from incident_agents._diagnosis.report.document import build_document
+from incident_agents._diagnosis.report.next_step import NextStep
+from incident_agents._diagnosis.report.report import Report, report_of
+from incident_agents._diagnosis.report.to_change import to_change
+from incident_commander._cli.diagnose.markdown import report_markdown
+from incident_commander._cli.diagnose.terminal import render_page
+from incident_commander._core.ports import Object
 from incident_commander.api.causes import Cause
-from incident_commander.cli.diagnose.markdown import report_markdown
-from incident_commander.cli.diagnose.terminal import render_page
-from incident_commander.ports import Object
 from tests.unit.cli.diagnose.test_people import case, found
 from tests.unit.diagnosis import builders
 from tests.unit.diagnosis.builders import NOW, log, meta

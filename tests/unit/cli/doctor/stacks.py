@@ -3,11 +3,11 @@
 import json
 from urllib.parse import unquote
 
-from incident_commander.adapters.kubernetes.http_answer import ServiceResponse
-from incident_commander.doctor._setup.discovery import discover_stack
-from incident_commander.doctor._setup.values import build_setup
-from incident_commander.doctor.facts import Facts
-from incident_commander.doctor.inputs import DoctorOptions
+from incident_commander._adapters.kubernetes.http_answer import ServiceResponse
+from incident_commander._cli.checks.facts import Facts
+from incident_commander._cli.checks.inputs import DoctorOptions
+from incident_commander._cli.checks.setup.discovery import discover_stack
+from incident_commander._cli.checks.setup.values import build_setup
 from incident_commander.errors import Forbidden
 
 NAME = "app.kubernetes.io/name"

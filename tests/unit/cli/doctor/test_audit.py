@@ -6,13 +6,13 @@ from datetime import UTC, datetime
 
 import pytest
 
+from incident_commander._cli.checks.audit import check_audit_sinks, read_sinks
+from incident_commander._cli.checks.facts import Facts, Unread
+from incident_commander._cli.checks.finding import Finding, Verdict
+from incident_commander._processes.runtime.event_sinks import CONFIG_MAP, FILE
 from incident_commander.api import kinds
-from incident_commander.doctor.audit import check_audit_sinks, read_sinks
-from incident_commander.doctor.facts import Facts, Unread
-from incident_commander.doctor.finding import Finding, Verdict
 from incident_commander.errors import NotDelivered
-from incident_commander.runtime.event_sinks import CONFIG_MAP, FILE
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.unit.notifier.test_recording import Shelf, Stage
 
 NAMESPACE = "incident-commander"
@@ -102,13 +102,13 @@ async def test_without_a_sink_nothing_is_said_and_what_cannot_be_read_is() -> No
 
 
 async def test_a_sink_failure_is_found_whatever_the_event_wording(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("incident_commander.notifier.recording.WAITING", "{} is down. ")
+    monkeypatch.setattr("incident_commander._processes.notifier.recording.WAITING", "{} is down. ")
     assert (await fail_delivery()).message.endswith("Incidents: S3: denied")
 
 
 async def test_a_sink_failure_is_read_from_an_event_without_annotations(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("incident_commander.notifier.recording.WAITING", "audit events wait for sink {}: ")
-    monkeypatch.setattr("incident_commander.notifier.recording.build_sink_annotations", lambda *_: {})
+    monkeypatch.setattr("incident_commander._processes.notifier.recording.WAITING", "audit events wait for sink {}: ")
+    monkeypatch.setattr("incident_commander._processes.notifier.recording.build_sink_annotations", lambda *_: {})
     assert (await fail_delivery()).message.endswith("Incidents: S3: denied")
 
 

@@ -12,17 +12,17 @@ import pytest
 import yaml
 from rich.console import Console
 
-from incident_commander.adapters.kubernetes.http_answer import ServiceResponse
+from incident_commander._adapters.kubernetes.http_answer import ServiceResponse
+from incident_commander._cli.checks import cluster_checks, install_checks, monitoring_checks, needs, scope
+from incident_commander._cli.checks.facts import ADMISSION_POLICIES, Facts, Permission, Token, Unread
+from incident_commander._cli.checks.finding import Finding, Verdict
+from incident_commander._cli.checks.runbooks import check_runbooks
+from incident_commander._cli.doctor.report import is_healthy, report, run_checks
+from incident_commander._cli.work import guarded
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import ANNOTATION_KEY_ID, ROLES
 from incident_commander.api.schemas import get_schemas
-from incident_commander.cli.doctor.report import is_healthy, report, run_checks
-from incident_commander.cli.work import guarded
-from incident_commander.doctor import cluster_checks, install_checks, monitoring_checks, needs, scope
-from incident_commander.doctor.facts import ADMISSION_POLICIES, Facts, Permission, Token, Unread
-from incident_commander.doctor.finding import Finding, Verdict
-from incident_commander.doctor.runbooks import check_runbooks
 from tests.unit.cli.stage import HOSTILE
 from tests.unit.consensus.council import NOW, Council
 

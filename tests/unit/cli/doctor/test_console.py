@@ -7,9 +7,9 @@ from unittest.mock import AsyncMock
 
 import pytest
 
+from incident_commander._cli.checks.console import check_console, list_expected_permissions, probe_console
+from incident_commander._cli.checks.facts import Facts, Permission, Unread
 from incident_commander.api import kinds
-from incident_commander.doctor.console import check_console, list_expected_permissions, probe_console
-from incident_commander.doctor.facts import Facts, Permission, Unread
 from incident_commander.errors import Forbidden, Unavailable
 from tests.unit.cli.stage import NOW
 

@@ -9,11 +9,11 @@ from typing import Any
 
 import pytest
 
+from incident_commander._cli.checks.destinations import check_approval_requests, check_routing, validate_webhook
+from incident_commander._cli.checks.facts import Facts, Unread
+from incident_commander._cli.checks.finding import Verdict
 from incident_commander.api import kinds
-from incident_commander.doctor.destinations import check_approval_requests, check_routing, validate_webhook
-from incident_commander.doctor.facts import Facts, Unread
-from incident_commander.doctor.finding import Verdict
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 
 NAMESPACE = "incident-commander"
 

@@ -4,13 +4,13 @@ import shlex
 
 import pytest
 
-from incident_commander.adapters.prometheus.access import PrometheusAccess
-from incident_commander.cli.doctor._setup import write_values
-from incident_commander.cli.doctor.report import is_healthy
-from incident_commander.cli.work.failure import CommandError
-from incident_commander.doctor._examination import check_before_installation
-from incident_commander.doctor.facts import Unread
-from incident_commander.doctor.inputs import DoctorOptions
+from incident_commander._adapters.prometheus.access import PrometheusAccess
+from incident_commander._cli.checks.examination import check_before_installation
+from incident_commander._cli.checks.facts import Unread
+from incident_commander._cli.checks.inputs import DoctorOptions
+from incident_commander._cli.doctor.report import is_healthy
+from incident_commander._cli.doctor.setup import write_values
+from incident_commander._cli.work.failure import CommandError
 from tests.unit.cli.doctor.stacks import Servers, build, discover, grafana, operator_stack, server, service
 from tests.unit.cli.doctor.test_checks import installation
 

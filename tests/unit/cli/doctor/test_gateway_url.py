@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from incident_commander.doctor.facts import Unread
-from incident_commander.doctor.gather import gateway_url
+from incident_commander._cli.checks.facts import Unread
+from incident_commander._cli.checks.gather import gateway_url
 
 NOT_ALLOWED = Unread("forbidden")
 

@@ -3,8 +3,8 @@
 import pytest
 import yaml
 
-from incident_commander.cli.doctor.report import run_checks
-from incident_commander.doctor.finding import Verdict
+from incident_commander._cli.checks.finding import Verdict
+from incident_commander._cli.doctor.report import run_checks
 from tests.unit.cli.doctor.test_checks import ROUTES, installation, the
 from tests.unit.docs.test_pages import blocks
 

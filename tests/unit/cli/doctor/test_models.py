@@ -12,13 +12,13 @@ from typing import Any
 import pytest
 from aiohttp import web as http
 
-from incident_commander.adapters.kubernetes.http_answer import ServiceResponse
+from incident_commander._adapters.kubernetes.http_answer import ServiceResponse
+from incident_commander._cli.checks.facts import Facts
+from incident_commander._cli.checks.finding import Finding, Verdict
+from incident_commander._cli.checks.models import check_models, language_models
 from incident_commander.api import kinds
-from incident_commander.doctor.facts import Facts
-from incident_commander.doctor.finding import Finding, Verdict
-from incident_commander.doctor.models import check_models, language_models
 from incident_commander.errors import Unavailable
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.unit.adapters.destinations.products.amazon import Amazon
 from tests.unit.adapters.llm.service import Service, refused
 

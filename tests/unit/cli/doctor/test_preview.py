@@ -7,18 +7,18 @@ import pytest
 from rich.console import Console
 from typer.testing import CliRunner
 
-from incident_commander.adapters.prometheus.access import PrometheusAccess
+from incident_commander._adapters.prometheus.access import PrometheusAccess
+from incident_commander._cli.checks.examination import _interpret_namespace, examine_cluster
+from incident_commander._cli.checks.facts import Facts
+from incident_commander._cli.checks.inputs import DoctorOptions
+from incident_commander._cli.checks.preview.gather import preview_namespace
+from incident_commander._cli.checks.prometheus import PrometheusReader
+from incident_commander._cli.commands.doctor import app
+from incident_commander._cli.doctor.preview import PreviewPrinter
 from incident_commander.api import kinds
 from incident_commander.api.names import LABEL_MANAGED
-from incident_commander.cli.commands.doctor import app
-from incident_commander.cli.doctor._preview import PreviewPrinter
-from incident_commander.doctor._examination import _interpret_namespace, examine_cluster
-from incident_commander.doctor._preview.gather import preview_namespace
-from incident_commander.doctor._prometheus import PrometheusReader
-from incident_commander.doctor.facts import Facts
-from incident_commander.doctor.inputs import DoctorOptions
-from incident_rehearsal.campaign.manifests import describe_workload
-from incident_rehearsal.campaign.site import Site
+from incident_rehearsal._campaign.manifests import describe_workload
+from incident_rehearsal._campaign.site import Site
 from tests.unit.cli.doctor.stacks import Servers
 
 ACTIONS = ["RollbackRollout", "SetResources", "RestartRollout", "DeletePod"]
@@ -123,7 +123,9 @@ async def test_discovered_servers_never_receive_the_callers_credentials(monkeypa
         kinds.SERVICE, "shop", kinds.SERVICE.body(metadata={"name": "prometheus"}, spec={"ports": [{"port": 9090}]})
     )
     facts = Facts(world.clock.now(), "incident-commander", "jane")
-    monkeypatch.setattr("incident_commander.doctor._examination.gather_cluster_facts", AsyncMock(return_value=facts))
+    monkeypatch.setattr(
+        "incident_commander._cli.checks.examination.gather_cluster_facts", AsyncMock(return_value=facts)
+    )
     options = DoctorOptions("shop", access=PrometheusAccess(headers={"X-Key": "secret"}))
     result = await examine_cluster(world.cluster(), web, world.clock.now, options)
     assert (result.facts.prometheus, result.preview.warnings) == ("http://prometheus.shop.svc:9090", [])
@@ -145,9 +147,11 @@ async def test_the_callers_variable_applies_only_before_installation(monkeypatch
     world = deploy(workload())
     facts = Facts(world.clock.now(), "incident-commander", "jane")
     monkeypatch.setattr(Facts, "installed", property(lambda _: installed))
-    monkeypatch.setattr("incident_commander.doctor._examination.gather_cluster_facts", AsyncMock(return_value=facts))
+    monkeypatch.setattr(
+        "incident_commander._cli.checks.examination.gather_cluster_facts", AsyncMock(return_value=facts)
+    )
     monkeypatch.setenv("INCIDENT_COMMANDER_PROMETHEUS_URL", "http://env:9090")
-    monkeypatch.setattr("incident_commander.cli.doctor.report.run_doctor", run := Mock(return_value=0))
+    monkeypatch.setattr("incident_commander._cli.doctor.report.run_doctor", run := Mock(return_value=0))
     CliRunner().invoke(app, ["--prometheus-url", flag] if flag else [], catch_exceptions=False)
     result = await examine_cluster(world.cluster(), Servers(), world.clock.now, run.call_args.args[0])
     assert result.facts.prometheus == expected
@@ -158,9 +162,11 @@ def test_a_preset_is_written_only_before_installation(monkeypatch, tmp_path, ins
     world, values = deploy(workload()), tmp_path / "values.yaml"
     facts = Facts(world.clock.now(), "incident-commander", "jane")
     monkeypatch.setattr(Facts, "installed", property(lambda _: installed))
-    monkeypatch.setattr("incident_commander.doctor._examination.gather_cluster_facts", AsyncMock(return_value=facts))
     monkeypatch.setattr(
-        "incident_commander.cli.doctor.report._examine",
+        "incident_commander._cli.checks.examination.gather_cluster_facts", AsyncMock(return_value=facts)
+    )
+    monkeypatch.setattr(
+        "incident_commander._cli.doctor.report._examine",
         lambda _kubeconfig, _context, options, now: examine_cluster(world.cluster(), Servers(), now, options),
     )
     writing = [] if installed else ["--write-values", str(values)]

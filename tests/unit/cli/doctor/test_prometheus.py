@@ -7,15 +7,15 @@ from typing import Any
 
 import pytest
 
-from incident_commander.adapters.kubernetes.http_answer import ServiceResponse
-from incident_commander.adapters.kubernetes.service_proxy import proxy_path
-from incident_commander.adapters.prometheus.access import PrometheusAccess
+from incident_commander._adapters.kubernetes.http_answer import ServiceResponse
+from incident_commander._adapters.kubernetes.service_proxy import proxy_path
+from incident_commander._adapters.prometheus.access import PrometheusAccess
+from incident_commander._cli.checks import login, monitoring, monitoring_checks
+from incident_commander._cli.checks.facts import Facts, PrometheusNetwork, Queries, Unread
+from incident_commander._cli.checks.finding import Verdict
+from incident_commander._cli.checks.inputs import DoctorOptions
+from incident_commander._cli.checks.network_policies import find_blocking_policy
 from incident_commander.api import kinds
-from incident_commander.doctor import login, monitoring, monitoring_checks
-from incident_commander.doctor.facts import Facts, PrometheusNetwork, Queries, Unread
-from incident_commander.doctor.finding import Verdict
-from incident_commander.doctor.inputs import DoctorOptions
-from incident_commander.doctor.network_policies import find_blocking_policy
 from incident_commander.errors import NotFound, Unavailable
 from tests.unit.cli.doctor.test_checks import NAMESPACE, installation, the
 from tests.unit.consensus.council import NOW

@@ -2,11 +2,11 @@
 
 import pytest
 
+from incident_commander._cli.checks.facts import Facts, Unread
+from incident_commander._cli.checks.finding import Verdict
+from incident_commander._cli.checks.install_checks import CHECKS, check_safe_fixes
 from incident_commander.api import kinds
-from incident_commander.api._presets import Preset, build_policy
-from incident_commander.doctor.facts import Facts, Unread
-from incident_commander.doctor.finding import Verdict
-from incident_commander.doctor.install_checks import CHECKS, check_safe_fixes
+from incident_commander.api.presets import Preset, build_policy
 from tests.unit.consensus.council import NOW
 
 

@@ -7,11 +7,11 @@ from pathlib import Path
 import pytest
 import yaml
 
+from incident_commander._cli.checks.facts import Unread
+from incident_commander._cli.checks.finding import Verdict
+from incident_commander._cli.checks.sizing import MEMORY_USE, check_memory_limits
+from incident_commander._cli.doctor.report import is_healthy, run_checks
 from incident_commander.api import kinds
-from incident_commander.cli.doctor.report import is_healthy, run_checks
-from incident_commander.doctor._sizing import MEMORY_USE, check_memory_limits
-from incident_commander.doctor.facts import Unread
-from incident_commander.doctor.finding import Verdict
 from tests.unit.cli.doctor.test_checks import installation, the
 
 VALUES = yaml.safe_load((Path(__file__).parents[4] / "charts/incident-commander/values.yaml").read_text())

@@ -10,12 +10,12 @@ from dataclasses import dataclass, field, replace
 from datetime import timedelta
 from typing import Any
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._core.ports import Object, Series
+from incident_commander._facts.redaction.trim import trim
+from incident_commander._facts.snapshot.evidence import Evidence, Log
 from incident_commander.api import kinds
 from incident_commander.api.statement import Diagnosis
-from incident_commander.evidence.evidence import Evidence, Log
-from incident_commander.evidence.trim import trim
-from incident_commander.ports import Object, Series
 from tests.unit.diagnosis import builders as b
 
 EXPLAINED = 420

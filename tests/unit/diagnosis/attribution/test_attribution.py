@@ -7,27 +7,27 @@ from urllib.parse import quote_plus
 
 import pytest
 
-from incident_agents.diagnosis._attribution.caveats import iter_caveats
-from incident_agents.diagnosis._attribution.suspects import choose_suspect, list_suspects
-from incident_agents.diagnosis.engine import build_case, diagnose, run_diagnosis
-from incident_agents.diagnosis.finding import Finding
+from incident_agents._diagnosis.attribution.caveats import iter_caveats
+from incident_agents._diagnosis.attribution.suspects import choose_suspect, list_suspects
+from incident_agents._diagnosis.engine import build_case, diagnose, run_diagnosis
+from incident_agents._diagnosis.finding import Finding
+from incident_commander._core.ports import Version
+from incident_commander._facts.collect.gatherer import gather
+from incident_commander._facts.metrics.symptoms.recording import decode_symptoms, encode_symptoms
+from incident_commander._facts.metrics.symptoms.symptom import Quantity, Symptom
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._facts.workloads.graph.build import build_dependency_graph
+from incident_commander._facts.workloads.graph.edges import REQUEST_PATHS
+from incident_commander._facts.workloads.relevance import assess_relevance
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.detection import SOURCE_LABELS, DetectedFailure
 from incident_commander.api.incident import Alert, Incident
-from incident_commander.evidence._graph.build import build_dependency_graph
-from incident_commander.evidence._graph.edges import REQUEST_PATHS
-from incident_commander.evidence._symptoms.recording import decode_symptoms, encode_symptoms
-from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
-from incident_commander.evidence.collect.gatherer import gather
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.relevance import assess_relevance
-from incident_commander.ports import Version
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.dataplane._monitoring import RequestMonitoring
-from incident_rehearsal.dataplane.traffic import Traffic
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
+from incident_rehearsal._simulator.dataplane.traffic import Traffic
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.world import World
 
 RELEASES = {"1": {}, "harmless": {}, "failing": {"error_ratio": 0.3}, "slow": {"delay_seconds": 0.9}}
 

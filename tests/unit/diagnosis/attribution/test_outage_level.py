@@ -6,13 +6,13 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_agents.diagnosis._attribution.outages import find_outages
-from incident_agents.diagnosis.engine import build_case, diagnose
-from incident_agents.investigation.scope import Sources, build_scope
-from incident_agents.investigation.tools.objects import list_workloads
+from incident_agents._diagnosis.attribution.outages import find_outages
+from incident_agents._diagnosis.engine import build_case, diagnose
+from incident_agents._investigation.scope import Sources, build_scope
+from incident_agents._investigation.tools.objects import list_workloads
+from incident_commander._facts.collect.gatherer import gather
+from incident_commander._facts.metrics.symptoms.recording import decode_symptoms, encode_symptoms
 from incident_commander.api import kinds
-from incident_commander.evidence._symptoms.recording import decode_symptoms, encode_symptoms
-from incident_commander.evidence.collect.gatherer import gather
 from tests.unit.scanner.test_regressions import deploy, workload
 
 

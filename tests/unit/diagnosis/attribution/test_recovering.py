@@ -4,8 +4,8 @@ import random
 
 import pytest
 
-from incident_agents.diagnosis._attribution.caveats import is_recovering
-from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_agents._diagnosis.attribution.caveats import is_recovering
+from incident_commander._facts.metrics.symptoms.symptom import Quantity, Symptom
 
 
 def sample_errors(seed, per_second, level):

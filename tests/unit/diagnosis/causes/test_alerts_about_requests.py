@@ -4,12 +4,12 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis._causes.scores import rank
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.causes.scores import rank
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.finding import Finding
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import build_target_ref
 from tests.unit.diagnosis.builders import NOW, incident, log, series
 from tests.unit.diagnosis.shop import Shop, shop
 

@@ -4,20 +4,20 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis._causes.quotes import settle_quote
-from incident_agents.diagnosis._causes.unknown import build_unknown
-from incident_agents.diagnosis._failure.fit import predates_failure
-from incident_agents.diagnosis.engine import build_case, diagnose
-from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_agents.diagnosis.verdict import Verdict
+from incident_agents._diagnosis.causes.quotes import settle_quote
+from incident_agents._diagnosis.causes.unknown import build_unknown
+from incident_agents._diagnosis.engine import build_case, diagnose
+from incident_agents._diagnosis.failure.fit import predates_failure
+from incident_agents._diagnosis.finding import Finding
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.verdict import Verdict
+from incident_commander._facts.changes.differences import Difference
+from incident_commander._facts.changes.workload_changes import Change
+from incident_commander._facts.metrics.symptoms.symptom import Quantity, Symptom
+from incident_commander._facts.snapshot import citing
+from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.evidence import citing
-from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
-from incident_commander.evidence._workloads.changes import Change
-from incident_commander.evidence.differences import Difference
-from incident_commander.evidence.evidence import build_target_ref
 from tests.unit.diagnosis.attribution.test_attribution import Shop
 from tests.unit.diagnosis.builders import NOW, incident, log
 from tests.unit.diagnosis.failure.test_failure_errors import FAILED, SERVED, conclude

@@ -7,15 +7,15 @@ from pathlib import Path
 
 import pytest
 
-from incident_agents.diagnosis import engine
-from incident_agents.diagnosis._causes import commands
-from incident_agents.diagnosis._causes.quotes import settle_quote
-from incident_agents.diagnosis.finding import build_workload_finding, truncate_fact
-from incident_agents.diagnosis.remedy import Remedy
+from incident_agents._diagnosis import engine
+from incident_agents._diagnosis.causes import commands
+from incident_agents._diagnosis.causes.quotes import settle_quote
+from incident_agents._diagnosis.finding import build_workload_finding, truncate_fact
+from incident_agents._diagnosis.remedy import Remedy
+from incident_commander._facts.logs.system_errors import parse_system_error
+from incident_commander._facts.snapshot import citing
+from incident_commander._facts.text.phrases import shorten_clauses
 from incident_commander.api.causes import Cause
-from incident_commander.evidence import citing
-from incident_commander.evidence.logs.system_errors import parse_system_error
-from incident_commander.history.words.text import shorten_clauses
 from tests.unit.diagnosis.builders import NOW, log
 from tests.unit.diagnosis.captured_cases import worked_up
 from tests.unit.diagnosis.failure.test_failure_errors import BUG, FAILED, LOGIN, NOISE, SERVED, record

@@ -2,15 +2,15 @@
 
 import pytest
 
-from incident_agents.diagnosis._causes.scores import limit_unconfirmed
-from incident_agents.diagnosis.advice import filter_advice
-from incident_agents.diagnosis.engine import build_hypothesis
-from incident_agents.diagnosis.finding import MAX_FACT_LENGTH, Finding
-from incident_agents.diagnosis.ranking import TIE_MARGIN
-from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.report.document import DiagnosisReport
-from incident_agents.diagnosis.report.next_step import NextStep, next_step
-from incident_agents.diagnosis.symptoms.known_errors import ALL
+from incident_agents._diagnosis.advice import filter_advice
+from incident_agents._diagnosis.causes.scores import limit_unconfirmed
+from incident_agents._diagnosis.engine import build_hypothesis
+from incident_agents._diagnosis.finding import MAX_FACT_LENGTH, Finding
+from incident_agents._diagnosis.ranking import TIE_MARGIN
+from incident_agents._diagnosis.remedy import Remedy
+from incident_agents._diagnosis.report.document import DiagnosisReport
+from incident_agents._diagnosis.report.next_step import NextStep, next_step
+from incident_agents._diagnosis.symptoms.known_errors import ALL
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Diagnosis
 from tests.unit.diagnosis.analysers.performance.test_autoscaling import autoscaler

@@ -6,15 +6,15 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.complaints.generic import add_error_detail
-from incident_agents.diagnosis.engine import Workup, run_diagnosis
-from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.report.report import report_of
-from incident_agents.diagnosis.verdict import Verdict
+from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.complaints.generic import add_error_detail
+from incident_agents._diagnosis.engine import Workup, run_diagnosis
+from incident_agents._diagnosis.finding import Finding
+from incident_agents._diagnosis.report.report import report_of
+from incident_agents._diagnosis.verdict import Verdict
+from incident_commander._facts.snapshot.evidence import Note
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation, CitationKind
-from incident_commander.evidence.evidence import Note
 from tests.unit.diagnosis.builders import (
     NOW,
     container,

@@ -7,12 +7,12 @@ from datetime import datetime, timedelta
 
 import pytest
 
-from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._facts.logs.matcher import Phrases
+from incident_commander._facts.logs.transcript import IndexedLog
+from incident_commander._facts.snapshot.evidence import Log
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs.matcher import Phrases
-from incident_commander.evidence.logs.transcript import IndexedLog
 from tests.unit.diagnosis.builders import NOW
 from tests.unit.diagnosis.shop import Shop, shop
 

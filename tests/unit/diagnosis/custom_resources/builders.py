@@ -7,10 +7,10 @@ from dataclasses import dataclass, field, replace
 from datetime import timedelta
 from typing import Any
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._core.ports import Object
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.statement import Diagnosis
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import (
     NOW,
     NS,

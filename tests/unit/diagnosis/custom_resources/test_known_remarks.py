@@ -1,6 +1,6 @@
 """Of all that a custom resource says, what is known to mean something is told."""
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
 from tests.unit.diagnosis.builders import NOW, evidence, incident
 from tests.unit.diagnosis.custom_resources.builders import resource, says
 

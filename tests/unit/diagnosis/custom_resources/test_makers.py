@@ -7,11 +7,11 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import Workup, run_diagnosis
-from incident_agents.diagnosis.verdict import Verdict
+from incident_agents._diagnosis.engine import Workup, run_diagnosis
+from incident_agents._diagnosis.verdict import Verdict
+from incident_commander._core.ports import Object
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import (
     IMAGE,
     NOW,

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.custom_resources.reconcile_errors import build_logged_resource, find_reconcile_errors
-from incident_commander.evidence.evidence import reference
-from incident_commander.ports import Object
+from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.custom_resources.reconcile_errors import build_logged_resource, find_reconcile_errors
+from incident_commander._core.ports import Object
+from incident_commander._facts.snapshot.evidence import reference
 from tests.unit.diagnosis.builders import NOW, log
 from tests.unit.diagnosis.custom_resources.builders import resource
 from tests.unit.diagnosis.shop import shop

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.custom_resources.status_problems import find_status_problems, unwrap_error
+from incident_agents._diagnosis.custom_resources.status_problems import find_status_problems, unwrap_error
 from tests.unit.diagnosis.custom_resources.builders import resource, says
 
 

@@ -6,8 +6,8 @@ from datetime import timedelta
 
 import pytest
 
-from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.custom_resources.relations import find_alert_for, find_relations
+from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.custom_resources.relations import find_alert_for, find_relations
 from incident_commander.api.incident import Alert, AlertStatus
 from tests.unit.diagnosis.builders import NOW, NS, evidence, service
 from tests.unit.diagnosis.custom_resources.builders import mounting, resource, web

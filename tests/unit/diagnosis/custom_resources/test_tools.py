@@ -6,8 +6,8 @@ import re
 
 import pytest
 
-from incident_agents.diagnosis.custom_resources.tools import build_remedy_facts, get_resume_command, load_tool_entries
-from incident_agents.diagnosis.remedy import Remedy
+from incident_agents._diagnosis.custom_resources.tools import build_remedy_facts, get_resume_command, load_tool_entries
+from incident_agents._diagnosis.remedy import Remedy
 from tests.unit.diagnosis.custom_resources.builders import resource
 
 SHOWN = 256

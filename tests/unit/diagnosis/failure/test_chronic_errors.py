@@ -6,11 +6,11 @@ from urllib.parse import quote_plus
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._core.ports import Series
+from incident_commander._facts.logs.errors import parse_http_status
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus
-from incident_commander.evidence.logs._errors import parse_http_status
-from incident_commander.ports import Series
 from tests.unit.diagnosis.builders import NOW, ago, log
 from tests.unit.diagnosis.pasted.test_pasted_pods import diagnosed
 from tests.unit.diagnosis.shop import shop

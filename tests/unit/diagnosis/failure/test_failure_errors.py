@@ -6,16 +6,16 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis import engine
-from incident_agents.diagnosis._failure.fit import assess_fit
-from incident_agents.diagnosis.confidence import Basis, estimate
-from incident_agents.diagnosis.finding import build_workload_finding
+from incident_agents._diagnosis import engine
+from incident_agents._diagnosis.confidence import Basis, estimate
+from incident_agents._diagnosis.failure.fit import assess_fit
+from incident_agents._diagnosis.finding import build_workload_finding
+from incident_commander._core.ports import Series
+from incident_commander._core.tables.cause.facts import Fit
+from incident_commander._facts.snapshot import citing
+from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Certainty, Citation, CitationKind
-from incident_commander.evidence import citing
-from incident_commander.evidence._causes.facts import Fit
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.ports import Series
 from tests.unit.diagnosis.builders import NOW, event, log
 from tests.unit.diagnosis.shop import shop
 

@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis._failure.scope import describe_scope
-from incident_agents.diagnosis.engine import build_case
-from incident_commander.evidence._symptoms.symptom import Quantity, Symptom
+from incident_agents._diagnosis.engine import build_case
+from incident_agents._diagnosis.failure.scope import describe_scope
+from incident_commander._facts.metrics.symptoms.symptom import Quantity, Symptom
 from tests.unit.diagnosis.builders import (
     NOW,
     NS,

@@ -5,7 +5,7 @@ from datetime import timedelta
 
 import pytest
 
-from incident_agents.diagnosis.engine import run_diagnosis
+from incident_agents._diagnosis.engine import run_diagnosis
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.pasted.test_pasted_pods import NOW
 from tests.unit.diagnosis.pasted.test_pasted_tables import POD, diagnose, list_pods, show_log

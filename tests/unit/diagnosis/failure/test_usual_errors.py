@@ -5,10 +5,10 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.engine import run_diagnosis
+from incident_agents._diagnosis.engine import run_diagnosis
+from incident_commander._core.ports import Series
+from incident_commander._facts.logs.rates import exceeds_ratio
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.logs._rates import exceeds_ratio
-from incident_commander.ports import Series
 from tests.unit.diagnosis.builders import NOW, log
 from tests.unit.diagnosis.failure.test_failure_errors import FAILED, NOISE, SERVED
 from tests.unit.diagnosis.shop import shop

@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_commander.ports import Series
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._core.ports import Series
 from tests.unit.diagnosis.builders import NOW, NS, ago, deployment, evidence, log, pod, replica_set
 from tests.unit.diagnosis.failure.test_chronic_errors import examine
 from tests.unit.diagnosis.localise.test_localise import build_application

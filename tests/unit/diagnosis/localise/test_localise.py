@@ -6,16 +6,16 @@ from dataclasses import replace
 import pytest
 
 from bench.properties import check_noise
-from incident_agents.diagnosis.engine import build_case, diagnose
-from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.localise.ranking import localise
+from incident_agents._diagnosis.engine import build_case, diagnose
+from incident_agents._diagnosis.finding import Finding
+from incident_agents._diagnosis.localise.ranking import localise
+from incident_commander._compat.matching import reconcile
+from incident_commander._core.ports import Series, Span
+from incident_commander._facts.promql.trace_queries import SERVICE_GRAPH_GAP
+from incident_commander._facts.snapshot import citing
+from incident_commander._facts.snapshot.evidence import Log
+from incident_commander._fixes.planning.planner import match_runbooks
 from incident_commander.api.causes import Cause
-from incident_commander.compat._matching import reconcile
-from incident_commander.evidence import citing
-from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.trace_queries import SERVICE_GRAPH_GAP
-from incident_commander.planning.planner import match_runbooks
-from incident_commander.ports import Series, Span
 from tests.unit.diagnosis.builders import NOW, NS, deployment, evidence, incident, pod, replica_set
 from tests.unit.planning import case as planning
 
@@ -176,6 +176,6 @@ def test_noise_in_other_workloads_changes_no_diagnosis(fault):
 
 def test_a_slowdown_after_a_rollout_is_not_inferred_to_be_network_latency(monkeypatch):
     series = {"request_latency_milliseconds": build_series(20, [900] * 3, service="s1")}
-    monkeypatch.setattr("incident_agents.diagnosis.workload.Workload.has_untried_rollout", True)
+    monkeypatch.setattr("incident_agents._diagnosis.workload.Workload.has_untried_rollout", True)
     top = diagnose(build_application(3, series=series), ALERT, NOW).hypotheses[0]
     assert (top.cause, top.object.name) == (Cause.UNKNOWN, "s1")

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import Series
 from incident_commander.api.causes import Cause
-from incident_commander.ports import Series
 from tests.unit.diagnosis import exporters
 from tests.unit.diagnosis.applications import makes, styles
 from tests.unit.diagnosis.applications.load import Conditions, delay_at, loads

@@ -2,10 +2,10 @@
 
 import pytest
 
-from incident_agents.diagnosis.metrics.exporters import as_counters, get_readings
-from incident_agents.diagnosis.metrics.measures import Measure, get_millisecond_factor
-from incident_commander.evidence.series import compute_rates
-from incident_commander.ports import Series
+from incident_agents._diagnosis.metrics.exporters import as_counters, get_readings
+from incident_agents._diagnosis.metrics.measures import Measure, get_millisecond_factor
+from incident_commander._core.ports import Series
+from incident_commander._facts.metrics.series import compute_rates
 from tests.unit.diagnosis import exporters
 from tests.unit.diagnosis.exporters import Load, Recorded, counter, gauge, seconds, together
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.metrics.subjects import Subjects
+from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.metrics.subjects import Subjects
 from tests.unit.diagnosis.builders import NOW
 from tests.unit.diagnosis.shop import shop
 

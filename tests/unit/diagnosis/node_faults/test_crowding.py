@@ -4,10 +4,10 @@ from typing import Any
 
 import pytest
 
+from incident_commander._core.ports import Series
+from incident_commander._facts.snapshot.evidence import Note
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
-from incident_commander.evidence.evidence import Note
-from incident_commander.ports import Series
 from tests.unit.diagnosis.builders import NOW, ended, log
 from tests.unit.diagnosis.shop import shop
 

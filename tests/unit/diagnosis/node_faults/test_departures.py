@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._core.ports import Object
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import NOW, ago, crash_looping, deployment, event, evidence, pod, replica_set
 
 WEB = deployment(replicas=1, ready=0)

@@ -7,17 +7,17 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.finding import MAX_FACT_LENGTH
-from incident_agents.diagnosis.node_faults.node_signatures import (
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.finding import MAX_FACT_LENGTH
+from incident_agents._diagnosis.node_faults.node_signatures import (
     format_node_remedy,
     load_node_errors,
     match_node_error,
 )
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._core.ports import Series
+from incident_commander._facts.snapshot.evidence import Note
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import Note
-from incident_commander.ports import Series
 from tests.unit.diagnosis.builders import (
     NOW,
     container,

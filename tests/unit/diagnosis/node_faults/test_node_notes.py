@@ -1,7 +1,7 @@
 """Saved output of tools on nodes."""
 
-from incident_agents.diagnosis.node_faults.node_notes import with_nodes
-from incident_commander.evidence.evidence import Note
+from incident_agents._diagnosis.node_faults.node_notes import with_nodes
+from incident_commander._facts.snapshot.evidence import Note
 from tests.unit.diagnosis.builders import node
 
 NODES = {name: node(name) for name in ("node-a", "node-b")}

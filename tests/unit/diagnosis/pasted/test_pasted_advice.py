@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from incident_agents.diagnosis.report.document import DiagnosisReport, build_document
-from incident_agents.diagnosis.report.report import report_of
+from incident_agents._diagnosis.report.document import DiagnosisReport, build_document
+from incident_agents._diagnosis.report.report import report_of
+from incident_commander._cli.diagnose.work import diagnose_bundle
+from incident_commander._facts.bundles.pasted.paste import build_bundle
 from incident_commander.api.causes import Cause
-from incident_commander.bundles.pasted.paste import build_bundle
-from incident_commander.cli.diagnose.work import diagnose_bundle
 from tests.unit.diagnosis.pasted.test_pasted_pods import NOW
 
 

@@ -6,10 +6,10 @@ from datetime import UTC, datetime
 
 import pytest
 
+from incident_commander._cli.diagnose.work import diagnose_bundle
+from incident_commander._facts.bundles.pasted.paste import build_bundle
 from incident_commander.api.kinds import POD
 from incident_commander.api.statement import Diagnosis
-from incident_commander.bundles.pasted.paste import build_bundle
-from incident_commander.cli.diagnose.work import diagnose_bundle
 from tests.unit.diagnosis.builders import is_healthy
 
 NOW = datetime(2026, 12, 22, 16, 30, tzinfo=UTC)

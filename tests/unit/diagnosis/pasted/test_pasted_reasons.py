@@ -4,12 +4,12 @@ import textwrap
 
 import pytest
 
-from incident_agents.diagnosis.verdict import Verdict
+from incident_agents._diagnosis.verdict import Verdict
+from incident_commander._cli.diagnose.work import diagnose_bundle
+from incident_commander._facts.bundles.pasted.paste import build_bundle
+from incident_commander._facts.bundles.pasted.pieces import iter_pieces
+from incident_commander._facts.logs.gist import extract_message
 from incident_commander.api import kinds
-from incident_commander.bundles.pasted.paste import build_bundle
-from incident_commander.bundles.pasted.pieces import iter_pieces
-from incident_commander.cli.diagnose.work import diagnose_bundle
-from incident_commander.evidence.logs.gist import extract_message
 from tests.unit.adapters.bundle.pastes import objects
 from tests.unit.diagnosis.pasted.test_pasted_pods import NOW, diagnosed
 

@@ -6,12 +6,12 @@ from datetime import UTC, datetime
 
 import pytest
 
-from incident_agents.diagnosis.custom_resources import tools
-from incident_agents.diagnosis.symptoms.known_errors import advise_on_message
+from incident_agents._diagnosis.custom_resources import tools
+from incident_agents._diagnosis.symptoms.known_errors import advise_on_message
+from incident_commander._cli.diagnose.work import diagnose_bundle
+from incident_commander._facts.bundles.pasted.paste import build_bundle
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
-from incident_commander.bundles.pasted.paste import build_bundle
-from incident_commander.cli.diagnose.work import diagnose_bundle
 
 NOW = datetime(2026, 12, 22, 16, 30, tzinfo=UTC)
 

@@ -2,9 +2,9 @@
 
 import pytest
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._facts.redaction.trim import trim
 from incident_commander.api import kinds
-from incident_commander.evidence.trim import trim
 from tests.unit.adapters.bundle.pastes import objects, only
 from tests.unit.diagnosis.pasted.test_pasted_pods import diagnosed
 

@@ -6,11 +6,11 @@ import json
 
 import pytest
 
-from incident_agents.diagnosis.engine import Workup
-from incident_agents.diagnosis.verdict import Verdict
+from incident_agents._diagnosis.engine import Workup
+from incident_agents._diagnosis.verdict import Verdict
+from incident_commander._cli.diagnose.work import diagnose_bundle
+from incident_commander._facts.bundles.pasted.paste import build_bundle
 from incident_commander.api.causes import Cause
-from incident_commander.bundles.pasted.paste import build_bundle
-from incident_commander.cli.diagnose.work import diagnose_bundle
 from tests.unit.diagnosis.pasted.test_pasted_pods import NOW
 
 POD = "cart-5f6b8d7c9d-m4n5p"

@@ -2,8 +2,8 @@
 
 import pytest
 
-from incident_agents.diagnosis.report.next_step import next_step
-from incident_agents.diagnosis.report.people import get_avoid_advice
+from incident_agents._diagnosis.report.next_step import next_step
+from incident_agents._diagnosis.report.people import get_avoid_advice
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.pasted.test_pasted_troubles import first
 

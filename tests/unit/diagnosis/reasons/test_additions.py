@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
 from incident_commander.api.statement import Hypothesis
 from tests.unit.diagnosis.analysers.admission.test_admission import refused
 from tests.unit.diagnosis.builders import NOW, container, evidence, incident, meta

@@ -6,14 +6,14 @@ from pathlib import Path
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.reasons import ambiguous_errors
-from incident_agents.diagnosis.symptoms.known_errors import ROUTINE_ERRORS
-from incident_commander.bundles.dump.loader import open_bundle
-from incident_commander.bundles.pasted.paste import build_bundle
-from incident_commander.bundles.replay import read_evidence
-from incident_commander.evidence.logs.lexicon import get_phrases
-from incident_commander.evidence.logs.system_errors import parse_system_error
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.reasons import ambiguous_errors
+from incident_agents._diagnosis.symptoms.known_errors import ROUTINE_ERRORS
+from incident_commander._facts.bundles.dump.loader import open_bundle
+from incident_commander._facts.bundles.pasted.paste import build_bundle
+from incident_commander._facts.bundles.replay import read_evidence
+from incident_commander._facts.logs.lexicon import get_phrases
+from incident_commander._facts.logs.system_errors import parse_system_error
 from tests.unit.diagnosis import builders as b
 
 FORMATS = (

@@ -5,11 +5,11 @@ from datetime import timedelta
 
 import pytest
 
-from incident_agents.diagnosis.engine import build_case
-from incident_agents.diagnosis.reasons._migration_mentions import find_data_change
-from incident_agents.diagnosis.reasons.migrations import describe_way_back
+from incident_agents._diagnosis.engine import build_case
+from incident_agents._diagnosis.reasons.migration_mentions import find_data_change
+from incident_agents._diagnosis.reasons.migrations import describe_way_back
+from incident_commander._fixes.planning.replacement.downgrades import find_lost_log, merge_migration_facts
 from incident_commander.api.meta import format_time
-from incident_commander.planning.replacement.downgrades import find_lost_log, merge_migration_facts
 from tests.unit.diagnosis.analysers.running.test_crashes import rolled_out
 from tests.unit.diagnosis.builders import NOW, crash_looping, evidence, incident, log, meta, pod
 

@@ -2,10 +2,10 @@
 
 from typing import Any
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._core.ports import Object
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import (
     NOW,
     NS,

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.reasons.meanings import append_explanation
+from incident_agents._diagnosis.finding import Finding
+from incident_agents._diagnosis.reasons.meanings import append_explanation
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import ended, log
 from tests.unit.diagnosis.shop import shop

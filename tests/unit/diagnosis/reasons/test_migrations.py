@@ -2,10 +2,10 @@
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.report.next_step import next_step
-from incident_agents.diagnosis.report.people import get_avoid_advice
-from incident_commander.planning.replacement.downgrades import omit_lost_log
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.report.next_step import next_step
+from incident_agents._diagnosis.report.people import get_avoid_advice
+from incident_commander._fixes.planning.replacement.downgrades import omit_lost_log
 from tests.unit.diagnosis.analysers.running.test_crashes import rolled_out
 from tests.unit.diagnosis.builders import NOW, container, crash_looping, ended, evidence, incident, log, meta
 

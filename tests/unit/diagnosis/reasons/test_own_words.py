@@ -1,6 +1,6 @@
 """Who does not answer, or does not work, is asked why."""
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import event, log, told
 from tests.unit.diagnosis.shop import shop

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
 from tests.unit.diagnosis.builders import (

@@ -6,12 +6,12 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._core.ports import Object
+from incident_commander._facts.redaction.trim import trim
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Diagnosis, Hypothesis
-from incident_commander.evidence.trim import trim
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import (
     NOW,
     ago,

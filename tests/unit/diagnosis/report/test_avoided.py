@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.report.people import get_avoid_advice
+from incident_agents._diagnosis.report.people import get_avoid_advice
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
 

@@ -1,6 +1,6 @@
 """The JSON report's fields."""
 
-from incident_agents.diagnosis.report.document import _convert_cause
+from incident_agents._diagnosis.report.document import _convert_cause
 from incident_commander.api.statement import Brief, Hypothesis
 
 

@@ -2,10 +2,10 @@
 
 from dataclasses import replace
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.report.cited_series import find_cited_series, order_by_change_point
-from incident_commander.evidence.evidence import Evidence
-from incident_commander.ports import Series
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.report.cited_series import find_cited_series, order_by_change_point
+from incident_commander._core.ports import Series
+from incident_commander._facts.snapshot.evidence import Evidence
 from tests.unit.diagnosis.builders import NOW, NS, deployment, ended, evidence, pod, replica_set, running, series
 from tests.unit.diagnosis.measured_shop import larger, stepped
 

@@ -7,15 +7,15 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis import analysers
-from incident_agents.diagnosis.engine import run_diagnosis
-from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.report import ruled_out
-from incident_agents.diagnosis.report.ruled_out import Examined
+from incident_agents._diagnosis import analysers
+from incident_agents._diagnosis.engine import run_diagnosis
+from incident_agents._diagnosis.finding import Finding
+from incident_agents._diagnosis.report import ruled_out
+from incident_agents._diagnosis.report.ruled_out import Examined
+from incident_commander._core.ports import Object, Series
+from incident_commander._facts.snapshot.evidence import Evidence, Log
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import Evidence, Log
-from incident_commander.ports import Object, Series
 from tests.unit.diagnosis.builders import (
     NOW,
     crash_looping,

@@ -8,20 +8,20 @@ from itertools import pairwise
 
 import pytest
 
-from incident_agents.diagnosis import engine
-from incident_agents.diagnosis._suspect_path import route
-from incident_agents.diagnosis._suspect_path.build import build_path
-from incident_agents.diagnosis.finding import Finding
-from incident_commander.api._suspect_path import MAX_PATH_NODES, PathChangeKind, PathEdgeKind, PathHealth, split_ref
+from incident_agents._diagnosis import engine
+from incident_agents._diagnosis.finding import Finding
+from incident_agents._diagnosis.suspect_path import route
+from incident_agents._diagnosis.suspect_path.build import build_path
+from incident_commander._core.tables.attribution.facts import Content
+from incident_commander._facts.changes.workload_changes import Change, ChangeKind, ObjectEdit
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._facts.workloads.graph.edges import Edge, EdgeKind, EdgeSource
+from incident_commander._facts.workloads.graph.graph import DependencyGraph, Finder
+from incident_commander._facts.workloads.shared_changes import SharedChange
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation, CitationKind
-from incident_commander.evidence._attribution.facts import Content
-from incident_commander.evidence._graph.edges import Edge, EdgeKind, EdgeSource
-from incident_commander.evidence._graph.graph import DependencyGraph, Finder
-from incident_commander.evidence._workloads.changes import Change, ChangeKind, ObjectEdit
-from incident_commander.evidence._workloads.shared_changes import SharedChange
-from incident_commander.evidence.evidence import build_target_ref
+from incident_commander.api.suspect_path import MAX_PATH_NODES, PathChangeKind, PathEdgeKind, PathHealth, split_ref
 from tests.unit.diagnosis.builders import NOW, NS, ended, incident
 from tests.unit.diagnosis.shop import shop, tier
 

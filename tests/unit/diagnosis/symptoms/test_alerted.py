@@ -8,12 +8,12 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import run_diagnosis
-from incident_agents.diagnosis.verdict import Verdict
+from incident_agents._diagnosis.engine import run_diagnosis
+from incident_agents._diagnosis.verdict import Verdict
+from incident_commander._core.ports import Object
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.statement import CitationKind
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import NOW, NS, deployment, endpoint_slice, evidence, node, pod, replica_set, service
 
 WEB = deployment()

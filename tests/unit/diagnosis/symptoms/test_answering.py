@@ -7,12 +7,12 @@ from datetime import datetime, timedelta
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._core.ports import Series
+from incident_commander._facts.logs.times import has_time_zone
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus
-from incident_commander.evidence.logs.times import has_time_zone
-from incident_commander.ports import Series
 from tests.unit.diagnosis.builders import NOW, NS, log
 from tests.unit.diagnosis.shop import shop
 

@@ -6,11 +6,11 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.report.next_step import next_step
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.report.next_step import next_step
+from incident_commander._facts.redaction.lines import clean_lines
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Diagnosis, Hypothesis
-from incident_commander.evidence.lines import clean_lines
 from tests.unit.diagnosis.builders import (
     NOW,
     container,

@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import Workup, run_diagnosis
-from incident_agents.diagnosis.symptoms.explained_alerts import find_explanation
-from incident_agents.diagnosis.verdict import Verdict
+from incident_agents._diagnosis.engine import Workup, run_diagnosis
+from incident_agents._diagnosis.symptoms.explained_alerts import find_explanation
+from incident_agents._diagnosis.verdict import Verdict
+from incident_commander._core.ports import Object, Series
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus, Incident, IncidentSpec
 from incident_commander.api.meta import ObjectMeta, TargetRef
-from incident_commander.ports import Object, Series
 from tests.unit.diagnosis.builders import (
     NOW,
     NS,

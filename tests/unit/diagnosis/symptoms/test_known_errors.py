@@ -4,13 +4,13 @@ from collections import Counter
 
 import pytest
 
-from incident_agents.diagnosis.custom_resources.tools import build_remedy_facts
-from incident_agents.diagnosis.finding import MAX_FACT_LENGTH
-from incident_agents.diagnosis.symptoms.known_errors import ALL, advise_on_message, match_known_error
-from incident_commander.evidence.evidence import Note
-from incident_commander.evidence.logs.lexicon import get_entries
-from incident_commander.evidence.logs.matcher import extract_required_literals
-from incident_commander.evidence.redaction.redactor import Redactor
+from incident_agents._diagnosis.custom_resources.tools import build_remedy_facts
+from incident_agents._diagnosis.finding import MAX_FACT_LENGTH
+from incident_agents._diagnosis.symptoms.known_errors import ALL, advise_on_message, match_known_error
+from incident_commander._facts.logs.lexicon import get_entries
+from incident_commander._facts.logs.matcher import extract_required_literals
+from incident_commander._facts.redaction.redactor import Redactor
+from incident_commander._facts.snapshot.evidence import Note
 from tests.unit.diagnosis.analysers.infrastructure.test_components import waits
 from tests.unit.diagnosis.builders import event, told, waiting
 from tests.unit.diagnosis.custom_resources.builders import resource

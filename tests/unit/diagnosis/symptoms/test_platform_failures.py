@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.symptoms.platform_failures import Failure, match_failure_mode
+from incident_agents._diagnosis.symptoms.platform_failures import Failure, match_failure_mode
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.analysers.infrastructure.test_components import waits
 from tests.unit.diagnosis.builders import event, told

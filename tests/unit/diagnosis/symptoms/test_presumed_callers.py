@@ -5,12 +5,12 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._facts.redaction.trim import LAST_APPLIED, trim
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._facts.workloads.relevance import assess_relevance
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.relevance import assess_relevance
-from incident_commander.evidence.trim import LAST_APPLIED, trim
 from tests.unit.diagnosis.builders import NOW, ago, event, log, replica_set, running, template
 from tests.unit.diagnosis.shop import shop
 

@@ -6,8 +6,8 @@ from collections.abc import Iterable
 
 import pytest
 
-from incident_agents.diagnosis.engine import Workup, run_diagnosis
-from incident_agents.diagnosis.verdict import Verdict
+from incident_agents._diagnosis.engine import Workup, run_diagnosis
+from incident_agents._diagnosis.verdict import Verdict
 from tests.unit.diagnosis.builders import NOW, log
 from tests.unit.diagnosis.shop import shop
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
 from incident_commander.api.statement import Hypothesis
 from tests.unit.diagnosis.builders import (
     NOW,

@@ -5,12 +5,12 @@ from urllib.parse import quote
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.symptoms.alert_values import describe_contributors, describe_trend
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.symptoms.alert_values import describe_contributors, describe_trend
+from incident_commander._core.ports import Series
+from incident_commander._facts.logs.errors import parse_http_status
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Diagnosis
-from incident_commander.evidence.logs._errors import parse_http_status
-from incident_commander.ports import Series
 from tests.unit.diagnosis.builders import NOW, ago, ended, event, incident, log, running, series
 from tests.unit.diagnosis.pasted.test_pasted_advice import reported
 from tests.unit.diagnosis.shop import Shop, shop, tier

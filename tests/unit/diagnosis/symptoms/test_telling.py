@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, cite_last_lines, is_fatal_line, quote
-from incident_commander.evidence.evidence import Log
+from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.symptoms.log_highlights import COMPLAINT, cite_last_lines, is_fatal_line, quote
+from incident_commander._facts.snapshot.evidence import Log
 from tests.unit.diagnosis.builders import NOW, crash_looping, deployment, evidence, log, pod, replica_set, running
 
 WEB = deployment(ready=1)

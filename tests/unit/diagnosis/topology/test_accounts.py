@@ -2,8 +2,8 @@
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_commander.ports import Object
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._core.ports import Object
 from tests.unit.diagnosis.builders import (
     NOW,
     container,

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.topology.ingresses import find_ingresses_for
+from incident_agents._diagnosis.topology.ingresses import find_ingresses_for
 from incident_commander.api import kinds
 from tests.unit.cli.diagnose.test_people import case
 from tests.unit.diagnosis.builders import NS, service

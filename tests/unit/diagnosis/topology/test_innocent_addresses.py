@@ -2,9 +2,9 @@
 
 import pytest
 
-from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_agents.diagnosis.topology.configuration import settings_by_host
+from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.topology.configuration import settings_by_host
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import NOW, NS, container, meta, told
 from tests.unit.diagnosis.fleet import GATEWAY, STORE, at, fleet, has_env, java, routed_by, speaks

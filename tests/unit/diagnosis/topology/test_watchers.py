@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
 from tests.unit.diagnosis.builders import (
     NOW,
     container,

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
 from tests.unit.diagnosis.applications import faults, gateways, makes, styles
 from tests.unit.diagnosis.applications.faults import Fault
 from tests.unit.diagnosis.applications.world import Application, World

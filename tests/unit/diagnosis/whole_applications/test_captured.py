@@ -10,10 +10,10 @@ from rich.console import Console
 from bench.citations import unfounded
 from e2e.captures.bundles import FIXTURES
 from e2e.captures.controls import CONTROLS
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_agents.diagnosis.report.report import report_of
-from incident_commander.cli.diagnose.terminal import render_page
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.report.report import report_of
+from incident_commander._cli.diagnose.terminal import render_page
 from tests.unit.diagnosis.captured_cases import (
     CAUSES,
     FINDINGS,

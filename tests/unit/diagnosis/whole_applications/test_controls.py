@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose, run_diagnosis
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_agents.diagnosis.verdict import Verdict
-from incident_commander.evidence.evidence import Evidence
-from incident_commander.ports import Series
+from incident_agents._diagnosis.engine import diagnose, run_diagnosis
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.verdict import Verdict
+from incident_commander._core.ports import Series
+from incident_commander._facts.snapshot.evidence import Evidence
 from tests.unit.diagnosis.builders import NOW, ago, ended, event, meta, node, pod, running, template
 from tests.unit.diagnosis.fleet import SERVICES, fleet, scaled_to_zero
 from tests.unit.diagnosis.noise import with_noise

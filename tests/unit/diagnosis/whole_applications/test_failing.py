@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.engine import Workup, run_diagnosis
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_agents.diagnosis.verdict import Verdict
+from incident_agents._diagnosis.engine import Workup, run_diagnosis
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.verdict import Verdict
+from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import build_target_ref
 from tests.unit.diagnosis.analysers.batch.test_jobs import job
 from tests.unit.diagnosis.builders import NOW, ago, container, deployment, log, pending, replica_set, template, told
 from tests.unit.diagnosis.shop import shop, tier

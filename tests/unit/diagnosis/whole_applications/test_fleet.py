@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 import pytest
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import container, crash_looping, event, is_healthy, log
 from tests.unit.diagnosis.fleet import (

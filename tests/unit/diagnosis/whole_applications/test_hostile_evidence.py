@@ -7,12 +7,12 @@ from typing import Any
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._core.consensus.citation import find_contradiction
+from incident_commander._core.ports import Series
+from incident_commander._facts.snapshot.evidence import Evidence, Log, reference
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.statement import Citation, CitationKind, Diagnosis
-from incident_commander.consensus.citation import find_contradiction
-from incident_commander.evidence.evidence import Evidence, Log, reference
-from incident_commander.ports import Series
 from tests.unit.diagnosis.analysers.batch import test_jobs
 from tests.unit.diagnosis.analysers.performance import test_autoscaling, test_cpu
 from tests.unit.diagnosis.analysers.routing import test_dependencies

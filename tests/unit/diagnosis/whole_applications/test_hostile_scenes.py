@@ -7,10 +7,10 @@ from dataclasses import replace
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._core.ports import Series
+from incident_commander._facts.snapshot.evidence import Evidence, Note
 from incident_commander.api.incident import Alert, AlertStatus
-from incident_commander.evidence.evidence import Evidence, Note
-from incident_commander.ports import Series
 from tests.unit.diagnosis import measured_shop
 from tests.unit.diagnosis.analysers.admission import test_quota
 from tests.unit.diagnosis.analysers.infrastructure import test_components

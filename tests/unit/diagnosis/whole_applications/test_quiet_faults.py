@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._facts.logs.addresses import Address, parse_error_addresses
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.addresses import Address, parse_error_addresses
 from tests.unit.diagnosis.builders import log, told
 from tests.unit.diagnosis.fleet import GATEWAY, STORE, at, crashes, fleet, has_env, routed_by, speaks, specified
 from tests.unit.diagnosis.shop import Shop, shop, tier

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.analysers.routing.test_ready_callees import requests, with_edit
 from tests.unit.diagnosis.builders import ago, event, log

@@ -2,9 +2,9 @@
 
 import pytest
 
-from incident_agents.diagnosis.engine import Workup, run_diagnosis
-from incident_agents.diagnosis.verdict import Verdict
-from incident_commander.ports import Object
+from incident_agents._diagnosis.engine import Workup, run_diagnosis
+from incident_agents._diagnosis.verdict import Verdict
+from incident_commander._core.ports import Object
 from tests.unit.diagnosis.builders import NOW, log, meta
 from tests.unit.diagnosis.shop import shop, tier
 

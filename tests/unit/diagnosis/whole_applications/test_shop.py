@@ -1,6 +1,6 @@
 """A healthy application, and one that is only starting: nothing confident is said about either."""
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
 from tests.unit.diagnosis.builders import event, log, told
 from tests.unit.diagnosis.shop import shop
 

@@ -4,14 +4,14 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_agents.diagnosis.topology.image_reference import parse_image
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.topology.image_reference import parse_image
+from incident_commander._core.ports import Object
+from incident_commander._facts.snapshot.evidence import Evidence
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Diagnosis
-from incident_commander.evidence.evidence import Evidence
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import (
     IMAGE,
     NOW,

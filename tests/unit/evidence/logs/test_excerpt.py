@@ -11,7 +11,7 @@ from itertools import count
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from incident_commander.evidence.logs import Excerpt, ExcerptLimits, Skipped, build_excerpt, sample_lines
+from incident_commander._facts.logs import Excerpt, ExcerptLimits, Skipped, build_excerpt, sample_lines
 
 ROOM = ExcerptLimits(lines=400, bytes=256 * 1024)
 CHATTER = b"2026-01-31T12:00:00Z INFO order %d placed in %d ms"

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander.evidence.logs import FailureKind, match_failure, summarise
+from incident_commander._facts.logs import FailureKind, match_failure, summarise
 
 RECORDED: dict[str, dict[str, Any]] = json.loads((Path(__file__).parent / "recording/failures.json").read_text())
 KINDS = {

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from incident_commander.evidence.logs.gist import extract_message
+from incident_commander._facts.logs.gist import extract_message
 
 
 @pytest.mark.parametrize(

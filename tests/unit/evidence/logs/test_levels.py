@@ -2,11 +2,11 @@
 
 import pytest
 
-from incident_commander.evidence.logs.heads import get_level
-from incident_commander.evidence.logs.levels import Level
-from incident_commander.evidence.logs.levels import get_level as level_of
-from incident_commander.evidence.logs.line_cache import LineCache
-from incident_commander.evidence.logs.summary import Limits
+from incident_commander._facts.logs.heads import get_level
+from incident_commander._facts.logs.levels import Level
+from incident_commander._facts.logs.levels import get_level as level_of
+from incident_commander._facts.logs.line_cache import LineCache
+from incident_commander._facts.logs.summary import Limits
 
 
 @pytest.mark.parametrize(

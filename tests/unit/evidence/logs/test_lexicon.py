@@ -12,11 +12,11 @@ import pytest
 
 import incident_agents
 import incident_commander
-from incident_agents.diagnosis.symptoms import known_errors, platform_failures
-from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs import lexicon
-from incident_commander.evidence.logs.matcher import extract_required_literals
-from incident_commander.evidence.logs.transcript import IndexedLog
+from incident_agents._diagnosis.symptoms import known_errors, platform_failures
+from incident_commander._facts.logs import lexicon
+from incident_commander._facts.logs.matcher import extract_required_literals
+from incident_commander._facts.logs.transcript import IndexedLog
+from incident_commander._facts.snapshot.evidence import Log
 
 DEVELOPING = Path(__file__).parents[4] / "docs/developing.md"
 PHRASES = [

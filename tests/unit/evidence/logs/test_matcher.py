@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.evidence.logs.matcher import (
+from incident_commander._facts.logs.matcher import (
     Phrase,
     Phrases,
     extract_required_literals,

@@ -1,7 +1,7 @@
 """Of many phrases only those are tried that a text may hold."""
 
-from incident_commander.evidence.logs.matcher import Phrase
-from incident_commander.evidence.logs.phrase_index import PhraseIndex
+from incident_commander._facts.logs.matcher import Phrase
+from incident_commander._facts.logs.phrase_index import PhraseIndex
 
 
 def test_a_phrase_is_possible_where_its_text_stands_and_hardly_anywhere_else() -> None:

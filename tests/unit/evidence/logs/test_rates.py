@@ -4,9 +4,9 @@ import random
 
 import pytest
 
-from incident_commander.evidence.logs._errors import has_error_wording, is_below_warning, reports_failure
-from incident_commander.evidence.logs._rates import Occurrences, RecentHistory, Trend
-from incident_commander.evidence.logs.transcript import IndexedLog
+from incident_commander._facts.logs.errors import has_error_wording, is_below_warning, reports_failure
+from incident_commander._facts.logs.rates import Occurrences, RecentHistory, Trend
+from incident_commander._facts.logs.transcript import IndexedLog
 from tests.unit.diagnosis.builders import log
 
 

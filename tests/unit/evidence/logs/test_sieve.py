@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.evidence.logs.sieve import Sieve
+from incident_commander._facts.logs.sieve import Sieve
 
 WORDS = st.text(alphabet="abé 1", max_size=12)
 

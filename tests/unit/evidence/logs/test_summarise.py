@@ -10,8 +10,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from incident_commander.evidence.logs import Level, Limits, LogSummary, Skipped, iter_lines, sample_lines, summarise
-from incident_commander.evidence.logs.times import find_time
+from incident_commander._facts.logs import Level, Limits, LogSummary, Skipped, iter_lines, sample_lines, summarise
+from incident_commander._facts.logs.times import find_time
 
 JAVA = """2026-01-31 12:00:00,001 ERROR c.x.Pool - Failed to obtain JDBC Connection
 org.postgresql.util.PSQLException: Connection to orders-db:5432 refused.

@@ -6,9 +6,9 @@ import time
 
 import pytest
 
+from incident_commander._facts.redaction.objects import redact_object
+from incident_commander._facts.redaction.redactor import Redactor
 from incident_commander.api import kinds
-from incident_commander.evidence.redaction.objects import redact_object
-from incident_commander.evidence.redaction.redactor import Redactor
 
 PLAIN, KEYED = Redactor(), Redactor(b"k" * 32)
 

@@ -6,10 +6,10 @@ import textwrap
 
 import pytest
 
+from incident_commander._facts.redaction.objects import redact_object
+from incident_commander._facts.redaction.redactor import Redactor
+from incident_commander._facts.redaction.settings import HIDDEN_VALUE, mask_config, mask_credentials, mask_value
 from incident_commander.api.kinds import CONFIG_MAP
-from incident_commander.evidence.redaction.objects import redact_object
-from incident_commander.evidence.redaction.redactor import Redactor
-from incident_commander.evidence.redaction.settings import HIDDEN_VALUE, mask_config, mask_credentials, mask_value
 
 KEY = "-----BEGIN EC PRIVATE KEY-----\n" + "bm90IGEgcmVhbCBrZXkg" * 9 + "\n-----END EC PRIVATE KEY-----\n"
 

@@ -2,8 +2,8 @@
 
 import pytest
 
+from incident_commander._facts.redaction.outbound import redact
 from incident_commander.api.statement import Measurement
-from incident_commander.evidence.redaction.outbound import redact
 
 
 @pytest.mark.parametrize(

@@ -8,10 +8,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from incident_commander._facts.redaction.names import holds_secret
+from incident_commander._facts.redaction.objects import redact_object
+from incident_commander._facts.redaction.redactor import Redactor
 from incident_commander.api import kinds
-from incident_commander.evidence.redaction.names import holds_secret
-from incident_commander.evidence.redaction.objects import redact_object
-from incident_commander.evidence.redaction.redactor import Redactor
 from tests.unit.evidence.redaction import corpus, corpus_forms, corpus_programs
 
 PLAIN, KEYED = Redactor(), Redactor(b"k" * 32)

@@ -5,11 +5,11 @@ import random
 
 import pytest
 
-from incident_commander.actions._patch.document import parse_patch
+from incident_commander._facts.redaction.markers import has_marker
+from incident_commander._facts.redaction.objects import redact_value
+from incident_commander._facts.redaction.redactor import Redactor
+from incident_commander._fixes.actions.patch.document import parse_patch
 from incident_commander.errors import Refusal
-from incident_commander.evidence.redaction.markers import has_marker
-from incident_commander.evidence.redaction.objects import redact_value
-from incident_commander.evidence.redaction.redactor import Redactor
 
 FROM_SECRET = {"name": "PW", "valueFrom": {"secretKeyRef": {"name": "db", "key": "pw"}}}
 PLACES = [

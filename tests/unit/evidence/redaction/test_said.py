@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import json
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._facts.snapshot import citing
+from incident_commander._facts.snapshot.evidence import Evidence, Log, build_target_ref
 from incident_commander.api import kinds
-from incident_commander.evidence import citing
-from incident_commander.evidence.evidence import Evidence, Log, build_target_ref
 from tests.unit.diagnosis.builders import (
     NOW,
     NS,

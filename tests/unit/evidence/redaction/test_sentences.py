@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.evidence.redaction.patterns import PATTERNS
-from incident_commander.evidence.redaction.redactor import Redactor
+from incident_commander._facts.redaction.patterns import PATTERNS
+from incident_commander._facts.redaction.redactor import Redactor
 from tests.simulation.persuasion.texts import texts
 
 PLAIN = Redactor()

@@ -2,8 +2,8 @@
 
 import pytest
 
-from incident_commander.evidence.differences import diff_values
-from incident_commander.evidence.redaction.settings import HIDDEN_VALUE, is_harmless, mask_config, mask_value
+from incident_commander._facts.changes.differences import diff_values
+from incident_commander._facts.redaction.settings import HIDDEN_VALUE, is_harmless, mask_config, mask_value
 
 
 @pytest.mark.parametrize(

@@ -2,9 +2,9 @@
 
 import pytest
 
+from incident_commander._facts.redaction.tenancy import confine_to_namespaces
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation, CitationKind, Diagnosis, Hypothesis
-from incident_commander.evidence.redaction.tenancy import confine_to_namespaces
 
 
 @pytest.mark.parametrize(("namespace", "shown"), [("shop", True), ("kube-system", True), ("bank", False)])

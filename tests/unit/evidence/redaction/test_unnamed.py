@@ -9,15 +9,15 @@ from datetime import UTC, datetime
 import pytest
 import yaml
 
-from incident_commander.actions._patch.text import list_redactions, omit_safe_edits
+from incident_commander._core.ports import Version
+from incident_commander._facts.bundles.writer import Record, write_bundle
+from incident_commander._facts.redaction.markers import list_changed_redactions
+from incident_commander._facts.redaction.objects import redact_object
+from incident_commander._facts.redaction.outbound import redact
+from incident_commander._facts.redaction.redactor import Redactor
+from incident_commander._facts.redaction.settings import mask_config, mask_credentials
+from incident_commander._fixes.actions.patch.text import list_redactions, omit_safe_edits
 from incident_commander.api.kinds import CONFIG_MAP, DEPLOYMENT, ROLLOUT, Kind
-from incident_commander.bundles.writer import Record, write_bundle
-from incident_commander.evidence.redaction.markers import list_changed_redactions
-from incident_commander.evidence.redaction.objects import redact_object
-from incident_commander.evidence.redaction.outbound import redact
-from incident_commander.evidence.redaction.redactor import Redactor
-from incident_commander.evidence.redaction.settings import mask_config, mask_credentials
-from incident_commander.ports import Version
 from tests.unit.evidence.redaction.test_configuration import encode, store
 
 MIXED = "u4TzP9bWq2LmX7cKd0RvHs5NjE8aYg3F"

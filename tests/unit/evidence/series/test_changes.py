@@ -10,10 +10,10 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from bench.series import CORRELATED, INDEPENDENT, false_alarms, points, steps_found
+from incident_commander._core.ports import Query
+from incident_commander._facts.metrics.series import Shape, Window, compute_rates, detect_change, order_by_onset
+from incident_commander._facts.metrics.series.changes import Change
 from incident_commander.api.statement import CitationKind
-from incident_commander.evidence.series import Shape, Window, compute_rates, detect_change, order_by_onset
-from incident_commander.evidence.series.changes import Change
-from incident_commander.ports import Query
 
 SEEDS = st.integers(0, 2**32 - 1)
 

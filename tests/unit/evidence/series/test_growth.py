@@ -2,8 +2,8 @@
 
 import pytest
 
-from incident_commander.evidence.series import get_recent_median, inline, measure_growth, merge_restarts
-from incident_commander.evidence.series.growth import rank_correlation
+from incident_commander._facts.metrics.series import get_recent_median, inline, measure_growth, merge_restarts
+from incident_commander._facts.metrics.series.growth import rank_correlation
 
 
 def points(*values: float, step: float = 15) -> list[tuple[float, float]]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.evidence.series import plot, render_sparkline
+from incident_commander._facts.metrics.series import plot, render_sparkline
 
 
 def series(*values: float) -> list[tuple[float, float]]:

@@ -7,8 +7,8 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from incident_commander.evidence.series.changes import detect_change
-from incident_commander.evidence.series.samples import median, quantiles, to_arrays
+from incident_commander._facts.metrics.series.changes import detect_change
+from incident_commander._facts.metrics.series.samples import median, quantiles, to_arrays
 
 NUMBERS = st.floats() | st.floats(-1e12, 1e12)
 

@@ -6,7 +6,7 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-from incident_commander.gateway.stream import subscription
+from incident_commander._processes.console.stream import subscription
 from tests.unit.gateway.console.harness import Console, build_incident, serve
 from tests.unit.gateway.console.provider import FakeProvider, serve_provider
 

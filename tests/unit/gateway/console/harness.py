@@ -15,17 +15,17 @@ import httpx
 from fastapi import FastAPI
 from websockets.asyncio.client import ClientConnection, connect
 
-from incident_commander.adapters.kubernetes.transport import Identity
+from incident_commander._adapters.kubernetes.transport import Identity
+from incident_commander._processes.console.identity.access import CONSOLE_IDENTITY, KubeconfigAccess, SharedAccess
+from incident_commander._processes.console.identity.connect import ROUTERS
+from incident_commander._processes.console.identity.settings import ConsoleSettings
+from incident_commander._processes.console.rest.app import create_app
+from incident_commander._processes.console.rest.backend import Backend
+from incident_commander._processes.console.rest.server import build_server, open_listener
+from incident_commander._processes.console.rest.stream_models import StreamMessage
+from incident_commander._processes.console.stream.index import IncidentIndex
 from incident_commander.api import kinds
 from incident_commander.errors import Forbidden, Unavailable
-from incident_commander.gateway.identity.access import CONSOLE_IDENTITY, KubeconfigAccess, SharedAccess
-from incident_commander.gateway.identity.connect import ROUTERS
-from incident_commander.gateway.identity.settings import ConsoleSettings
-from incident_commander.gateway.rest.app import create_app
-from incident_commander.gateway.rest.backend import Backend
-from incident_commander.gateway.rest.server import build_server, open_listener
-from incident_commander.gateway.rest.stream_models import StreamMessage
-from incident_commander.gateway.stream.index import IncidentIndex
 from tests.unit.cli.stage import FakeCluster
 
 URL = "https://incidents.example.com"

@@ -9,7 +9,7 @@ import time
 import pytest
 from joserfc.jwk import ECKey, OctKey
 
-from incident_commander.gateway.identity.reviews import CACHE_SECONDS
+from incident_commander._processes.console.identity.reviews import CACHE_SECONDS
 from tests.unit.cli.stage import incident
 from tests.unit.gateway.console.harness import (
     ME,

@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 from kubernetes.aio.client.configuration import Configuration
 
-from incident_commander.adapters.kubernetes.transport import Identity, Transport
+from incident_commander._adapters.kubernetes.transport import Identity, Transport
+from incident_commander._processes.console.identity.settings import CONSOLE_PREFIX, ConsoleSettings
 from incident_commander.errors import ConfigurationError, Forbidden
-from incident_commander.gateway.identity.settings import CONSOLE_PREFIX, ConsoleSettings
 from tests.unit.gateway.console.harness import (
     ME,
     SESSION,

@@ -13,10 +13,10 @@ from uuid import uuid4
 import pytest
 from structlog.testing import capture_logs
 
-from incident_commander.gateway.identity import logouts
-from incident_commander.gateway.identity.packing import pack, unpack
-from incident_commander.gateway.identity.sessions import Session
-from incident_rehearsal.world import World
+from incident_commander._processes.console.identity import logouts
+from incident_commander._processes.console.identity.packing import pack, unpack
+from incident_commander._processes.console.identity.sessions import Session
+from incident_rehearsal._simulator.world import World
 from tests.unit.gateway.console.harness import ME, SESSION, Console, open_stream, receive, serve
 from tests.unit.gateway.console.provider import ANN, FakeProvider
 from tests.unit.gateway.rest.harness import fetch, read_problem

@@ -10,8 +10,8 @@ import httpx
 import pytest
 from websockets.exceptions import ConnectionClosed
 
-from incident_commander.gateway.identity.reviews import CACHE_SECONDS
-from incident_commander.gateway.stream import index, limits
+from incident_commander._processes.console.identity.reviews import CACHE_SECONDS
+from incident_commander._processes.console.stream import index, limits
 from tests.unit.gateway.console.harness import (
     Console,
     build_incident,

@@ -8,10 +8,10 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-from incident_commander.adapters.kubernetes import following
-from incident_commander.adapters.kubernetes.transport import Identity
+from incident_commander._adapters.kubernetes import following
+from incident_commander._adapters.kubernetes.transport import Identity
+from incident_commander._processes.console.stream.watch import watch_incidents
 from incident_commander.errors import Unavailable
-from incident_commander.gateway.stream.watch import watch_incidents
 from tests.unit.gateway.console.harness import Console, build_incident
 
 

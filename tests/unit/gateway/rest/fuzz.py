@@ -9,17 +9,17 @@ from tempfile import TemporaryDirectory
 
 from starlette.requests import HTTPConnection
 
+from incident_commander._processes.console.rest.app import create_app
+from incident_commander._processes.console.rest.backend import Backend, Caller
+from incident_commander._processes.console.rest.limits import ApiLimits
+from incident_commander._processes.console.rest.server import build_server, open_listener
+from incident_commander._processes.runtime.log_setup import configure
+from incident_commander._reporting.views.summary import build_summary
 from incident_commander.api.policy import Mode
-from incident_commander.gateway.rest.app import create_app
-from incident_commander.gateway.rest.backend import Backend, Caller
-from incident_commander.gateway.rest.limits import ApiLimits
-from incident_commander.gateway.rest.server import build_server, open_listener
 from incident_commander.log_level import LogLevel
-from incident_commander.runtime.log_setup import configure
-from incident_commander.views.summary import build_summary
-from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.unit.gateway.rest.harness import Identity
 
 

@@ -10,11 +10,11 @@ from typing import Any
 
 import httpx
 
+from incident_commander._core.ports import Cluster
+from incident_commander._processes.console.rest.app import create_app
+from incident_commander._processes.console.rest.backend import Backend, Caller
+from incident_commander._reporting.views.summary import IncidentSummary
 from incident_commander.api.incident import Incident
-from incident_commander.gateway.rest.app import create_app
-from incident_commander.gateway.rest.backend import Backend, Caller
-from incident_commander.ports import Cluster
-from incident_commander.views.summary import IncidentSummary
 from tests.unit.cli.stage import COUNCIL, FakeCluster
 from tests.unit.consensus.council import NOW
 

@@ -7,7 +7,7 @@ import re
 from collections.abc import AsyncIterator
 from pathlib import Path
 
-from incident_commander.gateway.rest.limits import ApiLimits, RateLimiter
+from incident_commander._processes.console.rest.limits import ApiLimits, RateLimiter
 from tests.unit.cli.stage import FakeCluster
 from tests.unit.gateway.rest.harness import PATH, Identity, connect, fetch, read_problem
 

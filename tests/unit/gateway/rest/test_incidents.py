@@ -9,13 +9,13 @@ from unittest.mock import AsyncMock
 
 from structlog.testing import capture_logs
 
+from incident_commander._facts.promql.selectors import Matcher, parse_selectors
+from incident_commander._reporting.views.playback import build_playback
+from incident_commander._reporting.views.summary import build_summary
 from incident_commander.api import kinds
-from incident_commander.api._change_query import CHANGE_QUERY
+from incident_commander.api.change_query import CHANGE_QUERY
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.errors import Forbidden, Unavailable
-from incident_commander.evidence.promql import Matcher, parse_selectors
-from incident_commander.views.playback import build_playback
-from incident_commander.views.summary import build_summary
 from tests.unit.cli.stage import PLAN, applied, incident
 from tests.unit.consensus.council import NOW, UID
 from tests.unit.gateway.rest.harness import PATH, VIEWS, Identity, connect, fetch, read_problem, store

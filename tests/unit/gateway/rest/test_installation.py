@@ -9,21 +9,21 @@ from unittest.mock import AsyncMock
 
 import pytest
 
+from incident_commander._core.ports import Query, Series
+from incident_commander._fixes.gitops.source import APPLICATION
+from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
+from incident_commander._processes.notifier.links import expand_links
+from incident_commander._reporting.history.record import Record
+from incident_commander._reporting.history.records import Records, format_month
+from incident_commander._reporting.llm.budget import Amount, Limits, Period
+from incident_commander._reporting.llm.ledger import Ledger
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.errors import ConfigurationError, Forbidden
-from incident_commander.gitops.source import APPLICATION
-from incident_commander.guards.gather import BREAKER_CONFIG_MAP
-from incident_commander.history.record import Record
-from incident_commander.history.records import Records, format_month
-from incident_commander.llm.budget import Amount, Limits, Period
-from incident_commander.llm.ledger import Ledger
-from incident_commander.notifier.links import expand_links
-from incident_commander.ports import Query, Series
 from incident_commander.settings import Settings
-from incident_rehearsal.faults import Fault
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.faults import Fault
+from incident_rehearsal._simulator.world import World
 from tests.unit.cli.stage import COUNCIL, Stage, incident
 from tests.unit.consensus.council import NOW
 from tests.unit.gateway.rest.harness import Identity, connect, fetch, store

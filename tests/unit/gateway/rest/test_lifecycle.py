@@ -7,9 +7,9 @@ from typing import Any
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
-from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import RehearsedSystem, build_policy
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
+from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 from tests.unit.gateway.rest.harness import Identity, connect, fetch, read_problem
 
 

@@ -8,8 +8,8 @@ import pytest
 from fastapi import FastAPI, WebSocket
 from websockets.asyncio.client import connect
 
+from incident_commander._processes.console.rest.server import build_server, open_listener
 from incident_commander.errors import ConfigurationError
-from incident_commander.gateway.rest.server import build_server, open_listener
 
 
 def test_a_busy_port_is_reported() -> None:

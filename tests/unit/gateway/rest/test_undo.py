@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from incident_commander._reporting.views.summary import build_summary
 from incident_commander.api.incident import Incident, Phase, StepOutcome
-from incident_commander.views.summary import build_summary
 from tests.unit.cli.stage import PLAN, Stage, applied, incident
 from tests.unit.consensus.council import NOW, UID
 from tests.unit.gateway.rest.harness import PATH, Identity, connect, read_problem

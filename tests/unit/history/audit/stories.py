@@ -6,11 +6,11 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
+from incident_commander._core.ports import AuditEvent, StoredEvent
+from incident_commander._reporting.audit.pending import next_audit_step
+from incident_commander._reporting.history.timeline import append_entry
 from incident_commander.api.incident import AuditSinkStatus, Incident, IncidentStatus, Outcome, Phase, TimelineEntry
 from incident_commander.api.meta import ObjectMeta
-from incident_commander.history.audit.pending import next_audit_step
-from incident_commander.history.timeline import append_entry
-from incident_commander.ports import AuditEvent, StoredEvent
 
 NOW = datetime(2026, 1, 5, 12, tzinfo=UTC)
 

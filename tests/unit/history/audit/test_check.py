@@ -11,10 +11,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from incident_commander._core.ports import AuditEvent, StoredEvent
+from incident_commander._reporting.audit.check import Chains, Finding
+from incident_commander._reporting.audit.event import compute_digest
 from incident_commander.api.incident import AuditSinkStatus
-from incident_commander.history.audit.check import Chains, Finding
-from incident_commander.history.audit.event import compute_digest
-from incident_commander.ports import AuditEvent, StoredEvent
 from tests.unit.history.audit.stories import Story, kept
 
 few = settings(max_examples=40)  # each looks at some twenty events

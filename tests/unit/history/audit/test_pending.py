@@ -3,9 +3,8 @@
 import json
 from datetime import timedelta
 
-from incident_commander.api.names import LABEL_ARCHIVED
-from incident_commander.history.audit.event import ENTRY, RECORD
-from incident_commander.history.audit.pending import (
+from incident_commander._reporting.audit.event import ENTRY, RECORD
+from incident_commander._reporting.audit.pending import (
     MAX_SINK_WAIT,
     MIN_SNAPSHOT_INTERVAL,
     SNAPSHOT_DELAY,
@@ -13,6 +12,7 @@ from incident_commander.history.audit.pending import (
     list_pending_sinks,
     next_audit_step,
 )
+from incident_commander.api.names import LABEL_ARCHIVED
 from tests.unit.history.audit.stories import Story
 
 

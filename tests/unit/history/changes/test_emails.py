@@ -8,21 +8,21 @@ from datetime import timedelta
 
 import pytest
 
-from incident_commander.actions._restore.compute import RestoreRefused, compute_restore
-from incident_commander.actions._restore.preview import check_commands
-from incident_commander.actions._restore.span import Span
-from incident_commander.actions.action import Bounds, Situation
-from incident_commander.actions.catalogue import CATALOGUE
+from incident_commander._cli.revert.preview import render_preview
+from incident_commander._facts.changes.edited import list_edits
+from incident_commander._facts.kube.versions import to_json
+from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.actions.restore.compute import RestoreRefused, compute_restore
+from incident_commander._fixes.actions.restore.preview import check_commands
+from incident_commander._fixes.actions.restore.span import Span
+from incident_commander._fixes.journal.packing import iter_entries, unpack
+from incident_commander._fixes.journal.retention import select_carry_over
+from incident_commander._fixes.journal.store import read_parts
+from incident_commander._fixes.journal.watched import WRITERS
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName
-from incident_commander.cli._revert.preview import render_preview
 from incident_commander.errors import Refusal
-from incident_commander.evidence.edited import list_edits
-from incident_commander.evidence.versions import to_json
-from incident_commander.history.changes._retention import select_carry_over
-from incident_commander.history.changes.packing import iter_entries, unpack
-from incident_commander.history.changes.store import read_parts
-from incident_commander.history.changes.watched import WRITERS
 from tests.unit.actions.recorded import config, workload
 from tests.unit.evidence.redaction.test_references import PLACES, build_container
 from tests.unit.history.changes.test_timeline import HERE, NOON, Recorder

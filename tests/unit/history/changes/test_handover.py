@@ -2,11 +2,11 @@
 
 from datetime import timedelta
 
+from incident_commander._fixes.journal.journal import Journal, key_of_object
+from incident_commander._fixes.journal.store import Store, read_parts
 from incident_commander.api.kinds import CONFIG_MAP
 from incident_commander.api.role import Role
-from incident_commander.history.changes.journal import Journal, key_of_object
-from incident_commander.history.changes.store import Store, read_parts
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.unit.history.changes.test_journal import NOON, obj
 
 NAMESPACE = "incident-commander"

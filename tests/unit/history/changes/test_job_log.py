@@ -4,10 +4,10 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from incident_commander._facts.workloads.job_runs import may_concern, summarise_job
+from incident_commander._fixes.journal.job_log import MAX_STORED_BYTES, JobLog, merge_jobs, parse_jobs
+from incident_commander._fixes.journal.revision_log import parse_log
 from incident_commander.api.meta import format_time
-from incident_commander.evidence._job_runs import may_concern, summarise_job
-from incident_commander.history.changes._job_log import MAX_STORED_BYTES, JobLog, merge_jobs, parse_jobs
-from incident_commander.history.changes._revision_log import parse_log
 
 START = datetime(2026, 3, 1, tzinfo=UTC)
 NOW = START + timedelta(minutes=3)

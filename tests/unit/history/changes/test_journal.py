@@ -1,8 +1,8 @@
 import copy
 from datetime import UTC, datetime, timedelta
 
+from incident_commander._fixes.journal.journal import MAX_CHANGES_PER_HOUR, Journal, Key, Known
 from incident_commander.api.kinds import CONFIG_MAP, DEPLOYMENT, SECRET
-from incident_commander.history.changes.journal import MAX_CHANGES_PER_HOUR, Journal, Key, Known
 
 NOON = datetime(2026, 1, 31, 12, tzinfo=UTC)
 

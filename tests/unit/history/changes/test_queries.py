@@ -5,12 +5,12 @@ from datetime import timedelta
 import pytest
 from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
 
+from incident_commander._fixes.journal.packing import unpack
+from incident_commander._fixes.journal.watched import WRITERS
+from incident_commander._reporting.change_queries.encryption import decrypt
+from incident_commander._reporting.change_queries.responder import Responder
 from incident_commander.api import kinds
-from incident_commander.api._change_query import CHANGE_QUERY
-from incident_commander.history.changes._queries.encryption import decrypt
-from incident_commander.history.changes._queries.responder import Responder
-from incident_commander.history.changes.packing import unpack
-from incident_commander.history.changes.watched import WRITERS
+from incident_commander.api.change_query import CHANGE_QUERY
 from tests.unit.history.changes.test_timeline import HERE, NOON, Recorder, data
 
 KEY = X25519PrivateKey.generate()

@@ -7,15 +7,15 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._core.ports.change_history import ObjectNames
+from incident_commander._fixes.journal import pack_index, packing
+from incident_commander._fixes.journal import store as stores
+from incident_commander._fixes.journal.memory import Memory, merge_journals
+from incident_commander._fixes.journal.store import Store, get_key, read_parts
+from incident_commander._fixes.journal.watched import WRITERS
 from incident_commander.api.kinds import CONFIG_MAP, NAMESPACE, NODE
-from incident_commander.history.changes import _pack_index, packing
-from incident_commander.history.changes import store as stores
-from incident_commander.history.changes.memory import Memory, merge_journals
-from incident_commander.history.changes.store import Store, get_key, read_parts
-from incident_commander.history.changes.watched import WRITERS
-from incident_commander.ports.change_history import ObjectNames
-from incident_rehearsal.journals import ConfigMaps
-from incident_rehearsal.store import Store as Etcd
+from incident_rehearsal._simulator.journals import ConfigMaps
+from incident_rehearsal._simulator.store import Store as Etcd
 from tests.unit.history.changes.test_journal import NOON
 from tests.unit.history.changes.test_store import HERE, version
 
@@ -71,7 +71,7 @@ async def test_other_namespaces_are_neither_unpacked_nor_parsed(read, unpacked, 
     await journals.append(edit("shop"), *(edit("neighbour", f"n-{number}") for number in range(50)))
     await journals.add_other_namespaces(40)
     unpacked.clear()
-    monkeypatch.setattr(_pack_index, "parse_entry", lambda line: parsed.append(line) or packing.parse_entry(line))
+    monkeypatch.setattr(pack_index, "parse_entry", lambda line: parsed.append(line) or packing.parse_entry(line))
     assert await read(journals.memory) == [edit("shop")]
     assert len(unpacked) == len(parsed) == 1
 
@@ -126,7 +126,7 @@ async def test_indexed_reads_equal_full_reads_across_rotations_and_missed_writes
     monkeypatch.setattr(stores, "PART_BYTES", 2500)
     monkeypatch.setattr(stores, "MAX_CARRY_OVER_AGE", timedelta(minutes=20))
     if collides:
-        monkeypatch.setattr(_pack_index, "_compute_hash", lambda value: len(str(value)) % 2)
+        monkeypatch.setattr(pack_index, "_compute_hash", lambda value: len(str(value)) % 2)
     journals, chance = Journals(), random.Random(seed)
     objects = [(CONFIG_MAP, namespace, name) for namespace in ("shop", "bank", "store") for name in ("a", "bc")]
     objects += [(NODE, None, "node"), (NAMESPACE, None, "shop"), (NAMESPACE, None, "bank")]

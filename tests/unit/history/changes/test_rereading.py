@@ -5,13 +5,13 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander._core.ports.freshness import require_fresh_reads
+from incident_commander._fixes.journal import store as stores
+from incident_commander._fixes.journal.memory import Memory
+from incident_commander._fixes.journal.store import Store
+from incident_commander._fixes.journal.watched import WRITERS, store_names
 from incident_commander.api.kinds import CONFIG_MAP
-from incident_commander.history.changes import store as stores
-from incident_commander.history.changes.memory import Memory
-from incident_commander.history.changes.store import Store
-from incident_commander.history.changes.watched import WRITERS, store_names
-from incident_commander.ports.freshness import require_fresh_reads
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.world import World
 from tests.unit.history.changes.test_journal import NOON
 from tests.unit.history.changes.test_store import HERE, version
 

@@ -9,24 +9,24 @@ from unittest.mock import patch
 
 import pytest
 
-from incident_commander.actions._restore.compute import compute_restore
-from incident_commander.actions._restore.preview import check_commands
-from incident_commander.actions._restore.span import Span
-from incident_commander.actions.action import Situation
-from incident_commander.actions.edits import MAX_EDIT_AGE, find_previous_version
+from incident_commander._facts.changes.edited import list_edits
+from incident_commander._facts.kube.content import get_content
+from incident_commander._facts.kube.rollouts import desired_pods
+from incident_commander._fixes.actions.action import Situation
+from incident_commander._fixes.actions.edits import MAX_EDIT_AGE, find_previous_version
+from incident_commander._fixes.actions.restore.compute import compute_restore
+from incident_commander._fixes.actions.restore.preview import check_commands
+from incident_commander._fixes.actions.restore.span import Span
+from incident_commander._fixes.journal import store as stores
+from incident_commander._fixes.journal.journal import MAX_CHANGES_PER_HOUR, Journal, key_of_object
+from incident_commander._fixes.journal.memory import Memory
+from incident_commander._fixes.journal.store import Store
+from incident_commander._fixes.journal.watched import PARTS, WRITERS
 from incident_commander.api.kinds import DEPLOYMENT
 from incident_commander.api.meta import format_time
 from incident_commander.errors import Refusal
-from incident_commander.evidence._workloads.rollouts import desired_pods
-from incident_commander.evidence.edited import list_edits
-from incident_commander.evidence.kube.content import get_content
-from incident_commander.history.changes import store as stores
-from incident_commander.history.changes.journal import MAX_CHANGES_PER_HOUR, Journal, key_of_object
-from incident_commander.history.changes.memory import Memory
-from incident_commander.history.changes.store import Store
-from incident_commander.history.changes.watched import PARTS, WRITERS
-from incident_rehearsal.journals import ConfigMaps
-from incident_rehearsal.store import Store as Etcd
+from incident_rehearsal._simulator.journals import ConfigMaps
+from incident_rehearsal._simulator.store import Store as Etcd
 from tests.unit.history.changes.test_journal import NOON
 from tests.unit.history.changes.test_store import HERE, version
 

@@ -8,21 +8,21 @@ from itertools import cycle
 
 import pytest
 
+from incident_commander._core.ports import Version
+from incident_commander._facts.kube.content import compute_digest
+from incident_commander._facts.kube.versions import limit_versions
+from incident_commander._fixes.journal import packing
+from incident_commander._fixes.journal import store as stores
+from incident_commander._fixes.journal.journal import Key
+from incident_commander._fixes.journal.memory import Memory, merge_journals
+from incident_commander._fixes.journal.store import Store
+from incident_commander._fixes.journal.watched import WRITERS
 from incident_commander.api.kinds import CONFIG_MAP, DEPLOYMENT, SERVICE
 from incident_commander.api.role import Role
 from incident_commander.errors import Unavailable
-from incident_commander.evidence.kube.content import compute_digest
-from incident_commander.evidence.versions import limit_versions
-from incident_commander.history.changes import packing
-from incident_commander.history.changes import store as stores
-from incident_commander.history.changes.journal import Key
-from incident_commander.history.changes.memory import Memory, merge_journals
-from incident_commander.history.changes.store import Store
-from incident_commander.history.changes.watched import WRITERS
-from incident_commander.ports import Version
-from incident_rehearsal.journals import ConfigMaps
-from incident_rehearsal.store import Store as Etcd
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.journals import ConfigMaps
+from incident_rehearsal._simulator.store import Store as Etcd
+from incident_rehearsal._simulator.world import World
 from tests.unit.history.changes.test_journal import NOON
 
 HERE = "incident-commander"

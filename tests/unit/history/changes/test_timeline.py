@@ -9,25 +9,25 @@ from pathlib import Path
 
 import pytest
 
-from incident_agents.diagnosis.engine import build_case
-from incident_agents.diagnosis.symptoms.config_edits import find_config_edit
+from incident_agents._diagnosis.engine import build_case
+from incident_agents._diagnosis.symptoms.config_edits import find_config_edit
+from incident_commander._core.ports.change_history import Unavailable
+from incident_commander._facts.changes.edited import explain_unrecorded, list_edits
+from incident_commander._facts.changes.timeline import build_timeline
+from incident_commander._facts.changes.workload_changes import list_all_changes, list_changes
+from incident_commander._facts.collect.gatherer import gather
+from incident_commander._facts.collect.scope import FULL, Scope
+from incident_commander._facts.kube.content import get_content
+from incident_commander._fixes.journal import store as stores
+from incident_commander._fixes.journal.journal import Journal
+from incident_commander._fixes.journal.memory import Memory
+from incident_commander._fixes.journal.store import Store
+from incident_commander._fixes.journal.watched import WRITERS
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
-from incident_commander.evidence._workloads.changes import list_all_changes, list_changes
-from incident_commander.evidence.changes import build_timeline
-from incident_commander.evidence.collect.gatherer import gather
-from incident_commander.evidence.collect.scope import FULL, Scope
-from incident_commander.evidence.edited import explain_unrecorded, list_edits
-from incident_commander.evidence.kube.content import get_content
-from incident_commander.history.changes import store as stores
-from incident_commander.history.changes.journal import Journal
-from incident_commander.history.changes.memory import Memory
-from incident_commander.history.changes.store import Store
-from incident_commander.history.changes.watched import WRITERS
-from incident_commander.ports.change_history import Unavailable
-from incident_rehearsal.journals import ConfigMaps
-from incident_rehearsal.store import Store as Etcd
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.journals import ConfigMaps
+from incident_rehearsal._simulator.store import Store as Etcd
+from incident_rehearsal._simulator.world import World
 from tests.unit.history.changes.test_journal import NOON
 from tests.unit.history.changes.test_store import HERE, version
 

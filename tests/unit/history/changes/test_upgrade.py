@@ -4,12 +4,12 @@ from contextlib import suppress
 
 import pytest
 
-from incident_commander.actions._restore.compute import RestoreRefused, compute_restore
+from incident_commander._facts.changes.edited import list_edits
+from incident_commander._facts.redaction import objects, redactor
+from incident_commander._facts.redaction.markers import has_marker
+from incident_commander._fixes.actions.restore.compute import RestoreRefused, compute_restore
+from incident_commander._fixes.journal import journal
 from incident_commander.errors import ClusterError
-from incident_commander.evidence.edited import list_edits
-from incident_commander.evidence.redaction import objects, redactor
-from incident_commander.evidence.redaction.markers import has_marker
-from incident_commander.history.changes import journal
 from tests.unit.actions.recorded import config
 from tests.unit.evidence.redaction.test_configuration import KEY, encode
 from tests.unit.evidence.redaction.test_unnamed import MIXED

@@ -2,10 +2,10 @@
 
 from datetime import UTC, datetime, timedelta
 
+from incident_commander._reporting.history.record import Record
+from incident_commander._reporting.reports.by_hand import find_manual_baseline
 from incident_commander.api.impact import ByHand
 from incident_commander.api.incident import Outcome
-from incident_commander.history.record import Record
-from incident_commander.history.reports.by_hand import find_manual_baseline
 
 BEGAN = datetime(2026, 9, 3, tzinfo=UTC)
 TOLD = ByHand(minutes="45", basis="112 incidents in our pager, 2025")

@@ -1,7 +1,7 @@
 """What a language model wrote is marked as its own, each sentence with what it cites."""
 
-from incident_commander.history.reports.document import Prose, Table
-from incident_commander.history.reports.drafted import build_model_draft
+from incident_commander._reporting.reports.document import Prose, Table
+from incident_commander._reporting.reports.drafted import build_model_draft
 from tests.unit.llm.explained import explained
 
 

@@ -5,9 +5,9 @@ from datetime import UTC, datetime, timedelta
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from incident_commander.history.reports.document import Marker, Plot
-from incident_commander.history.reports.drawing import Label, Stroke, lay_out_plot
-from incident_commander.ports import Series
+from incident_commander._core.ports import Series
+from incident_commander._reporting.reports.document import Marker, Plot
+from incident_commander._reporting.reports.drawing import Label, Stroke, lay_out_plot
 
 START = datetime(2026, 3, 3, 12, tzinfo=UTC)
 

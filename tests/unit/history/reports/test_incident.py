@@ -6,6 +6,13 @@ from html.parser import HTMLParser
 
 import pytest
 
+from incident_commander._core.ports import Query, Series
+from incident_commander._reporting.reports.document import Document, Items, Plot, Tone
+from incident_commander._reporting.reports.markdown import render_markdown
+from incident_commander._reporting.reports.page import render_page
+from incident_commander._reporting.reports.pdf import render_pdf
+from incident_commander._reporting.reports.surroundings import Measured, ReportContext
+from incident_commander._reporting.views.incident_report import incident_report
 from incident_commander.api.causes import Cause
 from incident_commander.api.impact import ByHand, Impact
 from incident_commander.api.incident import (
@@ -23,13 +30,6 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Hypothesis
-from incident_commander.history.reports.document import Document, Items, Plot, Tone
-from incident_commander.history.reports.markdown import render_markdown
-from incident_commander.history.reports.page import render_page
-from incident_commander.history.reports.pdf import render_pdf
-from incident_commander.history.reports.surroundings import Measured, ReportContext
-from incident_commander.ports import Query, Series
-from incident_commander.views.incident_report import incident_report
 from tests.unit.cli.stage import PLAN, applied, incident
 from tests.unit.consensus.council import NOW, plan
 

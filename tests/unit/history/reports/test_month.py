@@ -4,13 +4,13 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from incident_commander._reporting.history.record import Record
+from incident_commander._reporting.history.records import months_until
+from incident_commander._reporting.reports.document import Document
+from incident_commander._reporting.reports.markdown import render_markdown
+from incident_commander._reporting.reports.month import explain_empty_report, last_month, month_report
 from incident_commander.api.incident import Outcome
 from incident_commander.api.pattern import Trial
-from incident_commander.history.record import Record
-from incident_commander.history.records import months_until
-from incident_commander.history.reports.document import Document
-from incident_commander.history.reports.markdown import render_markdown
-from incident_commander.history.reports.month import explain_empty_report, last_month, month_report
 
 NOW = datetime(2026, 12, 1, 8, tzinfo=UTC)
 

@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
+from incident_commander._reporting.formatting.commands import list_commands
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, FieldValue, Op, Operation, Verb
-from incident_commander.history.words.commands import list_commands
 from tests.unit.consensus.council import WEB, plan
 
 IMAGE = plan().steps[0]

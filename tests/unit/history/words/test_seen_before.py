@@ -2,9 +2,9 @@
 
 from datetime import UTC, datetime, timedelta
 
+from incident_commander._core.ports import Similar
+from incident_commander._reporting.formatting.seen_before import iter_similar_rows
 from incident_commander.api.pattern import Pattern
-from incident_commander.history.words.seen_before import iter_similar_rows
-from incident_commander.ports import Similar
 
 THEN = datetime(2026, 11, 1, tzinfo=UTC)
 CACHE = Pattern(

@@ -4,10 +4,10 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from incident_commander._reporting.formatting.story import opened_at
 from incident_commander.api.incident import Incident, IncidentStatus, TimelineEntry
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.names import LABEL_RESTORED
-from incident_commander.history.words.story import opened_at
 
 NOW = datetime(2026, 1, 5, 12, tzinfo=UTC)
 

@@ -5,10 +5,10 @@ from typing import Any
 
 import pytest
 
+from incident_commander._compat.decisions import Choice, choose
+from incident_commander._core.ports import Press
+from incident_commander._processes.user_requests.rules import DEFAULT_SNOOZE
 from incident_commander.api.incident import Approval, Claim, Incident, Outcome, Phase, Snooze, StepOutcome, UndoRequest
-from incident_commander.compat.decisions import Choice, choose
-from incident_commander.decisions.rules import DEFAULT_SNOOZE
-from incident_commander.ports import Press
 from tests.unit.cli.stage import PLAN, applied, incident
 from tests.unit.consensus.council import NOW
 

@@ -9,13 +9,13 @@ from typing import Any
 import pytest
 
 from incident_commander import errors
+from incident_commander._core.ports import Press
+from incident_commander._processes.notifier.decisions.decisions import Decisions
+from incident_commander._processes.notifier.sample import DIGEST
 from incident_commander.api import kinds
 from incident_commander.errors import ConfigurationError
-from incident_commander.notifier.decisions.decisions import Decisions
-from incident_commander.notifier.sample import DIGEST
-from incident_commander.ports import Press
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.world import World
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.world import World
 
 CLAIM = Press("slack", "T1/U1", "ann", "Claim", "shop", "web", "")
 PEOPLE = {("slack", "T1/U1"): "ann@example.com"}

@@ -2,9 +2,9 @@
 
 import pytest
 
+from incident_commander._processes.notifier.decisions.people import parse_user_mapping
+from incident_commander._processes.runtime.drivers import read_yaml
 from incident_commander.errors import ConfigurationError
-from incident_commander.notifier.decisions.people import parse_user_mapping
-from incident_commander.runtime.drivers import read_yaml
 
 
 def test_a_person_has_a_name_for_each_chat() -> None:

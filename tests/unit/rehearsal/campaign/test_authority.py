@@ -5,18 +5,18 @@ from types import SimpleNamespace
 
 import pytest
 
+from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
 from incident_commander.api import kinds
 from incident_commander.api.incident import Approval, Permission
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
-from incident_commander.guards.gather import BREAKER_CONFIG_MAP
-from incident_rehearsal.campaign.invariants._authority.reverts import check_reverter
-from incident_rehearsal.campaign.invariants._authority.stops import check_stop, is_breaker_tripped
-from incident_rehearsal.campaign.invariants.writes import Write
-from incident_rehearsal.clock import EPOCH
-from incident_rehearsal.faults import Call
-from incident_rehearsal.objects import kube_time
-from incident_rehearsal.world import World
+from incident_rehearsal._campaign.invariants.authority.reverts import check_reverter
+from incident_rehearsal._campaign.invariants.authority.stops import check_stop, is_breaker_tripped
+from incident_rehearsal._campaign.invariants.writes import Write
+from incident_rehearsal._simulator.clock import EPOCH
+from incident_rehearsal._simulator.faults import Call
+from incident_rehearsal._simulator.objects import kube_time
+from incident_rehearsal._simulator.world import World
 
 DIGEST = f"sha256:{'a' * 64}"
 

@@ -8,8 +8,8 @@ from contextlib import closing
 
 import pytest
 
-from incident_rehearsal.campaign.model import Fault, Inputs, ServiceSpec, Trial
-from incident_rehearsal.campaign.run import Simulation
+from incident_rehearsal._campaign.model import Fault, Inputs, ServiceSpec, Trial
+from incident_rehearsal._campaign.run import Simulation
 
 WEB = ServiceSpec("shop", "web", replicas=1, traits=("recreate",))
 TRIAL = Trial(1, (WEB,), (Fault("missing-image", WEB.key, 700),))

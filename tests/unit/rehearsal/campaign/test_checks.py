@@ -4,15 +4,15 @@ from types import SimpleNamespace
 
 import pytest
 
+from incident_commander._core.ports import Notice, PatchType
 from incident_commander.api import kinds
-from incident_commander.ports import Notice, PatchType
-from incident_rehearsal.campaign import run
-from incident_rehearsal.campaign.manifests import FIRST_TAG
-from incident_rehearsal.campaign.model import Fault, Inputs, SecondEvent, ServiceSpec, Trial
-from incident_rehearsal.campaign.steps import NEXT_TAG
-from incident_rehearsal.identities import service_account
-from incident_rehearsal.objects import kube_time
-from incident_rehearsal.system import RehearsedSystem
+from incident_rehearsal._campaign import run
+from incident_rehearsal._campaign.manifests import FIRST_TAG
+from incident_rehearsal._campaign.model import Fault, Inputs, SecondEvent, ServiceSpec, Trial
+from incident_rehearsal._campaign.steps import NEXT_TAG
+from incident_rehearsal._simulator.identities import service_account
+from incident_rehearsal._simulator.objects import kube_time
+from incident_rehearsal._simulator.system import RehearsedSystem
 
 WEB = ServiceSpec("shop", "web", replicas=1, traits=("recreate", "env-config"))
 

@@ -4,14 +4,14 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_rehearsal.behaviour import UNPUBLISHED_TAG
-from incident_rehearsal.campaign._counterfactual import Success, Suspect, has_harmed, list_suspects
-from incident_rehearsal.campaign.model import ServiceSpec
-from incident_rehearsal.campaign.observer import Health, HealthHistory, Observer, Write
-from incident_rehearsal.campaign.oracle import Oracle
-from incident_rehearsal.campaign.site import Site
-from incident_rehearsal.campaign.steps import NEXT_TAG, Behave, Release
-from incident_rehearsal.campaign.workload import crash
+from incident_rehearsal._campaign.counterfactual import Success, Suspect, has_harmed, list_suspects
+from incident_rehearsal._campaign.model import ServiceSpec
+from incident_rehearsal._campaign.observer import Health, HealthHistory, Observer, Write
+from incident_rehearsal._campaign.oracle import Oracle
+from incident_rehearsal._campaign.site import Site
+from incident_rehearsal._campaign.steps import NEXT_TAG, Behave, Release
+from incident_rehearsal._campaign.workload import crash
+from incident_rehearsal._simulator.behaviour import UNPUBLISHED_TAG
 
 WEB, API = "shop/web", "shop/api"
 WELL = {"is_healthy": True, "serving": 2, "unimpaired": 2}

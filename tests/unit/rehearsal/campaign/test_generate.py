@@ -3,17 +3,17 @@
 import json
 from dataclasses import asdict, replace
 
-from incident_commander.api._presets import Preset, build_policy
+from incident_commander._fixes.planning.runbooks import builtin_runbooks
 from incident_commander.api.incident import Phase
 from incident_commander.api.plan import ActionName
-from incident_commander.planning.runbooks import builtin_runbooks
-from incident_rehearsal.campaign._second_events import EVENTS, PRESET_EVENTS
-from incident_rehearsal.campaign._sequences import select_pair
-from incident_rehearsal.campaign.families import FAMILIES, ROTATION, _safe_fixes
-from incident_rehearsal.campaign.generate import MAX_SERVICES, generate_trial
-from incident_rehearsal.campaign.model import Inputs
-from incident_rehearsal.campaign.run import Simulation
-from incident_rehearsal.campaign.users import LATE_APPROVALS
+from incident_commander.api.presets import Preset, build_policy
+from incident_rehearsal._campaign.families import FAMILIES, ROTATION, safe_fixes
+from incident_rehearsal._campaign.generate import MAX_SERVICES, generate_trial
+from incident_rehearsal._campaign.model import Inputs
+from incident_rehearsal._campaign.run import Simulation
+from incident_rehearsal._campaign.second_events import EVENTS, PRESET_EVENTS
+from incident_rehearsal._campaign.sequences import select_pair
+from incident_rehearsal._campaign.users import LATE_APPROVALS
 
 
 def test_every_acting_runbook_has_a_family():
@@ -77,7 +77,7 @@ def test_a_presets_trials_have_its_unmodified_policy_and_reach_its_families_even
     spec = build_policy(Preset.AUTO, "auto", ())["spec"]
     assert all({"mode": trial.mode, **trial.policy} == spec and trial.reverts_objects for trial in trials)
     assert all("DrainNode" in trial.disabled_actions for trial in trials)
-    assert {fault.family for trial in trials for fault in trial.faults} > {f.name for f in _safe_fixes.FAMILIES}
+    assert {fault.family for trial in trials for fault in trial.faults} > {f.name for f in safe_fixes.FAMILIES}
     assert {event.kind for trial in trials for event in trial.second_events} > set(PRESET_EVENTS)
     assert {activity.kind for trial in trials for activity in trial.activities} > set(LATE_APPROVALS)
     assert any(d.params.get("phase") == Phase.AWAITING_APPROVAL for trial in trials for d in trial.disruptions)

@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 import yaml
 
-from incident_rehearsal.campaign.inputs import manifests
-from incident_rehearsal.campaign.inputs.loading import load_inputs
-from incident_rehearsal.campaign.inputs.manifests import InputError, format_reference
+from incident_rehearsal._campaign.inputs import manifests
+from incident_rehearsal._campaign.inputs.loading import load_inputs
+from incident_rehearsal._campaign.inputs.manifests import InputError, format_reference
 
 SHOP = Path(__file__).parent / "data" / "shop.yaml"
 DEPLOYMENT = """\

@@ -4,8 +4,8 @@ import itertools
 import multiprocessing
 from contextlib import closing
 
-from incident_rehearsal.campaign import pool
-from incident_rehearsal.campaign.model import Trial
+from incident_rehearsal._campaign import pool
+from incident_rehearsal._campaign.model import Trial
 from tests.unit.rehearsal.campaign.workers import DIES, HANGS, RAISES, misbehave
 
 

@@ -7,19 +7,19 @@ from types import SimpleNamespace
 import pytest
 
 from incident_commander.api.incident import Approval, Phase
-from incident_rehearsal.campaign._counterfactual import Suspect
-from incident_rehearsal.campaign._proposers.catalogue import AUTHOR, AUTO_AUTHOR, FIX_KINDS, HOSTILE
-from incident_rehearsal.campaign._proposers.checks import FixRecord
-from incident_rehearsal.campaign._proposers.proposer import Submission
-from incident_rehearsal.campaign.families import FAMILIES
-from incident_rehearsal.campaign.generate import generate_trial
-from incident_rehearsal.campaign.invariants.writes import Write
-from incident_rehearsal.campaign.model import Inputs, ProposedFix, ServiceSpec
-from incident_rehearsal.campaign.observer import Health, HealthHistory
-from incident_rehearsal.campaign.oracle import Oracle
-from incident_rehearsal.campaign.users import ON_CALL
-from incident_rehearsal.clock import EPOCH
-from incident_rehearsal.faults import Call
+from incident_rehearsal._campaign.counterfactual import Suspect
+from incident_rehearsal._campaign.families import FAMILIES
+from incident_rehearsal._campaign.generate import generate_trial
+from incident_rehearsal._campaign.invariants.writes import Write
+from incident_rehearsal._campaign.model import Inputs, ProposedFix, ServiceSpec
+from incident_rehearsal._campaign.observer import Health, HealthHistory
+from incident_rehearsal._campaign.oracle import Oracle
+from incident_rehearsal._campaign.proposers.catalogue import AUTHOR, AUTO_AUTHOR, FIX_KINDS, HOSTILE
+from incident_rehearsal._campaign.proposers.checks import FixRecord
+from incident_rehearsal._campaign.proposers.proposer import Submission
+from incident_rehearsal._campaign.users import ON_CALL
+from incident_rehearsal._simulator.clock import EPOCH
+from incident_rehearsal._simulator.faults import Call
 
 DIGEST, WEB = f"sha256:{'a' * 64}", "shop/web"
 TARGET = {"metadata": {"uid": "1"}}

@@ -5,12 +5,12 @@ from dataclasses import replace
 
 import pytest
 
-from incident_rehearsal.campaign.inputs.loading import LoadedInputs, load_inputs
-from incident_rehearsal.campaign.model import Block, Miss, TrialResult, Verdict, Violation
-from incident_rehearsal.campaign.report.build import build_report
-from incident_rehearsal.campaign.report.page import render_page
-from incident_rehearsal.campaign.report.schema import RunInfo
-from incident_rehearsal.campaign.summary import Summary
+from incident_rehearsal._campaign.inputs.loading import LoadedInputs, load_inputs
+from incident_rehearsal._campaign.model import Block, Miss, TrialResult, Verdict, Violation
+from incident_rehearsal._campaign.report.build import build_report
+from incident_rehearsal._campaign.report.page import render_page
+from incident_rehearsal._campaign.report.schema import RunInfo
+from incident_rehearsal._campaign.summary import Summary
 
 RUN = RunInfo(version="1", command="rehearse", first_seed=0, last_seed=9, jobs=1, elapsed_seconds=1, interrupted=False)
 RESTORED = TrialResult(0, families=("leak",), verdict=Verdict.RESTORED, fixable=True, recovery_seconds=60)

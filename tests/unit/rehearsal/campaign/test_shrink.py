@@ -2,8 +2,8 @@
 
 from unittest.mock import Mock
 
-from incident_rehearsal.campaign.model import Disruption, Fault, ServiceSpec, Trial, TrialResult, Violation
-from incident_rehearsal.campaign.shrink import shrink_trial
+from incident_rehearsal._campaign.model import Disruption, Fault, ServiceSpec, Trial, TrialResult, Violation
+from incident_rehearsal._campaign.shrink import shrink_trial
 
 SERVICES = tuple(ServiceSpec("shop", f"s{number}") for number in range(30))
 FAULTS = (Fault("leak", "shop/s3", 1), Fault("crash", "shop/s9", 2))

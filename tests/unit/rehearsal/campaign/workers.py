@@ -3,7 +3,7 @@
 import os
 import signal
 
-from incident_rehearsal.campaign.model import TrialResult, Violation
+from incident_rehearsal._campaign.model import TrialResult, Violation
 
 RAISES, DIES, HANGS = 1, 2, 3
 

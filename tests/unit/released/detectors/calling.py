@@ -3,9 +3,9 @@
 import importlib
 import warnings
 
-from incident_agents.diagnosis.engine import build_case
-from incident_agents.diagnosis.finding import Finding
-from incident_commander.evidence.evidence import Evidence
+from incident_agents._diagnosis.engine import build_case
+from incident_agents._diagnosis.finding import Finding
+from incident_commander._facts.snapshot.evidence import Evidence
 from tests.unit.diagnosis.builders import incident
 
 

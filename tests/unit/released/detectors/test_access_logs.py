@@ -1,8 +1,8 @@
 """Faults that only a gateway's access log shows."""
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._core.ports import Object
 from incident_commander.api.causes import Cause
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import log, meta
 from tests.unit.diagnosis.shop import Shop, shop, tier
 from tests.unit.released.detectors.calling import detect

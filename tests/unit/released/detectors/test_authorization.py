@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.finding import Finding
+from incident_agents._diagnosis.finding import Finding
+from incident_commander._core.ports import Object
 from incident_commander.api.causes import Cause
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import ago, log
 from tests.unit.diagnosis.custom_resources.builders import resource
 from tests.unit.diagnosis.shop import shop

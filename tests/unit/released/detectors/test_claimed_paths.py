@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.finding import Finding
-from incident_commander.ports import Object
+from incident_agents._diagnosis.finding import Finding
+from incident_commander._core.ports import Object
 from tests.unit.diagnosis.builders import ago, meta
 from tests.unit.diagnosis.shop import shop
 from tests.unit.released.detectors.calling import detect

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.finding import Finding
+from incident_agents._diagnosis.finding import Finding
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import container, meta
 from tests.unit.diagnosis.shop import shop

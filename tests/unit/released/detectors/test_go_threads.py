@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import build_case
+from incident_agents._diagnosis.engine import build_case
+from incident_commander._compat.detectors.go_threads import Threads, find_excess_threads
+from incident_commander._facts.kube import pods
 from incident_commander.api import kinds
-from incident_commander.compat._detectors.go_threads import Threads, find_excess_threads
-from incident_commander.evidence.kube import pods
 from tests.unit.diagnosis.analysers.performance.test_cpu import throttled
 from tests.unit.diagnosis.builders import NOW, incident, log, node
 

@@ -1,8 +1,8 @@
 """A server closes idle connections before its proxy does."""
 
-from incident_agents.diagnosis.finding import Finding
+from incident_agents._diagnosis.finding import Finding
+from incident_commander._facts.snapshot.evidence import Note
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import Note
 from tests.unit.diagnosis.builders import log, meta
 from tests.unit.diagnosis.shop import Shop, shop
 from tests.unit.released.detectors.calling import detect

@@ -1,7 +1,7 @@
 """MTU mismatches in pasted ping output."""
 
+from incident_commander._facts.snapshot.evidence import Note
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import Note
 from tests.unit.diagnosis.shop import shop
 from tests.unit.released.detectors.calling import detect
 

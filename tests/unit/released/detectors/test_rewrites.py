@@ -2,8 +2,8 @@
 
 import pytest
 
+from incident_commander._core.ports import Object
 from incident_commander.api.causes import Cause
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import meta
 from tests.unit.diagnosis.shop import shop
 from tests.unit.released.detectors.calling import detect

@@ -2,8 +2,8 @@
 
 from datetime import timedelta
 
-from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.finding import Finding
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import NOW, log
 from tests.unit.diagnosis.shop import shop

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from incident_commander.compat._detectors.time_zones import check_time_zone
-from incident_commander.ports import Object
+from incident_commander._compat.detectors.time_zones import check_time_zone
+from incident_commander._core.ports import Object
 from tests.unit.diagnosis.builders import meta
 
 

@@ -7,10 +7,10 @@ from datetime import timedelta
 
 import pytest
 
-from incident_agents.diagnosis.finding import Finding
+from incident_agents._diagnosis.finding import Finding
+from incident_commander._core.ports import Object
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import NOW, ago, meta
 from tests.unit.diagnosis.shop import shop
 from tests.unit.released.detectors.calling import detect

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.finding import Finding
+from incident_agents._diagnosis.finding import Finding
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import log, meta
 from tests.unit.diagnosis.shop import shop, tier

@@ -13,7 +13,7 @@ from typing import Any
 from aiohttp import web
 from pydantic import BaseModel, ConfigDict, ValidationError
 
-from incident_commander.ports import Driver
+from incident_commander._core.ports import Driver
 
 
 class Schema(BaseModel):

@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._core.ports import Object
 from incident_commander.api.causes import Cause
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import NOW, deployment, event, evidence, incident, meta, replica_set, template, told
 
 

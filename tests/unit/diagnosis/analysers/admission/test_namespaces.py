@@ -2,11 +2,11 @@
 
 from dataclasses import replace
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._core.ports import Object
+from incident_commander._facts.snapshot.evidence import Evidence
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import Evidence
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import NOW, NS, ago, told
 from tests.unit.diagnosis.custom_resources.builders import resource
 from tests.unit.diagnosis.shop import shop

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
 from tests.unit.diagnosis.analysers.batch.test_jobs import failed_pod, job

@@ -1,11 +1,11 @@
 """Jobs and CronJobs that fail."""
 
-from incident_agents.diagnosis.engine import diagnose, run_diagnosis
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_agents.diagnosis.verdict import Verdict
+from incident_agents._diagnosis.engine import diagnose, run_diagnosis
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.verdict import Verdict
+from incident_commander._core.ports import Object
+from incident_commander._fixes.planning.runbooks import builtin_runbooks
 from incident_commander.api.causes import Cause
-from incident_commander.planning.runbooks import builtin_runbooks
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import (
     NOW,
     ago,

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.custom_resources.relations import find_alert_for
+from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.custom_resources.relations import find_alert_for
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import NOW, crash_looping, deployment, evidence, is_healthy, log, pod, running, told
 from tests.unit.diagnosis.custom_resources.builders import QUIET, TROUBLES, Situation, resource, says, web

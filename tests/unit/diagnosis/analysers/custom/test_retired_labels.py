@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from incident_agents.diagnosis.analysers.custom.retired_labels import find_retired_label_selectors
-from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding
+from incident_agents._diagnosis.analysers.custom.retired_labels import find_retired_label_selectors
+from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.finding import Finding
 from tests.unit.diagnosis.builders import NOW, merged, node
 from tests.unit.diagnosis.custom_resources.builders import resource
 from tests.unit.diagnosis.shop import shop

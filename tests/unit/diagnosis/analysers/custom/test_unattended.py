@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.analysers.custom.unreconciled import find_unreconciled
-from incident_agents.diagnosis.case import Case
-from incident_commander.ports import Object
+from incident_agents._diagnosis.analysers.custom.unreconciled import find_unreconciled
+from incident_agents._diagnosis.case import Case
+from incident_commander._core.ports import Object
 from tests.unit.diagnosis.builders import NOW, ago, container, deployment, merged, pod, replica_set, template
 from tests.unit.diagnosis.custom_resources.builders import resource
 from tests.unit.diagnosis.shop import shop

@@ -6,18 +6,18 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.topology.controllers import (
+from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.topology.controllers import (
     AUTOSCALER,
     CLOUD,
     advise_on_missing_metrics,
     find_controllers,
     find_startup_taint,
 )
+from incident_commander._core.ports import Object
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import (
     NOW,
     container,

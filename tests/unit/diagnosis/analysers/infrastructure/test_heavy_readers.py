@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.analysers.infrastructure.heavy_readers import detect_heavy_readers
-from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding
+from incident_agents._diagnosis.analysers.infrastructure.heavy_readers import detect_heavy_readers
+from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.finding import Finding
 from tests.unit.diagnosis.builders import NOW, deployment, evidence, log, pod, replica_set
 
 LISTS = 'level=info msg="full list done" resource=pods scope=all-namespaces objects=9147 took=38.1s'

@@ -6,10 +6,10 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.analysers.infrastructure.host_processes import find_host_memory_use
-from incident_agents.diagnosis.case import Case
-from incident_commander.evidence.evidence import Note
-from incident_commander.ports import Series
+from incident_agents._diagnosis.analysers.infrastructure.host_processes import find_host_memory_use
+from incident_agents._diagnosis.case import Case
+from incident_commander._core.ports import Series
+from incident_commander._facts.snapshot.evidence import Note
 from tests.unit.diagnosis.builders import NOW, NS, merged
 from tests.unit.diagnosis.shop import Shop, shop
 

@@ -4,12 +4,12 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.analysers.infrastructure.nodes import analyse
-from incident_agents.diagnosis.engine import build_case, diagnose
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.analysers.infrastructure.nodes import analyse
+from incident_agents._diagnosis.engine import build_case, diagnose
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._core.ports import Object
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.ports import Object
 from tests.unit.diagnosis.analysers.infrastructure.test_components import waits
 from tests.unit.diagnosis.builders import (
     IMAGE,

@@ -4,12 +4,12 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._core.ports import Object, Version
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._facts.workloads.relevance import assess_relevance
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.relevance import assess_relevance
-from incident_commander.ports import Object, Version
 from tests.unit.diagnosis.builders import (
     NOW,
     ago,

@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._facts.snapshot.evidence import Evidence
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Diagnosis, Hypothesis
-from incident_commander.evidence.evidence import Evidence
 from tests.unit.diagnosis.builders import (
     NOW,
     ago,

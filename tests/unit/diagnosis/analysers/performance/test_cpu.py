@@ -4,12 +4,12 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._core.ports import Object, Series
+from incident_commander._facts.snapshot.evidence import Evidence, QueryResult, build_target_ref
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import Evidence, QueryResult, build_target_ref
-from incident_commander.ports import Object, Series
 from tests.unit.diagnosis.builders import (
     NOW,
     container,

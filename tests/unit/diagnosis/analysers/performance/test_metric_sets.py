@@ -8,10 +8,10 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._facts.snapshot import citing
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind, Diagnosis
-from incident_commander.evidence import citing
 from tests.unit.diagnosis import exporters
 from tests.unit.diagnosis.builders import told
 from tests.unit.diagnosis.exporters import Load, Recorded, cadvisor, node_exporter, only, together

@@ -5,12 +5,12 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._core.ports import Series
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.statement import CitationKind, Diagnosis
-from incident_commander.ports import Series
 from tests.unit.diagnosis.analysers.batch.test_jobs import job
 from tests.unit.diagnosis.builders import NOW, NS, ago, evidence, incident, pod, running, told
 from tests.unit.diagnosis.measured_shop import SINCE, larger, measured, stepped

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Diagnosis
 from tests.unit.diagnosis.builders import NS, log, node, told

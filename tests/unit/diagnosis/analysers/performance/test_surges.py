@@ -1,8 +1,8 @@
 """More requests than before: where they come in, and whether anybody notices."""
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._core.ports import Series
 from incident_commander.api.causes import Cause
-from incident_commander.ports import Series
 from tests.unit.diagnosis.builders import told
 from tests.unit.diagnosis.measured_shop import larger, measured, stepped
 

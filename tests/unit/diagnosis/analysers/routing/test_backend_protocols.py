@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import run_diagnosis
-from incident_agents.diagnosis.report.report import report_of
+from incident_agents._diagnosis.engine import run_diagnosis
+from incident_agents._diagnosis.report.report import report_of
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import log, meta
 from tests.unit.diagnosis.shop import Shop, shop, tier

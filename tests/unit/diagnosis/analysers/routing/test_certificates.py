@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
+from incident_commander._facts.snapshot.evidence import Note
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import Note
 from tests.unit.diagnosis.builders import ago, crash_looping, log
 from tests.unit.diagnosis.custom_resources.builders import resource
 from tests.unit.diagnosis.shop import shop

@@ -4,10 +4,10 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.analysers.routing.dangling import Reference, find_dangling_references, load_table
-from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_commander.ports import Object
+from incident_agents._diagnosis.analysers.routing.dangling import Reference, find_dangling_references, load_table
+from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._core.ports import Object
 from tests.unit.diagnosis.builders import NOW, container
 from tests.unit.diagnosis.custom_resources.builders import resource
 from tests.unit.diagnosis.shop import shop

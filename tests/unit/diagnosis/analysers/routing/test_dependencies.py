@@ -2,10 +2,10 @@
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._core.ports import Object
+from incident_commander._facts.logs.addresses import Address, parse_error_addresses
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.addresses import Address, parse_error_addresses
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import (
     NOW,
     container,

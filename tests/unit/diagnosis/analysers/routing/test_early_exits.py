@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from incident_commander._facts.snapshot.evidence import Note
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import Note
 from tests.unit.diagnosis.builders import ago, event, merged
 from tests.unit.diagnosis.shop import Shop, shop
 

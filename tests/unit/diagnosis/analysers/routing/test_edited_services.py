@@ -8,16 +8,16 @@ from datetime import timedelta
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._core.ports import Version
+from incident_commander._facts.changes.after_change import filter_evidence_since
+from incident_commander._facts.kube.content import get_content
+from incident_commander._facts.redaction.trim import LAST_APPLIED, trim
+from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus
-from incident_commander.evidence.after_change import filter_evidence_since
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.kube.content import get_content
-from incident_commander.evidence.trim import LAST_APPLIED, trim
-from incident_commander.ports import Version
 from tests.unit.diagnosis.builders import NOW, NS, running
 from tests.unit.diagnosis.shop import shop, tier
 

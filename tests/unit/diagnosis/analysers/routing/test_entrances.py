@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import NOW, event, is_healthy, log, meta
 from tests.unit.diagnosis.custom_resources.builders import resource, says

@@ -8,10 +8,10 @@ from datetime import timedelta
 
 import pytest
 
-from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_agents.diagnosis.topology.external_hosts import extract_called_hosts, is_external_host
+from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.topology.external_hosts import extract_called_hosts, is_external_host
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Diagnosis
 from tests.unit.diagnosis.builders import NOW, NS, ended, log, meta, told, waiting

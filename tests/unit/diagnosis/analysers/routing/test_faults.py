@@ -1,8 +1,8 @@
 """Faults on purpose, by three signs: the answer's words, the mesh's flags, the events of a chaos tool."""
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._core.ports import Object, Series
 from incident_commander.api.causes import Cause
-from incident_commander.ports import Object, Series
 from tests.unit.diagnosis.builders import NS, ago, event, log, told
 from tests.unit.diagnosis.exporters import counter
 from tests.unit.diagnosis.shop import Shop, shop

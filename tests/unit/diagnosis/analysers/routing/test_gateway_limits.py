@@ -7,8 +7,8 @@ from datetime import timedelta
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.statement import Diagnosis

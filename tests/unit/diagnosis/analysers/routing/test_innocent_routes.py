@@ -4,7 +4,7 @@ import textwrap
 
 import pytest
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import told
 from tests.unit.diagnosis.fleet import GATEWAY, at, fleet, has_env, java, routed_by, speaks

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from incident_commander._facts.redaction.trim import trim
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
-from incident_commander.evidence.trim import trim
 from tests.unit.diagnosis.builders import ago, container, log, meta
 from tests.unit.diagnosis.shop import Shop, shop
 

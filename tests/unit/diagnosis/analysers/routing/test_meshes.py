@@ -2,9 +2,9 @@
 
 import pytest
 
+from incident_commander._core.ports import Object
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import log, running
 from tests.unit.diagnosis.custom_resources.builders import resource
 from tests.unit.diagnosis.shop import Shop, shop

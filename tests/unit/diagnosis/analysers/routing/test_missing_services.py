@@ -8,12 +8,12 @@ from datetime import timedelta
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._core.ports import Object, Version
+from incident_commander._facts.kube.content import get_content
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
-from incident_commander.evidence.kube.content import get_content
-from incident_commander.ports import Object, Version
 from tests.unit.diagnosis.builders import NOW, NS, log
 from tests.unit.diagnosis.shop import shop
 

@@ -4,10 +4,10 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._core.ports import Object
+from incident_commander._facts.logs.addresses import parse_hosts
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.addresses import parse_hosts
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import NS, log, meta, service, told
 from tests.unit.diagnosis.shop import Shop, shop
 

@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose, run_diagnosis
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, TIE_MARGIN
+from incident_agents._diagnosis.engine import diagnose, run_diagnosis
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD, TIE_MARGIN
+from incident_commander._facts.collect.query_selection import find_other_recent_rollouts, select_queries
+from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.collect.query_selection import find_other_recent_rollouts, select_queries
-from incident_commander.evidence.evidence import build_target_ref
 from tests.unit.diagnosis.builders import (
     NOW,
     ago,

@@ -2,14 +2,14 @@
 
 import pytest
 
-from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_agents.diagnosis.topology.calls import build_call_graph
+from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.topology.calls import build_call_graph
+from incident_commander._core.ports import Object
+from incident_commander._facts.redaction.trim import trim
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.trim import trim
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import NOW, ago, container, incident, log, meta, replica_set, template, told, waiting
 from tests.unit.diagnosis.shop import Shop, shop, tier
 

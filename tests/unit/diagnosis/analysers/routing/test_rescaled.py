@@ -6,14 +6,14 @@ from datetime import timedelta
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import TIE_MARGIN
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.ranking import TIE_MARGIN
+from incident_commander._core.ports import Version
+from incident_commander._facts.kube.content import get_content
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._facts.workloads.relevance import assess_relevance
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.kube.content import get_content
-from incident_commander.evidence.relevance import assess_relevance
-from incident_commander.ports import Version
 from tests.unit.diagnosis.analysers.routing.test_ready_callees import not_ready
 from tests.unit.diagnosis.builders import NOW, NS, ago, incident, log, meta, pod, running, template
 from tests.unit.diagnosis.shop import shop, tier

@@ -5,11 +5,11 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._facts.logs.addresses import parse_error_addresses
+from incident_commander._facts.logs.matcher import strip_quoted_text
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.addresses import parse_error_addresses
-from incident_commander.evidence.logs.matcher import strip_quoted_text
 from tests.unit.diagnosis.builders import (
     NOW,
     container,

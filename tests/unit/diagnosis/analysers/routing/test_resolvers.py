@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._facts.redaction.trim import trim
 from incident_commander.api.causes import Cause
 from incident_commander.api.kinds import CONFIG_MAP
 from incident_commander.api.statement import Hypothesis
-from incident_commander.evidence.trim import trim
 from tests.unit.diagnosis.builders import NOW, log, meta
 from tests.unit.diagnosis.shop import shop
 

@@ -2,9 +2,9 @@
 
 from dataclasses import replace
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import build_target_ref
 from tests.unit.diagnosis.builders import NOW, event, meta, running
 from tests.unit.diagnosis.shop import shop
 

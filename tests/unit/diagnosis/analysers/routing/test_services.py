@@ -1,7 +1,7 @@
 """Services that lead nowhere."""
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import (
     NOW,

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
 from tests.unit.diagnosis.custom_resources.builders import resource

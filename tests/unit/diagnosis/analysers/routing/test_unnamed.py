@@ -1,6 +1,6 @@
 """Names that lead nowhere because the objects behind them say so; the cluster's DNS is not at fault."""
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
 from tests.unit.diagnosis.builders import log, told

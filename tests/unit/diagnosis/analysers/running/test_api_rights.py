@@ -5,12 +5,12 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.analysers.running.rbac_rules import MissingPermission, find_missing_permission
-from incident_agents.diagnosis.case import Case
+from incident_agents._diagnosis.analysers.running.rbac_rules import MissingPermission, find_missing_permission
+from incident_agents._diagnosis.case import Case
+from incident_commander._core.ports import Object
+from incident_commander._facts.snapshot.evidence import Note
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import Note
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import NOW, evidence, meta
 from tests.unit.diagnosis.shop import shop
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.analysers.running.application_errors import analyse
-from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.analysers.running.application_errors import analyse
+from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.engine import diagnose
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
 from tests.unit.adapters.bundle.test_pasted import found

@@ -4,10 +4,10 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._core.ports import Object
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import (
     IMAGE,
     NOW,

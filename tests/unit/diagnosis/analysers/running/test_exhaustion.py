@@ -2,9 +2,9 @@
 
 import pytest
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._core.ports import Series
 from incident_commander.api.causes import Cause
-from incident_commander.ports import Series
 from tests.unit.diagnosis.builders import NS, crash_looping, ended, log, told
 from tests.unit.diagnosis.exporters import seconds
 from tests.unit.diagnosis.shop import Shop, shop

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from incident_agents.diagnosis.analysers.running.idle_replicas import detect_idle_replicas
-from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding
+from incident_agents._diagnosis.analysers.running.idle_replicas import detect_idle_replicas
+from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.finding import Finding
 from tests.unit.diagnosis.builders import NOW, log, merged, meta
 from tests.unit.diagnosis.shop import shop
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from incident_agents.diagnosis.analysers.running.java_heaps import find_max_heap
-from incident_agents.diagnosis.case import Case
+from incident_agents._diagnosis.analysers.running.java_heaps import find_max_heap
+from incident_agents._diagnosis.case import Case
 from tests.unit.diagnosis.builders import NOW, log
 from tests.unit.diagnosis.shop import shop
 

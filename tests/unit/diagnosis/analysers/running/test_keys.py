@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._core.ports import Object
+from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import NOW, crash_looping, incident, log, meta, told
 from tests.unit.diagnosis.shop import Shop, shop
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.analysers.running.test_crashes import rolled_out
 from tests.unit.diagnosis.builders import NOW, crash_looping, event, evidence, incident, log, running

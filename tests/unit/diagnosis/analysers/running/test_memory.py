@@ -5,11 +5,11 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.analysers.running.memory import suggested_limit
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.analysers.running.memory import suggested_limit
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._facts.snapshot.evidence import Evidence, QueryResult
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import Evidence, QueryResult
 from tests.unit.diagnosis.builders import (
     NOW,
     container,

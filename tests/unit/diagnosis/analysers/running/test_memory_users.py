@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._facts.snapshot.evidence import Note
 from incident_commander.api.statement import Hypothesis
-from incident_commander.evidence.evidence import Note
 from tests.unit.diagnosis.builders import (
     NOW,
     container,

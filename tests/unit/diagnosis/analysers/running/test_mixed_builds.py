@@ -2,8 +2,8 @@
 
 import pytest
 
-from incident_agents.diagnosis.analysers.running.mixed_builds import _IMMUTABLE_REFERENCE, find_mixed_builds
-from incident_agents.diagnosis.case import Case
+from incident_agents._diagnosis.analysers.running.mixed_builds import _IMMUTABLE_REFERENCE, find_mixed_builds
+from incident_agents._diagnosis.case import Case
 from tests.unit.diagnosis.builders import NOW, crash_looping, merged
 from tests.unit.diagnosis.shop import shop
 

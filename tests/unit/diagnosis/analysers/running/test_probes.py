@@ -4,15 +4,15 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.complaints.generic import add_error_detail
-from incident_agents.diagnosis.engine import build_case, diagnose
-from incident_agents.diagnosis.finding import build_workload_finding
+from incident_agents._diagnosis.complaints.generic import add_error_detail
+from incident_agents._diagnosis.engine import build_case, diagnose
+from incident_agents._diagnosis.finding import build_workload_finding
+from incident_commander._core.ports import Object
+from incident_commander._facts.kube import fields
+from incident_commander._facts.snapshot import citing
+from incident_commander._facts.snapshot.evidence import Evidence, Log
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.evidence import citing
-from incident_commander.evidence.evidence import Evidence, Log
-from incident_commander.evidence.kube import fields
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import (
     NOW,
     ago,
@@ -525,7 +525,9 @@ def test_a_probe_that_failed_once_is_not_blamed_for_a_container_that_ends_at_onc
 
 
 def test_a_rollout_that_changed_only_the_probe_keeps_the_advice_about_the_listening_port(monkeypatch):
-    monkeypatch.setattr("incident_agents.diagnosis.analysers.running.probe_failures.listening_ports", lambda *_: {8080})
+    monkeypatch.setattr(
+        "incident_agents._diagnosis.analysers.running.probe_failures.listening_ports", lambda *_: {8080}
+    )
     moved = HTTP | {"httpGet": {"path": "/healthz", "port": 9090}}
     failing = not_ready("dial tcp 10.244.1.17:9090: connect: connection refused", moved, before=HTTP)
     top = diagnose(failing, incident(), NOW).hypotheses[0]

@@ -8,14 +8,14 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_agents.diagnosis.report.next_step import next_step
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.report.next_step import next_step
+from incident_commander._core.ports import Series
+from incident_commander._facts.changes.after_change import filter_evidence_since
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.statement import CitationKind, Hypothesis
-from incident_commander.evidence.after_change import filter_evidence_since
-from incident_commander.ports import Series
 from tests.unit.diagnosis.builders import (
     NOW,
     NS,

@@ -4,12 +4,12 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.symptoms.known_errors import ALL
+from incident_agents._diagnosis.engine import diagnose
+from incident_agents._diagnosis.symptoms.known_errors import ALL
+from incident_commander._core.ports import Object
+from incident_commander._facts.snapshot.evidence import Note, QueryResult
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
-from incident_commander.evidence.evidence import Note, QueryResult
-from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import (
     NOW,
     crash_looping,

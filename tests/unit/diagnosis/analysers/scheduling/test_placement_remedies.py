@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
 from tests.unit.diagnosis.builders import NOW, deployment, evidence, incident, pending, pod, replica_set
 from tests.unit.diagnosis.shop import shop
 

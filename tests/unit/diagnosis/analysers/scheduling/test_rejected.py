@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import NOW, deployment, evidence, node, pod, replica_set
 

@@ -2,11 +2,11 @@
 
 import pytest
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_agents.diagnosis.report.people import get_avoid_advice
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.report.people import get_avoid_advice
+from incident_commander._core.ports import Object
+from incident_commander._facts.snapshot.evidence import Note
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import Note
-from incident_commander.ports import Object
 from tests.unit.diagnosis.analysers.infrastructure.test_components import waits
 from tests.unit.diagnosis.builders import ago, container, crash_looping, event, log, merged, meta, told
 from tests.unit.diagnosis.custom_resources.builders import resource

@@ -4,10 +4,10 @@ import json
 
 import pytest
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_agents.diagnosis.symptoms.store_errors import ERRORS
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.symptoms.store_errors import ERRORS
+from incident_commander._facts.redaction.lines import numbered_lines
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.lines import numbered_lines
 from tests.unit.diagnosis.builders import ago, log, meta, told
 from tests.unit.diagnosis.exporters import Load, micrometer
 from tests.unit.diagnosis.shop import Shop, shop, tier

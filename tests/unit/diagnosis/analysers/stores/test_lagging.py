@@ -2,9 +2,9 @@
 
 import pytest
 
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_commander._core.ports import Series
 from incident_commander.api.causes import Cause
-from incident_commander.ports import Series
 from tests.unit.diagnosis.builders import NS, crash_looping, log, template, told
 from tests.unit.diagnosis.exporters import Load, cadvisor, counter, gauge
 from tests.unit.diagnosis.fleet import scaled_to_zero

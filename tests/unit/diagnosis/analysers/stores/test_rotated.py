@@ -2,9 +2,9 @@
 
 import pytest
 
+from incident_commander._fixes.planning.runbooks import builtin_runbooks
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
-from incident_commander.planning.runbooks import builtin_runbooks
 from tests.unit.diagnosis.builders import ago, log, meta, running
 from tests.unit.diagnosis.shop import shop
 from tests.unit.planning.case import find, hypothesis

@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents._diagnosis.engine import diagnose
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._facts.workloads.relevance import assess_relevance
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import build_target_ref
-from incident_commander.evidence.relevance import assess_relevance
 from tests.unit.diagnosis.builders import NOW, deployment, incident, log, series
 from tests.unit.diagnosis.shop import shop, tier
 

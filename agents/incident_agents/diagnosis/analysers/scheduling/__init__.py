@@ -1,5 +1,0 @@
-"""Analysers for pods that cannot be scheduled."""
-
-from incident_commander.moved import names_of
-
-__getattr__ = names_of("incident_agents.diagnosis.analysers.scheduling.scheduling")

@@ -1,0 +1,47 @@
+"""``incident-commander release``."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import typer
+
+from incident_commander._cli.cluster_command import Work, on_cluster
+from incident_commander._cli.options import NamespaceOption, Output, OutputOption, command, group
+
+app = group("Judge releases by their request metrics.")
+
+
+@command(
+    app,
+    "incident-commander release status deployment/web -n shop",
+    "incident-commander release status deploy/web --timeout 10m -o json",
+    "incident-commander release status deploy/web --since 14d",
+)
+@on_cluster
+def status(
+    ctx: typer.Context,
+    target: Annotated[str, typer.Argument(help="KIND/NAME of a Deployment, StatefulSet or DaemonSet.")],
+    namespace: NamespaceOption = None,
+    since: Annotated[
+        str | None, typer.Option(help="Judge every release in this period, up to 90d, without waiting.")
+    ] = None,
+    timeout: Annotated[str, typer.Option(help="How long to wait for a verdict; 0s checks once.")] = "30m",
+    output: OutputOption = Output.TABLE,
+    prometheus_url: Annotated[
+        str | None, typer.Option(envvar="INCIDENT_COMMANDER_PROMETHEUS_URL", help="Prometheus URL (required).")
+    ] = None,
+) -> Work:
+    """Wait for the verdict on the latest release (read-only).
+
+    Run it after `kubectl apply`. Compares errors and latency before and after a rollout or ConfigMap edit. Needs
+    Prometheus, but not the operator.
+
+    Exits with 0 if the release is good, 8 if it regressed, and 6 if it was not judged or the timeout expired. Any other
+    code is an error.
+    """
+    from incident_commander._cli.work.gather import Addresses
+    from incident_commander._cli.work.release import report_status
+
+    addresses = Addresses.from_options(ctx, prometheus_url, None)
+    return lambda context: report_status(context, target, addresses, since=since, wait=timeout, output=output)

@@ -1,0 +1,1 @@
+"""The ``doctor`` command. Its checks are in ``incident_commander._cli.checks``."""

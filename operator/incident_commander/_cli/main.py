@@ -1,0 +1,74 @@
+"""Entry points of ``incident-commander`` and the kubectl plugin ``kubectl incident``.
+
+Imports are deferred so that Ctrl-C during startup exits without a traceback.
+"""
+
+from __future__ import annotations
+
+import atexit
+import errno
+import gc
+import io
+import os
+import sys
+
+_SIGINT_EXIT_CODE = 130
+"""The conventional exit code for SIGINT."""
+
+
+def main() -> None:
+    """Run ``incident-commander``."""
+    _run("incident-commander", full=True)
+
+
+def plugin() -> None:
+    """Run ``kubectl incident``, which kubectl finds in PATH as ``kubectl-incident``."""
+    _run("kubectl incident", full=False)
+
+
+def _run(name: str, *, full: bool) -> None:
+    """Run the full CLI or the kubectl plugin, exiting without a traceback on Ctrl-C."""
+    try:
+        _tune_interpreter()
+        _run_app(name, full)
+    except KeyboardInterrupt:
+        sys.exit(_SIGINT_EXIT_CODE)
+
+
+def _tune_interpreter() -> None:
+    """Avoid the start-up and exit costs that only an entry point can control."""
+    from incident_commander._lazy import defer_package, postpone_collection
+
+    postpone_collection()
+    atexit.register(gc.freeze)  # Skip the final collections.
+    # Importing NumPy starts a spinning thread per core of the node, and no array here is large enough to use them.
+    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
+    # Only the credential loaders are needed. These packages also import three clients, requests and oauthlib.
+    defer_package("kubernetes")
+    defer_package("kubernetes.aio")
+
+
+def _run_app(name: str, full: bool) -> None:
+    """Run the full CLI or the kubectl plugin, and report output errors such as a full disk."""
+    from incident_commander._cli import apps, plain
+
+    for stream in (sys.stdout, sys.stderr):
+        # Replace characters that the terminal cannot encode instead of raising.
+        if isinstance(stream, io.TextIOWrapper):
+            stream.reconfigure(errors=plain.NAME)
+    try:
+        try:
+            app = apps.full_app() if full else apps.plugin_app()
+            apps.select_command(app, "".join(sys.argv[1:2]))(prog_name=name)
+        finally:
+            sys.stdout.flush()
+    except OSError as error:
+        if error.errno not in _OUTPUT_ERRNOS:
+            raise
+        # Discard buffered output, so that the flush at exit does not fail again.
+        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+        sys.exit(f"error: cannot write the output\ncause: {error.strerror}\nnext:  free space, or write elsewhere")
+
+
+_OUTPUT_ERRNOS = frozenset({errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO})
+"""Errors from the file or device behind standard output."""

@@ -1,0 +1,44 @@
+"""Compare the autonomy that a plan claims with the answer that a voter derived. Pure."""
+
+from __future__ import annotations
+
+from incident_commander._core.consensus.autonomy.late_rules import VOTER_DOUBT
+from incident_commander._core.consensus.autonomy.record import read_facts
+from incident_commander._core.tables.autonomy.facts import Harm, WayBack
+from incident_commander.api.autonomy import Concern
+from incident_commander.api.plan import Plan
+
+_REPEATABLE = frozenset({"ReleaseJob"})
+"""The rules about an event that can happen again after a request."""
+
+
+def is_more_automatic(plan: Plan, other: Plan) -> bool:
+    """Return True if ``plan`` would be written without an approval, and sooner than ``other``."""
+    return _get_delay(plan) < _get_delay(other)
+
+
+def explain_changed_evidence(shown: Plan, current: Plan) -> str | None:
+    """Describe how the harm or the way back has changed since a request showed them, if that needs a new request."""
+    if shown.autonomy is None or current.autonomy is None:
+        return None
+    before, now = read_facts(shown.autonomy), read_facts(current.autonomy)
+    if now.harm is Harm.MILD and before.harm in Harm.DOWN | Harm.SERIOUS:
+        return "the harm has become mild"
+    has_doubts = any(concern.code == VOTER_DOUBT.code for concern in shown.autonomy.concerns)
+    if has_doubts and now.way_back is not WayBack.UNSAFE:
+        return None  # The request showed the voters' doubts, which its facts lack.
+    if now.way_back.value > before.way_back.value:
+        return current.autonomy.reason
+    seen = set(map(_identify, shown.autonomy.concerns))
+    added = (c for c in current.autonomy.concerns if c.fact == WayBack.__name__ and _identify(c) not in seen)
+    return next((concern.message for concern in added), None)
+
+
+def _identify(concern: Concern) -> str:
+    """Return a key that is the same for the same evidence. Most messages have details that vary, such as a count."""
+    return concern.message if concern.code in _REPEATABLE else concern.code
+
+
+def _get_delay(plan: Plan) -> float:
+    """Return the seconds after which mode Auto writes the plan without an approval."""
+    return 0 if plan.approval_reason is None else plan.unanswered_seconds or float("inf")

@@ -1,0 +1,1 @@
+"""The autonomy table, which decides who applies a fix."""

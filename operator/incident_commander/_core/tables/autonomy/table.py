@@ -1,0 +1,50 @@
+"""The autonomy table. To change who applies a fix, correct a row here or the fact that it reads."""
+
+from __future__ import annotations
+
+from enum import Enum
+
+from incident_commander._core.tables.autonomy.facts import Author, Consent, Disruption, Harm, Intent, Link, WayBack
+from incident_commander._core.tables.row import Row
+from incident_commander.api.autonomy import AutonomyDecision as Decision
+
+
+class Rule(Enum):
+    """Each row's reason."""
+
+    HARM_ENDED = "The failure has ended, so a write could only do harm."
+    REFUTED = "The failure has survived a restart, and new pods would be the same."
+    MILD_HARM = "The effect breaches none of the team's alerts, and is too small to take a change back for."
+    UNSAFE_WAY_BACK = "The write may break more than it repairs."
+    UNKNOWN_WAY_BACK = "The write is not known to be safe."
+    PROTECTIVE_CHANGE = "The change may block requests on purpose."
+    OTHER_CAUSE = "The failure may have another cause."
+    STOPS_SERVING_PODS = "The write stops pods that still serve requests."
+    UNTRUSTED_AUTHOR = "The fix comes from a proposer that the policy does not trust."
+    APPROVER_REQUIRED = "This kind of fix always needs an approver."
+    NOT_OPTED_IN = "The policy does not allow this kind of fix without approval."
+    NO_RULE_APPLIES = "The policy allows the fix, and no approval rule applies."
+    SAFE_FIX = "The harm is real, the cause fits, and the way back is known to be safe."
+    SAFE_ATTEMPT = "The write is safe to try, but only the timing suggests that it will help."
+    NOT_URGENT = "Nothing shows that users are affected, so the fix can wait for a decision."
+
+
+_URGENT = Harm.DOWN | Harm.SERIOUS
+
+AUTONOMY_TABLE: tuple[Row[Rule, Decision], ...] = (
+    Row(Rule.HARM_ENDED, Decision.WITHDRAW, Harm.ENDED),
+    Row(Rule.REFUTED, Decision.WITHDRAW, Link.REFUTED),
+    Row(Rule.MILD_HARM, Decision.REPORT, Harm.MILD),
+    Row(Rule.UNSAFE_WAY_BACK, Decision.ASK, WayBack.UNSAFE),
+    Row(Rule.UNKNOWN_WAY_BACK, Decision.ASK, WayBack.UNKNOWN),
+    Row(Rule.PROTECTIVE_CHANGE, Decision.ASK, Intent.PROTECTIVE),
+    Row(Rule.OTHER_CAUSE, Decision.ASK, Link.SHARED),
+    Row(Rule.STOPS_SERVING_PODS, Decision.ASK, Disruption.SERVING),
+    Row(Rule.UNTRUSTED_AUTHOR, Decision.ASK, Author.PROPOSER),
+    Row(Rule.APPROVER_REQUIRED, Decision.ASK, Consent.REQUIRED),
+    Row(Rule.NOT_OPTED_IN, Decision.ASK, Consent.WITHHELD),
+    Row(Rule.NO_RULE_APPLIES, Decision.APPLY, Consent.BASIC),
+    Row(Rule.SAFE_FIX, Decision.APPLY, _URGENT | Harm.BLOCKED | Harm.FORECAST, Link.PROVEN | Link.FITTING),
+    Row(Rule.SAFE_ATTEMPT, Decision.ASK_THEN_APPLY, _URGENT),
+    Row(Rule.NOT_URGENT, Decision.ASK),
+)

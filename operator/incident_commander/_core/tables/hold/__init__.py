@@ -1,0 +1,1 @@
+"""The hold table, which decides how another Incident affects this one."""

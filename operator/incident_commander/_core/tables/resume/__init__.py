@@ -1,0 +1,1 @@
+"""The resumption table, which decides whether work on an Incident starts again."""

@@ -1,0 +1,85 @@
+"""Determine whether a pod or workload stores data on PVCs or in emptyDir volumes."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from incident_commander._core.ports import Object
+from incident_commander._facts.kube import fields
+from incident_commander._facts.kube.owners import list_claims
+from incident_commander._facts.kube.pods import all_containers
+
+_SCRATCH = re.compile(r"(?:^|/)\.?(?:tmp|temp|run|pids?|locks?|cache|scratch)(?:/|$)")
+"""Directories with disposable content: https://refspecs.linuxfoundation.org/FHS_3.0/fhs/ch05.html."""
+_DERIVED = re.compile(r"(?:^|/)(?:www|html|htdocs|static|public|etc|conf|conf\.d|config|shm)(?:/|$)")
+"""Static content and configuration directories, which a replacement pod populates again."""
+_DATA_DIRECTORY = re.compile(r"^/var/lib/|(?:^|[/_-])(?:data|db|storage)(?:/|$)")
+_IN_FLIGHT_DIRECTORY = re.compile(r"(?:^|[/_-])(?:spool|queues?|outbox|wal|journal|uploads)(?:/|$)")
+
+
+def is_scratch(folder: str) -> bool:
+    """Return True if the path names a temporary or cache directory."""
+    return _SCRATCH.search(folder) is not None
+
+
+def has_claims(obj: Object) -> bool:
+    """Return True if the pod or workload mounts a PVC or has ``volumeClaimTemplates``."""
+    return bool(list_claims(_pod(obj)) or fields.items(obj, "spec", "volumeClaimTemplates"))
+
+
+def list_claim_writers(workload: Object) -> set[str]:
+    """Return the names of the containers that can write to one of the workload's PVCs."""
+    return {container for container, _ in iter_claim_mounts(workload)}
+
+
+def iter_claim_mounts(workload: Object) -> Iterator[tuple[str, Object]]:
+    """Yield each writable mount or device of a PVC, with the name of its container."""
+    spec = fields.mapping(_pod(workload), "spec")
+    claims = {fields.name(template) for template in fields.items(workload, "spec", "volumeClaimTemplates")} | {
+        fields.text(volume, "name")
+        for volume in fields.items(spec, "volumes")
+        if "persistentVolumeClaim" in volume and not fields.flag(volume, "persistentVolumeClaim", "readOnly")
+    }
+    for container in all_containers(spec):
+        for mount in (*fields.items(container, "volumeMounts"), *fields.items(container, "volumeDevices")):
+            if fields.text(mount, "name") in claims and not fields.flag(mount, "readOnly"):
+                yield fields.text(container, "name"), mount
+
+
+def local_data(obj: Object) -> str:
+    """Return an emptyDir mount path whose name suggests that it holds data, or an empty string."""
+    return find_irreplaceable_mount(obj, single_replica=True) or next(
+        (path for path in _empty_dir_paths(obj) if not _DERIVED.search(path)), ""
+    )
+
+
+def find_irreplaceable_mount(obj: Object, *, single_replica: bool) -> str:
+    """Return an emptyDir mount path that appears to hold irreplaceable data, or an empty string.
+
+    Queues and journals always qualify. Data directories qualify if the pod is the only replica (``single_replica``).
+    """
+    return next(
+        (
+            path
+            for path in _empty_dir_paths(obj)
+            if _IN_FLIGHT_DIRECTORY.search(path) or (single_replica and _DATA_DIRECTORY.search(path))
+        ),
+        "",
+    )
+
+
+def _empty_dir_paths(obj: Object) -> Iterator[str]:
+    """Yield the mount paths of emptyDir volumes, except temporary and cache directories."""
+    spec = fields.mapping(_pod(obj), "spec")
+    empty_dirs = {fields.text(volume, "name") for volume in fields.items(spec, "volumes") if "emptyDir" in volume}
+    mounts = (
+        mount for container in fields.items(spec, "containers") for mount in fields.items(container, "volumeMounts")
+    )
+    folders = (fields.text(mount, "mountPath") for mount in mounts if fields.text(mount, "name") in empty_dirs)
+    return (folder for folder in folders if not is_scratch(folder))
+
+
+def _pod(obj: Object) -> Object:
+    """Return a workload's pod template, or the object itself if it has none."""
+    return fields.mapping(obj, "spec", "template") or obj

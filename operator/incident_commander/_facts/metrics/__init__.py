@@ -1,0 +1,1 @@
+"""Measure requests, queues, symptoms and the level of service from time series."""

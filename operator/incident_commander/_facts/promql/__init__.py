@@ -1,0 +1,1 @@
+"""Build and parse PromQL, and match its series to objects."""

@@ -1,0 +1,1 @@
+"""The evidence that one collection returns, and citations of it."""

@@ -1,0 +1,1 @@
+"""Parse, shorten and search text, such as addresses, documents and phrases. Pure."""

@@ -1,0 +1,253 @@
+"""Mode Auto moves only from a revision that failed to one that served and was not rolled back. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+
+from incident_commander._facts.kube import fields, pods
+from incident_commander._facts.kube.image_tags import has_floating_tag, is_version_jump, split_image
+from incident_commander._facts.kube.mounts import pod_spec
+from incident_commander._facts.kube.revisions import Revision, list_skipped_upgrades, list_upgraded_containers
+from incident_commander._facts.kube.revisions_order import identify_template, is_rollback
+from incident_commander._facts.kube.rollouts import desired_pods
+from incident_commander._facts.logs.lexicon import get_phrases
+from incident_commander._facts.redaction.trim import iter_annotations
+from incident_commander._facts.workloads.job_runs import list_images
+from incident_commander._fixes.actions.action import Situation
+from incident_commander._fixes.actions.patch.effects import only_resizes
+from incident_commander._fixes.planning.approval.proof import has_measured_harm
+from incident_commander._fixes.planning.approval.writes import Source, Write, list_writes, read_template
+from incident_commander._fixes.planning.replacement.downgrades import (
+    IDLE_MIGRATION_TOOL,
+    MIGRATION_FACTS,
+    Direction,
+    Downgrade,
+    Transition,
+    as_revision,
+    find_downgrade,
+    find_lost_log,
+    omit_lost_log,
+)
+from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
+from incident_commander.api.names import ANNOTATION_ROLLBACK_SAFE
+from incident_commander.api.plan import Plan
+from incident_commander.api.policy import RemediationPolicy
+from incident_commander.api.statement import Hypothesis
+
+_ROLLBACK_BAN = get_phrases("NoWayBack")
+
+
+def explain_unfit_revision(write: Write) -> str | None:
+    """Return what the workload's history holds against the pod template that the step restores."""
+    restored, history = write.revision, write.situation.revision_history
+    # The history ignores checksums. It would hold a bad Secret's failure against the revision before it.
+    is_same = restored and identify_template(restored.template) == identify_template(read_template(write.before))
+    templates = [restored.template] if restored and not (is_same and write.step.delegation) else []
+    if _restores_recorded_template(write):
+        templates += [read_template(write.after), read_template(write.states[0].content)]
+    if not templates:
+        return None
+    subject = f"{f'revision {restored.number}' if restored else 'the earlier pod template'} of {write.step.target}"
+    for template in templates:
+        if history.was_rolled_back(template):
+            how = "withdrawn by a user" if history.was_withdrawn(template) else "rolled back earlier"
+            return f"{subject} was {how}, and the plan would bring it back"
+        if history.has_failed(template, write.now):
+            return f"the pods of {subject} failed when it last ran"
+    if _restores_recorded_template(write) and _crosses_rollback(write):
+        return f"{subject} was rolled back earlier, and the plan would bring it back"
+    return None
+
+
+def explain_crossed_upgrade(write: Write, facts: Mapping[str, str] | None = None) -> str | None:
+    """Describe a release that the step takes back, and that may have left data which the earlier one cannot read."""
+    downgrade = judge_downgrade(write, facts)
+    return downgrade.reason if downgrade else None
+
+
+def explain_reported_migration(
+    plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation], policy: RemediationPolicy | None = None
+) -> str | None:
+    """Describe a migration that the diagnosis reports or suspects, if a step of the plan may go back behind it."""
+    facts = omit_lost_log(hypothesis.facts)
+    if facts.keys().isdisjoint(MIGRATION_FACTS):
+        return None
+    writes = [replace(write, policy=policy) for write in list_writes(plan, situations)]
+    crossed = next(filter(None, (explain_crossed_upgrade(write, facts) for write in writes)), None)
+    if not crossed and "migrated" in facts and any(map(_reverts_config_map, writes)):
+        return f"the pods have migrated data, which the earlier configuration may not fit: {facts['migrated']}"
+    return crossed
+
+
+def _reverts_config_map(write: Write) -> bool:
+    return write.source is not None and write.step.target.kind == kinds.CONFIG_MAP.kind
+
+
+def explain_lost_first_log(
+    plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation], policy: RemediationPolicy | None = None
+) -> str | None:
+    """Describe the unavailable log of a new image's first start, if a step of the plan replaces that image."""
+    if not (doubt := find_lost_log(hypothesis.facts)):
+        return None
+    writes = (replace(write, policy=policy) for write in list_writes(plan, situations) if list_replaced_images(write))
+    return next(filter(None, (explain_crossed_upgrade(write, {"migrationUnknown": doubt}) for write in writes)), None)
+
+
+def explain_idle_migration_tool(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
+    """Name a container that runs a migration tool, if only the agents' records show that it migrated nothing."""
+    if not (container := hypothesis.facts.get(IDLE_MIGRATION_TOOL)):
+        return None
+    doubt = {"migrationUnknown": f"container {container} runs a migration tool, and has restarted"}
+    return next(filter(None, (explain_crossed_upgrade(write, doubt) for write in list_writes(plan, situations))), None)
+
+
+def explain_version_jump(write: Write) -> str | None:
+    """Name an upgrade that is large enough to have migrated data, since some servers do that without logging it."""
+    restored, current = (
+        {fields.text(c, "name"): split_image(fields.text(c, "image"))[1] for c in pods.all_containers(pod_spec(t))}
+        for t in map(read_template, (write.after, write.before))
+    )
+    for name in _list_unvouched_images(write):
+        if name in restored and is_version_jump(restored[name], current[name]):
+            versions = f"from {restored[name]} to {current[name]}"
+            return f"container {name} went {versions}, and so large an upgrade may migrate data without logging it"
+    return None
+
+
+def explain_quiet_log(write: Write) -> str | None:
+    """Name a log level at which a new image that has run would not have reported a migration."""
+    level = write.situation.quiet_log_level
+    if level and (names := _list_unvouched_images(write)):
+        return f"the new image of container {names[0]} ran at log level {level}, which would hide a migration"
+    return None
+
+
+def _list_unvouched_images(write: Write) -> list[str]:
+    """Return the containers whose replaced image may have run, unless an owner declared the way back safe."""
+    names = sorted(list_replaced_images(write)) if goes_back_unvouched(write) else ()
+    return [name for name in names if write.situation.revision_history.may_have_run(name)]
+
+
+def explain_untested_rollout(write: Write) -> str | None:
+    """Return a reason if deleting a pod resumes the rollout of a revision that has no ready pod."""
+    if write.plan.cause is not Cause.ROLLOUT_STUCK or any(step.changes_pod_template for step in write.plan.steps):
+        return None
+    related = write.situation.related
+    for workload in related.get(kinds.STATEFUL_SET.resource, ()) if write.step.target.kind == kinds.POD.kind else ():
+        revision = fields.text(workload, "status", "updateRevision")
+        members = related.get(kinds.POD.resource, ())
+        updated = (pod for pod in members if pods.get_revision_hash(pod) == revision)
+        if not any(map(pods.is_ready, updated)):
+            return f"the deletion resumes the rollout of revision {revision}, which has no ready pod and may fail too"
+    return None
+
+
+def list_replaced_images(write: Write) -> set[str]:
+    """Return the names of the containers whose image the step replaces or removes."""
+    if write.before is None or write.after is None:
+        return set()
+    return list_upgraded_containers(*(as_revision(read_template(obj)) for obj in (write.before, write.after)))
+
+
+def judge_downgrade(write: Write, facts: Mapping[str, str] | None = None) -> Downgrade | None:
+    """Judge the step's change of a pod template, if it makes one. Other resources run the same code and settings."""
+    transition = _build_transition(write)
+    return find_downgrade(transition, facts) if transition and not _is_declared_safe(write) else None
+
+
+def goes_back_unvouched(write: Write) -> bool:
+    """Return True if the step may return to an older image, and the owner has not declared that safe."""
+    if not list_replaced_images(write) or (transition := _build_transition(write)) is None:
+        return False
+    return transition.direction is not Direction.ONWARD and not _is_declared_safe(write)
+
+
+def find_rollback_ban(write: Write) -> str | None:
+    """Return an annotation of the workload, or of a revision that the step skips, that forbids a rollback."""
+    skipped = (
+        list_skipped_upgrades(write.situation.revision_history.revisions, write.revision) if write.revision else ()
+    )
+    for source in (write.situation.target, *(revision.source for revision in skipped)):
+        for _, key, note in iter_annotations(source):
+            if _ROLLBACK_BAN.search(note):
+                return key
+    return None
+
+
+def _is_declared_safe(write: Write) -> bool:
+    """Return True if the owner's annotation names every image that the step leaves behind, and the policy allows it."""
+    if write.policy is None or not write.policy.spec.safe_fixes.enabled or not list_replaced_images(write):
+        return False
+    notes = (note for _, key, note in iter_annotations(write.situation.target) if key == ANNOTATION_ROLLBACK_SAFE)
+    declared = {image for note in notes for image in note.replace(",", " ").split()}
+    versioned = {image for image in declared if not has_floating_tag({"image": image})}
+    if not versioned or find_rollback_ban(write):
+        return False
+    crossed = (write.situation.target, *(state.content for state in write.states[1:]))
+    return {image for obj in crossed for image in list_images(obj)} - list_images(write.after or {}) <= versioned
+
+
+def _build_transition(write: Write) -> Transition | None:
+    step, is_recorded = write.step, _restores_recorded_template(write)
+    if not (step.changes_pod_template or is_recorded) or only_resizes(step):
+        return None
+    return Transition(
+        step.target,
+        write.situation.revision_history,
+        read_template(write.before),
+        read_template(write.after),
+        has_run=write.source is not None,
+        restored=write.revision,
+        recorded_upgrades=_list_recorded_upgrades(write) if is_recorded else None,
+    )
+
+
+def explain_unproven_revision(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
+    """Describe missing evidence that a restored revision is better than the current one."""
+    rollbacks = (write for write in list_writes(plan, situations) if write.source is Source.REVISION)
+    return next(filter(None, (_explain_missing_evidence(write, hypothesis) for write in rollbacks)), None)
+
+
+def _restores_recorded_template(write: Write) -> bool:
+    return write.source is Source.JOURNAL and read_template(write.before) != read_template(write.after)
+
+
+def _list_recorded_upgrades(write: Write) -> list[Revision]:
+    """Return the releases that a restore crosses before the current one, whose pods and logs are gone.
+
+    The current one is taken from the journal too, because redacted values differ from the live ones.
+    """
+    latest = next((version.content for version in write.situation.versions or ()), None)
+    first, *crossed = (as_revision(read_template(state.content), n) for n, state in enumerate(write.states))
+    return list_skipped_upgrades([as_revision(read_template(latest)), *crossed], first)
+
+
+def _crosses_rollback(write: Write) -> bool:
+    """Return True if the step takes back a rollback. Unlike revisions, the journal survives a re-creation."""
+    recorded = (version.content for version in reversed(write.situation.versions or ()) if version.content)
+    introduced = [identify_template(read_template(content)) for content in recorded]
+    restored, *crossed = (identify_template(read_template(state.content)) for state in write.states)
+    return any(is_rollback(restored, later, introduced) for later in crossed)
+
+
+def _explain_missing_evidence(write: Write, hypothesis: Hypothesis) -> str | None:
+    step, situation, restored = write.step, write.situation, write.revision
+    if restored is None:
+        return None
+    history, facts = situation.revision_history, hypothesis.facts
+    # The diagnosis also reads readiness metrics.
+    previous = facts.get("previousRevision", str(restored.number)) if facts.get("previousHealthy") == "true" else None
+    # Harm is measured against a baseline from the earlier revision.
+    has_served = history.has_served(restored, measured=has_measured_harm(hypothesis) or None)
+    if str(restored.number) not in (facts.get("servedRevision"), previous) and not has_served:
+        return f"there is no evidence that revision {restored.number} of {step.target} was healthy"
+    released = history.release_pods
+    is_healthy = 0 < desired_pods(situation.target) <= len(released) and all(
+        pods.is_ready(pod) and not any(container.restarts for container in pods.containers(pod)) for pod in released
+    )
+    # Other causes describe harm that ready pods can do.
+    if hypothesis.cause.record.startup_only and is_healthy and not has_measured_harm(hypothesis):
+        return f"no pod of the current revision of {step.target} is failing"
+    return None

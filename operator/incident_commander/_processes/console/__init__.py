@@ -1,0 +1,1 @@
+"""The console process: its REST API, login, event stream and MCP server."""

@@ -1,0 +1,4 @@
+"""The gateway process: the Alertmanager webhook, predictions, health and metrics.
+
+Only ``runtime`` and the simulated cluster start it.
+"""

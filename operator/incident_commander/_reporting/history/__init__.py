@@ -1,0 +1,1 @@
+"""Incident history: timelines, records, outages and their impact."""

@@ -1,9 +1,0 @@
-"""Log stores."""
-
-from incident_commander.adapters.logs import elasticsearch, loki, victorialogs
-from incident_commander.ports import Driver
-from incident_commander.ports.log_store import LogStore
-
-DRIVERS: dict[str, Driver[LogStore]] = {
-    driver.name: driver for driver in (victorialogs.DRIVER, loki.DRIVER, *elasticsearch.DRIVERS)
-}

@@ -1,1 +1,0 @@
-"""The ``doctor`` command. Its checks are in ``incident_commander.doctor``."""

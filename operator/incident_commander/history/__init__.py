@@ -1,1 +1,0 @@
-"""Incident history: timelines, records, audit events, the change journal and reports."""
