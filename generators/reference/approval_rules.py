@@ -22,7 +22,7 @@ _DECISIONS = {
 }
 _PAGE = r"""\# Autonomy table and approval rules
 
-<!-- Made by `make generate` from operator/incident_commander/_core/consensus/autonomy/; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_core/tables/autonomy/; change that. -->
 
 One table decides who applies a plan in mode Auto. The planner reduces the plan to the [facts](#facts) below, and **the
 first row that matches decides**. Mode Approve asks where the table would apply, and mode Observe only recommends.

@@ -9,7 +9,7 @@ from incident_commander._core.tables.hold.table import HOLD_TABLE
 _PAGE = """\
 # Hold table
 
-<!-- Made by `make generate` from operator/incident_commander/_processes/coordinator/relations/; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_core/tables/hold/; change that. -->
 
 One table decides what [related Incidents](cascades.md) do to each other. Before an Incident votes, asks for approval,
 pages or closes, the coordinator reduces each of its links to the [facts](#facts) below, and **the first row that

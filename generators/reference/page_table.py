@@ -16,7 +16,7 @@ _DECISIONS = {
 _PAGE = """\
 # Page table
 
-<!-- Made by `make generate` from operator/incident_commander/_processes/coordinator/attention/; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_core/tables/page/; change that. -->
 
 One table decides whether an Incident needs a person. The operator reduces the Incident to the [facts](#facts) below,
 and **the first row that matches decides**. [Routing](paging.md) then chooses the destinations, and may defer a message.

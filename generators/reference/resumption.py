@@ -9,7 +9,7 @@ from incident_commander._core.tables.resume.table import RESUMPTION_TABLE
 _PAGE = """\
 # Resuming after a timeout
 
-<!-- Made by `make generate` from operator/incident_commander/_processes/coordinator/resumption/; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_core/tables/resume/; change that. -->
 
 A lost node, a drain, an upgrade or an API server outage can keep one of the operator's own components from responding.
 The Incident is then escalated and pages as usual, and it resumes if the component returns within an hour. To prevent

@@ -10,7 +10,7 @@ from incident_commander._core.tables.verdict.undo import UNDO_TABLE
 _PAGE = """\
 # Verdict and undo tables
 
-<!-- Made by `make generate` from operator/incident_commander/_fixes/verification/outage/; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_core/tables/verdict/; change that. -->
 
 Two tables decide whether a fix passes, stays or is undone. They apply to Runbooks, reverts and proposed fixes alike.
 At each poll, the operator reduces [its checks](verification.md) to the [facts](#facts) below, and **the first row that

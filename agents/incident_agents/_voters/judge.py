@@ -3,7 +3,7 @@
 The voter trusts nothing in the plan that it can derive. It diagnoses from its own evidence, reads Runbooks, policies
 and objects, and plans again. One faulty or compromised component therefore cannot get a plan approved.
 
-This module reads, and ``_review`` decides. The evidence comes first, because its diagnosis names the objects to read.
+This module reads, and ``review`` decides. The evidence comes first, because its diagnosis names the objects to read.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
 """Implementations of the ports: one package per port, one module per product.
 
-Only ``runtime``, ``gateway`` and ``cli`` import adapters. Decision logic depends only on ports.
+Only the commands and the processes that set up connections import adapters. Decision logic depends only on ports.
 """

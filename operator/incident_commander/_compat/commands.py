@@ -30,34 +30,34 @@ class Web(Protocol):
 
 
 def register_decisions(app: typer.Typer) -> None:
-    """Add the commands of ``cli.commands.decisions`` to the application."""
+    """Add the commands of ``_cli.commands.decisions`` to the application."""
     app.add_typer(decisions.app)
     app.add_typer(decisions.breaker, name="breaker")
 
 
 def register_bundle(app: typer.Typer) -> None:
-    """Add the commands of ``cli.commands.bundle`` to the application."""
+    """Add the commands of ``_cli.commands.bundle`` to the application."""
     app.add_typer(bundle.app)
 
 
 def register_diagnose(app: typer.Typer) -> None:
-    """Add the commands of ``cli.commands.diagnose`` to the application."""
+    """Add the commands of ``_cli.commands.diagnose`` to the application."""
     app.add_typer(diagnose.app)
 
 
 def register_setup(app: typer.Typer) -> None:
-    """Add the commands of ``cli.commands.setup`` to the application."""
+    """Add the commands of ``_cli.commands.setup`` to the application."""
     app.add_typer(setup.keys, name="keys")
     app.add_typer(setup.crds, name="crds")
 
 
 def register_incidents(app: typer.Typer) -> None:
-    """Add the commands of ``cli.commands.incidents`` to the application."""
+    """Add the commands of ``_cli.commands.incidents`` to the application."""
     app.add_typer(incidents.app)
 
 
 def register_processes(app: typer.Typer) -> None:
-    """Add the commands of ``cli.commands.processes`` to the application."""
+    """Add the commands of ``_cli.commands.processes`` to the application."""
     app.add_typer(processes.app)
 
 

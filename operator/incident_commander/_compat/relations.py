@@ -1,4 +1,4 @@
-"""Released names that ``coordinator._relations`` replaced."""
+"""Released names that ``coordinator.relations`` replaced."""
 
 from __future__ import annotations
 

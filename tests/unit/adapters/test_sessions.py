@@ -248,12 +248,12 @@ CONSTRUCTORS = (
 )
 HARMLESS = ("Error", "Request", "Response", "Timeout")
 OWNERS = {
-    "adapters/_sessions.py": {"aiohttp.ClientSession"},
-    "adapters/tls.py": {"ssl.SSLContext", "ssl.SSLContext.wrap_bio", "ssl.SSLContext.wrap_socket"},
-    "gateway/tls.py": {"ssl.SSLContext"},  # A server's context.
+    "_adapters/sessions.py": {"aiohttp.ClientSession"},
+    "_adapters/tls.py": {"ssl.SSLContext", "ssl.SSLContext.wrap_bio", "ssl.SSLContext.wrap_socket"},
+    "_processes/gateway/tls.py": {"ssl.SSLContext"},  # A server's context.
     # Libraries need these clients, whose transports use ClientTls.
-    "adapters/llm/_providers/request.py": {"httpx2.AsyncClient"},
-    "adapters/prometheus/bulk.py": {"requests.Session"},
+    "_adapters/llm/providers/request.py": {"httpx2.AsyncClient"},
+    "_adapters/prometheus/bulk.py": {"requests.Session"},
 }
 
 
@@ -292,4 +292,4 @@ def test_sessions_and_tls_contexts_are_built_in_one_place() -> None:
             names := find_constructions(source)
         ):
             constructions["/".join(path.relative_to(ROOT).parts[2:])] = names
-    assert constructions == OWNERS, "use open_session from adapters/_sessions.py, and ClientTls"
+    assert constructions == OWNERS, "use open_session from _adapters/sessions.py, and ClientTls"

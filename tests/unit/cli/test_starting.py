@@ -40,8 +40,11 @@ def run_after_tuning(code: str) -> str:
 @pytest.mark.parametrize(
     ("modules", "unwanted"),
     [
-        ("cli.work.show, incident_commander._cli.work.report", {"numpy", "structlog", "kopf", "incident_agents"}),
-        ("runtime.components, incident_agents._voters.assembly", {"incident_commander._processes.coordinator.gather"}),
+        ("_cli.work.show, incident_commander._cli.work.report", {"numpy", "structlog", "kopf", "incident_agents"}),
+        (
+            "_processes.runtime.components, incident_agents._voters.assembly",
+            {"incident_commander._processes.coordinator.gather"},
+        ),
     ],
 )
 def test_commands_do_not_import_unused_libraries(modules: str, unwanted: set[str]) -> None:
@@ -102,10 +105,15 @@ async def run_plugin(folder: Path, incidents: Sequence[Incident], *arguments: st
 
 
 UNUSED_BY_SHOW = {
-    *("numpy", "structlog", "incident_agents", "actions.catalogue", "adapters.memory", "guards.gather"),
-    *("evidence.namespace_queries", "planning._symptoms", "views.base"),
+    *("numpy", "structlog", "incident_agents", "_fixes.actions.catalogue", "_adapters.memory", "_fixes.guards.gather"),
+    *("_facts.metrics.namespace_queries", "_fixes.planning.symptoms", "_reporting.views.base"),
 }
-UNUSED_BY_LIST = UNUSED_BY_SHOW | {"cryptography", "cli.render.incident", "evidence.evidence", "guards.guard"}
+UNUSED_BY_LIST = UNUSED_BY_SHOW | {
+    "cryptography",
+    "_cli.render.incident",
+    "_facts.snapshot.evidence",
+    "_fixes.guards.guard",
+}
 
 
 @pytest.mark.parametrize(
@@ -122,7 +130,7 @@ async def test_list_and_show_do_not_import_unused_modules(
 ) -> None:
     output, modules = await run_plugin(tmp_path, [incident()] * count, *arguments.split())
     assert expected in output
-    assert "cli.work.session" in modules
+    assert "_cli.work.session" in modules
     assert not unwanted & modules
 
 

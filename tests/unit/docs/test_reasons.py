@@ -51,10 +51,10 @@ def test_every_reason_of_a_guard_is_explained(name: str, guard: object) -> None:
     assert reasons <= EXPLAINED
 
 
-@pytest.mark.parametrize("room", ["planning", "executor", "guards"])
-def test_every_refusal_outside_of_the_actions_is_explained(room: str) -> None:
+@pytest.mark.parametrize("package", ["_fixes/planning", "_processes/executor", "_fixes/guards"])
+def test_every_refusal_outside_of_the_actions_is_explained(package: str) -> None:
     said = set()
-    for file in (ROOT / "operator" / "incident_commander" / room).glob("*.py"):
+    for file in (ROOT / "operator" / "incident_commander" / package).glob("*.py"):
         calls = (node for node in ast.walk(ast.parse(file.read_text())) if isinstance(node, ast.Call))
         refused = (call.args[0] for call in calls if getattr(call.func, "id", "") == "Refusal" and call.args)
         said |= {reason.value for reason in refused if isinstance(reason, ast.Constant)}

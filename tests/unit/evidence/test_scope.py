@@ -16,8 +16,15 @@ from incident_commander.api.meta import TargetRef
 from tests.unit.diagnosis.builders import NS, crash_looping, deployment, pod, replica_set, running
 
 DIAGNOSIS = Path(incident_agents._diagnosis.__file__).parent
-REASONING = ("changes", "dependencies", "graph", "kube/owners", "kube/revisions", "kube/topology")
-"""Modules of evidence that read objects on behalf of a diagnosis."""
+REASONING = (
+    "changes/timeline",
+    "kube/owners",
+    "kube/revisions",
+    "workloads/dependencies",
+    "workloads/relations",
+    "workloads/topology",
+)
+"""Modules of ``_facts`` that read objects on behalf of a diagnosis."""
 
 TARGET = TargetRef(api_version="apps/v1", kind="Deployment", namespace=NS, name="web")
 

@@ -51,7 +51,7 @@ def test_an_old_name_warns_and_an_unknown_name_fails() -> None:
 
 
 def test_shims_are_not_loaded_until_used() -> None:
-    program = "import sys, incident_commander.evidence.owners; assert 'incident_commander.compat' not in sys.modules"
+    program = "import sys, incident_commander.evidence.owners; assert 'incident_commander._compat' not in sys.modules"
     subprocess.run([sys.executable, "-c", program], check=True)
 
 

@@ -182,7 +182,8 @@ async def test_advice_is_limited_in_count_size_and_time() -> None:
 def test_only_display_code_reads_rule_matches() -> None:
     sources = [path for root in ("operator", "agents") for path in (ROOT / root).rglob("*.py")]
     readers = {path for path in sources if ".rule_matches" in path.read_text()}
-    others = {path for path in readers if not {"cli", "views", "report", "reports"} & set(path.relative_to(ROOT).parts)}
+    display = {"_cli", "views", "summary", "report", "reports"}
+    others = {path for path in readers if not display & set(path.relative_to(ROOT).parts)}
     assert {"/".join(path.parts[-2:]) for path in others} == {"phases/diagnosis.py", "notifier/messages.py"}
 
 

@@ -103,7 +103,7 @@ def test_a_namespace_has_caps_of_its_own_and_what_they_leave_out_is_as_for_all()
 
 def test_who_configures_none_loads_none() -> None:
     parts = "coordinator.accounts", "coordinator.reconciler", "runtime.components", "runtime.notifying"
-    loaded = f"import sys, {', '.join(f'incident_commander.{part}' for part in parts)}; print(*sys.modules)"
+    loaded = f"import sys, {', '.join(f'incident_commander._processes.{part}' for part in parts)}; print(*sys.modules)"
     found = subprocess.run([sys.executable, "-c", loaded], capture_output=True, text=True, check=True).stdout.split()
     assert "incident_commander._processes.runtime.components" in found
     assert [

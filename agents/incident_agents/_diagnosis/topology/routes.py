@@ -114,7 +114,7 @@ def _parse_env_routes(case: Case, workload: Workload) -> list[Entry]:
 
 
 def _parse_entries(lines: list[str], environment: dict[str, str], cite: Callable[[str], Citation]) -> list[Entry]:
-    """Parse the output of ``evidence.routes``, associating each address with the adjacent names and paths.
+    """Parse the output of ``text.routes``, associating each address with the adjacent names and paths.
 
     ``environment`` supplies the values of placeholders.
     """

@@ -16,7 +16,7 @@ from incident_commander._facts.bundles.encoding import MARK_BYTES, detect_encodi
 from incident_commander.errors import ConfigurationError, NotDelivered
 
 _HEAD = re.compile(rb'"id":"([^"]+)/(\d{1,9})".*?"digest":"sha256:([0-9a-f]{64})"')
-"""The ID and digest of an event. ``history.audit`` writes both before any free text that could match."""
+"""The ID and digest of an event. ``_reporting.audit`` writes both before any free text that could match."""
 _DIGEST_BYTES = 32
 _READ_BATCH_BYTES = 1 << 20
 

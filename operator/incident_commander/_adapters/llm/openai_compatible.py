@@ -1,6 +1,6 @@
 """OpenAI-compatible chat completions without a client library, for llama.cpp, gateways and other servers.
 
-Differences between providers belong to the library behind ``_providers``. The fallbacks here serve existing settings.
+Differences between providers belong to the library behind ``providers``. The fallbacks here serve existing settings.
 
 https://docs.vllm.ai/en/latest/features/structured_outputs.html, https://docs.ollama.com/api/openai-compatibility
 """

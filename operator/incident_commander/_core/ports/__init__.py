@@ -1,6 +1,6 @@
 """Interfaces to external systems, one file per port.
 
-Decision code does no I/O; it receives data gathered through these ports. Real implementations are in ``adapters`` and
+Decision code does no I/O; it receives data gathered through these ports. Real implementations are in ``_adapters`` and
 simulated ones in ``incident_rehearsal``, and the same contract tests cover both. Objects are plain JSON dictionaries,
 as the API server sends them.
 """

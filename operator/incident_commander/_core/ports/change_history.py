@@ -71,7 +71,7 @@ class Version:
     at: datetime
     by: str
     content: Object | None
-    """The redacted desired state (``evidence.content``). None if the object was deleted or not stored."""
+    """The redacted desired state (``kube.content``). None if the object was deleted or not stored."""
     digest: str
     """The content's digest, or empty after deletion. It excludes secrets, because short ones could be guessed."""
     redacted: bool = False

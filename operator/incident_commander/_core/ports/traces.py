@@ -41,7 +41,7 @@ class Span:
 class Traces(Protocol):
     """A trace store client. Methods may raise TracesUnavailable; an empty result means no data.
 
-    Results are neither confined to a namespace nor redacted: pass them to ``evidence.spans.confine_spans``.
+    Results are neither confined to a namespace nor redacted: pass them to ``snapshot.spans.confine_spans``.
     """
 
     async def list_services(self) -> Sequence[str]:

@@ -1,6 +1,6 @@
 """PromQL queries for request health and resource saturation across a namespace and its nodes.
 
-Request queries are a union over the common sources of ``_requests.catalogue``, and are empty without instrumentation.
+Request queries are a union over the common sources of ``requests.catalogue``, and are empty without instrumentation.
 Series carry ``namespace`` and ``pod``, or the workload labels of a mesh or ingress; node series carry ``instance``.
 """
 

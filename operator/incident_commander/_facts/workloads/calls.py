@@ -1,4 +1,4 @@
-"""The hosts and Services that a workload's settings name. ``_graph`` turns them into edges. Pure."""
+"""The hosts and Services that a workload's settings name. ``graph`` turns them into edges. Pure."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ TRIMMED_ADDRESS = re.compile(
     r"(?:to |uses |set [^=\s]{1,200}=)(?:\$\{\w{1,100}:)?(?:(?:[a-z0-9]{2,10}:)?[a-z][a-z0-9+.-]*://)?"
     r"(?P<name>[a-z0-9-]{1,63})(?P<domain>(?:\.[a-z0-9-]{1,63})*)(?=[:/,}\s]|$)"
 )
-"""An address as ``evidence.trim`` keeps it."""
+"""An address as ``redaction.trim`` keeps it."""
 
 
 def list_configured_services(workload: Object, topology: Topology) -> set[tuple[str, str]]:

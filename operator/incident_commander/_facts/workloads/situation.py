@@ -1,4 +1,4 @@
-"""A target and its related objects, as ``evidence.situation`` reads them for an action. Pure."""
+"""A target and its related objects, as ``collect.situation`` reads them for an action. Pure."""
 
 from __future__ import annotations
 

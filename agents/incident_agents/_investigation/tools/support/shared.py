@@ -1,4 +1,4 @@
-"""The tool with which an automatic investigation reads shared objects. See ``_confidential`` for its consequences."""
+"""The tool with which an automatic investigation reads shared objects. See ``confidential`` for its consequences."""
 
 from __future__ import annotations
 

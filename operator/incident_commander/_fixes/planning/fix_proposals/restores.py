@@ -23,7 +23,7 @@ def require_restorable(incident: Incident, write: Write) -> None:
     """Raise ``Refusal`` if the step restores a field that no patch may write, unless it changed around the alert.
 
     An older version may have privileges, a ServiceAccount or Secrets that were removed on purpose. Other kinds,
-    creations and deletions have their own allow-list in ``actions._restore``.
+    creations and deletions have their own allow-list in ``actions.restore``.
     """
     step, before = write.step, write.before
     if not (write.source and step.target.kind in PATCHABLE_KINDS and before) or already_applied(step, before):

@@ -2,5 +2,5 @@
 
 ``order`` predicts which pods go down, ``availability`` compares that with the limits, and ``differences`` and
 ``pending_config`` find what else would change. ``approval`` turns the results into reasons for approval.
-``_gate`` decides for fixes, undos, clean-ups and resumes alike whether the resulting state is safe.
+``gate`` decides for fixes, undos, clean-ups and resumes alike whether the resulting state is safe.
 """

@@ -1,1 +1,1 @@
-"""The reads and waits around a page. ``_attention`` decides whether to page."""
+"""The reads and waits around a page. ``attention`` decides whether to page."""
