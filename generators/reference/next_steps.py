@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from generators.reference.decision_tables import format_conditions, format_facts
-from incident_commander._reporting.summary.facts import Facts
-from incident_commander._reporting.summary.table import NEXT_STEP_TABLE
+from incident_commander._core.tables.next_step.facts import Facts
+from incident_commander._core.tables.next_step.table import NEXT_STEP_TABLE
 
 _PAGE = """\
 # Next steps
 
-<!-- Made by `make generate` from operator/incident_commander/_reporting/summary/; change that. -->
+<!-- Made by `make generate` from operator/incident_commander/_core/tables/next_step/; change that. -->
 
 One table chooses the step that [every output](../notifications.md#escalations) shows under `Next`. It reads the
 [facts](#facts) below, and **the first row that matches decides**.

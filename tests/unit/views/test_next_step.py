@@ -8,13 +8,13 @@ import pytest
 
 from incident_commander._adapters.destinations.content import build_content
 from incident_commander._cli.work.targets import TARGETS
+from incident_commander._core.tables.next_step.facts import Facts
+from incident_commander._core.tables.next_step.table import NEXT_STEP_TABLE, NextStep
 from incident_commander._core.tables.row import find_row
 from incident_commander._processes.notifier.messages import build_notice
 from incident_commander._reporting.summary import suggest_manual_fix, summarise
-from incident_commander._reporting.summary.facts import Facts
 from incident_commander._reporting.summary.options import suggest_trigger
 from incident_commander._reporting.summary.steps import _WORDINGS
-from incident_commander._reporting.summary.table import NEXT_STEP_TABLE, NextStep
 from incident_commander.api.attention import FinalCheck, FinalCheckResult
 from incident_commander.api.causes import Cause
 from incident_commander.api.hypothesis_check import HypothesisCheck

@@ -1,6 +1,6 @@
 """The summary of an Incident in any phase: its problem, its cause, the operator's work and the next step. Pure.
 
-The terminal, notifications, the console, reports and the model's brief only format it. ``table`` chooses the next step.
+The terminal, notifications, the console, reports and the model's brief show it. A table chooses the next step.
 """
 
 from __future__ import annotations
@@ -9,18 +9,18 @@ import re
 from dataclasses import replace
 
 from incident_commander._core.ports.destination import Summary
+from incident_commander._core.tables.next_step.table import NEXT_STEP_TABLE
 from incident_commander._core.tables.row import find_row
 from incident_commander._facts.text.phrases import join_sentences, shorten_clauses
 from incident_commander._reporting.summary.advice import list_open_reverts
+from incident_commander._reporting.summary.assess import read_facts
 from incident_commander._reporting.summary.cause import describe_cause, select_subject
-from incident_commander._reporting.summary.facts import read_facts
 from incident_commander._reporting.summary.opinion import describe_opinion
 from incident_commander._reporting.summary.options import iter_options
 from incident_commander._reporting.summary.problem import describe_problem
 from incident_commander._reporting.summary.request import describe_cautions, describe_reason
 from incident_commander._reporting.summary.steps import describe_step
 from incident_commander._reporting.summary.subject import Subject
-from incident_commander._reporting.summary.table import NEXT_STEP_TABLE
 from incident_commander._reporting.summary.work import describe_work
 from incident_commander._reporting.views.blockers import describe_switches
 from incident_commander.api.incident import Incident, Phase

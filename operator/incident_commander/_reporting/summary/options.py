@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from incident_commander._core.tables.next_step.facts import Facts, Stage
+from incident_commander._core.tables.next_step.table import NextStep
 from incident_commander._facts.text.phrases import join_sentences
 from incident_commander._fixes.actions.helm_drift import describe_waiting_commands
 from incident_commander._fixes.planning.fix_proposals.draft import build_draft_command
@@ -18,9 +20,7 @@ from incident_commander._reporting.summary.advice import (
     list_tasks,
     suggest_confirmation,
 )
-from incident_commander._reporting.summary.facts import Facts, Stage
 from incident_commander._reporting.summary.subject import Subject
-from incident_commander._reporting.summary.table import NextStep
 from incident_commander._reporting.views.blockers import describe_blocker
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome, Phase

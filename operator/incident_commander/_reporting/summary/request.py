@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from functools import reduce
 
+from incident_commander._core.tables.next_step.facts import AWAITING_APPROVAL, Stage
 from incident_commander._facts.text.phrases import join_sentences, shorten_clauses
 from incident_commander._reporting.history.request import is_blocked_by_claim, is_report, is_unattended
 from incident_commander._reporting.summary.advice import find_revert_offer, list_open_reverts
-from incident_commander._reporting.summary.facts import AWAITING_APPROVAL, Stage
 from incident_commander._reporting.summary.subject import Subject
 from incident_commander.api.autonomy import AutonomyDecision
 from incident_commander.api.cautions import goes_back, list_avoided, list_cautions, list_plan_warnings

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from datetime import timedelta
 
+from incident_commander._core.tables.next_step.table import NextStep
 from incident_commander._facts.text.phrases import format_duration
 from incident_commander._fixes.actions.helm_drift import describe_outdated_releases
 from incident_commander._reporting.formatting.blast_radius import format_unreverted
@@ -33,7 +34,6 @@ from incident_commander._reporting.summary.advice import (
     suggest_inspection,
 )
 from incident_commander._reporting.summary.subject import Subject
-from incident_commander._reporting.summary.table import NextStep
 from incident_commander.api.causes import Cause
 from incident_commander.api.cautions import goes_back, list_plan_warnings
 from incident_commander.api.certainty import (

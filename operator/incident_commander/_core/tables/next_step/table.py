@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from enum import Enum
 
+from incident_commander._core.tables.next_step.facts import Diagnosis, Fix, FollowUp, Revert, Runbook, Stage
 from incident_commander._core.tables.row import Row
-from incident_commander._reporting.summary.facts import Diagnosis, Fix, FollowUp, Revert, Runbook, Stage
 
 
 class NextStep(Enum):

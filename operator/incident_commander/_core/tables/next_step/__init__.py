@@ -1,0 +1,1 @@
+"""The table of next steps, which decides what on-call should do."""
