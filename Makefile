@@ -105,7 +105,7 @@ test-properties: $(STAMP) ## check the invariants of the diagnosis on every sign
 	@$(BIN)/python -m bench.properties $(ARGS)
 
 test-api: $(STAMP) ## check the REST API against its OpenAPI document with schemathesis
-	@$(BIN)/python -m tests.unit.gateway.rest.fuzz $(abspath $(BIN))/uv tool run schemathesis@4.32.5 run --max-examples 30
+	@$(BIN)/python -m tests.unit.processes.console.rest.fuzz $(abspath $(BIN))/uv tool run schemathesis@4.32.5 run --max-examples 30
 
 test-minimum: $(STAMP) ## test the adapters with the oldest supported boto3 and OpenTelemetry SDK
 	@$(BIN)/python -m tests.minimum_versions aws otel | $(BIN)/uv pip install --python $(BIN)/python --target out/minimum-versions -r -
@@ -137,7 +137,7 @@ generate: $(STAMP) dashboards ## regenerate CRDs, escalation Runbooks, the chart
 	@$(BIN)/python -m generators.openapi
 	@$(BIN)/python -m generators.recordings
 	@$(BIN)/python -m generators.reference
-	@$(BIN)/python -m tests.unit.diagnosis.captured_cases
+	@$(BIN)/python -m tests.unit.agents.diagnosis.captured_cases
 	@$(BIN)/python -m generators.picture
 
 manifests: $(STAMP) ## regenerate deploy/ and the chart's values table, schema, CRDs and Runbooks (needs Helm)

@@ -14,7 +14,7 @@ from pathlib import Path
 
 import yaml
 
-from tests.unit.diagnosis.builders import NS, crash_looping, deployment, pod, replica_set, running
+from tests.unit.agents.diagnosis.builders import NS, crash_looping, deployment, pod, replica_set, running
 
 _PODS_PER_NAMESPACE, _LOG_LINES = 20, 1000
 

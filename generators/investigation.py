@@ -14,7 +14,7 @@ from pathlib import Path
 
 from incident_commander._cli.investigate.scopes import load_bundle, open_bundle_scope
 from incident_rehearsal._demo.investigation import RECORDING
-from tests.unit.investigation.harness import ScriptedModel, cite, run
+from tests.unit.agents.investigation.harness import ScriptedModel, cite, run
 
 _ARCHIVE = Path(__file__).parents[1] / "bench/data/reference-stack.tar.xz"
 _CASE = "celery-broker-host"

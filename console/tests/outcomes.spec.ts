@@ -13,7 +13,7 @@ async function openIncident(page: Page, filters: Record<string, string>) {
 }
 
 test("a user without access sees their groups and no all-clear", async ({ page }) => {
-  // The demo has one identity. tests/unit/views/test_attention.py covers the server's response.
+  // The demo has one identity. tests/unit/reporting/views/test_attention.py covers the server's response.
   const me = await (await page.request.get("/api/v1/me")).json();
   const counts = { total: 0, open: 0, attention: 0, awaitingApproval: 0, namespaces: {}, severities: {}, phases: {} };
   const health = { headline: "You cannot see any Incidents", tone: "plain", scope: "none", counts };

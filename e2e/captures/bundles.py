@@ -12,7 +12,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
-FIXTURES = Path(__file__).parents[2] / "tests" / "unit" / "diagnosis" / "captured"
+FIXTURES = Path(__file__).parents[2] / "tests/unit/agents/diagnosis/captured"
 CAUSES: dict[str, str] = {
     "bad-command": "BadCommand",
     "bad-image": "ImageNotFound",

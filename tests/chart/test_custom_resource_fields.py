@@ -25,7 +25,7 @@ from incident_commander.settings import PREFIX, Settings
 from tests.chart.test_console import read_env
 from tests.controlplane import ApiError, ControlPlane
 from tests.functional.installed import APPLY_PATCH, MERGE_PATCH, Installed, install, wait
-from tests.unit.consensus import council
+from tests.unit.core.consensus import council
 
 CLUSTER = kinds.Kind("postgresql.cnpg.io", "v1", "clusters", "Cluster")
 VARIABLE, OFFER = f"{PREFIX}CUSTOM_RESOURCE_FIELDS", "incidentcommander.io/offer"

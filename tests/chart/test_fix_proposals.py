@@ -37,9 +37,9 @@ from tests.functional.docs.blocks import ROOT, blocks
 from tests.functional.docs.shell import Shell
 from tests.functional.house import House
 from tests.functional.installed import MERGE_PATCH, Installed, install, manifests, wait
-from tests.unit.actions import patches
-from tests.unit.actions.test_patch_object import patch
-from tests.unit.decisions.fixes import REQUEST
+from tests.unit.fixes.actions import patches
+from tests.unit.fixes.actions.test_patch_object import patch
+from tests.unit.processes.user_requests.fixes import REQUEST
 
 VARIABLE = f"{PREFIX}FIX_PROPOSALS"
 PATH = FIX_PROPOSAL.path("shop")

@@ -27,7 +27,7 @@ from tests.chart.test_on_api_server import COMMAND
 from tests.controlplane import ControlPlane
 from tests.functional.installed import MERGE_PATCH, Installed, install
 from tests.ports import free_port
-from tests.unit.investigation.test_commands import models  # noqa: F401
+from tests.unit.agents.investigation.test_commands import models  # noqa: F401
 
 pytestmark = pytest.mark.apiserver
 PROPOSING = "fixProposals.enabled=true,investigator.proposeFixes=true"

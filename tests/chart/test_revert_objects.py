@@ -32,9 +32,9 @@ from tests.chart.routes import CRD, ROUTE_STORIES
 from tests.chart.test_console import read_env, render
 from tests.controlplane import ApiError, ControlPlane
 from tests.functional.installed import MERGE_PATCH, Installed, install, wait
-from tests.unit.actions.recorded import STORIES, History, get_settings, service, workload
-from tests.unit.consensus import council
-from tests.unit.gitops.test_rendered_change import URL, RenderedSite
+from tests.unit.core.consensus import council
+from tests.unit.fixes.actions.recorded import STORIES, History, get_settings, service, workload
+from tests.unit.fixes.gitops.test_rendered_change import URL, RenderedSite
 
 VARIABLE = f"{PREFIX}REVERT_OBJECTS"
 MARKED = {"name": "new", "annotations": {ANNOTATION_MADE_BY: "1"}}

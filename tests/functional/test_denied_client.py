@@ -14,7 +14,7 @@ from incident_commander.api.plan import ActionName
 from tests.controlplane import ApiError, ControlPlane
 from tests.functional.cli.test_doctor_gitops import build_deployment
 from tests.functional.installed import wait
-from tests.unit.actions.workloads import plan
+from tests.unit.fixes.actions.workloads import plan
 
 ONLY_ARGO = "request.userInfo.username == 'argocd'"
 POLICIES = {

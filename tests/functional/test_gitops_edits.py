@@ -23,9 +23,9 @@ from incident_commander.api.plan import ActionName
 from incident_commander.errors import Refusal
 from incident_rehearsal._simulator.clock import VirtualClock
 from tests.gitea import run_gitea
-from tests.unit.actions.workloads import container, plan, replica_set, template, workload
-from tests.unit.gitops import test_change
-from tests.unit.gitops.test_change import (
+from tests.unit.fixes.actions.workloads import container, plan, replica_set, template, workload
+from tests.unit.fixes.gitops import test_change
+from tests.unit.fixes.gitops.test_change import (
     DEFAULTS,
     FLUX,
     KUSTOMIZE,
@@ -38,7 +38,7 @@ from tests.unit.gitops.test_change import (
     VALUES,
     roll_back,
 )
-from tests.unit.gitops.test_rendered_change import RenderedSite
+from tests.unit.fixes.gitops.test_rendered_change import RenderedSite
 
 slow = pytest.mark.slow
 WEB = "apiVersion: apps/v1\n" + test_change.WEB

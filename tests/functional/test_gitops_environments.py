@@ -11,7 +11,7 @@ from incident_commander._fixes.gitops.reverts import find_newest
 from incident_commander._fixes.gitops.source import KUSTOMIZATION
 from tests.functional.test_gitops_edits import BASE, METADATA, OVERRIDE, WEB, chart, declare_release
 from tests.functional.test_gitops_edits import create as create
-from tests.unit.gitops.test_change import DEFAULTS, FLUX, KUSTOMIZE, OVERLAY, RAISE, ROLLBACK, URL, VALUES
+from tests.unit.fixes.gitops.test_change import DEFAULTS, FLUX, KUSTOMIZE, OVERLAY, RAISE, ROLLBACK, URL, VALUES
 
 pytestmark = pytest.mark.slow
 OVERRIDDEN = f"a: 1\n«{OVERRIDE}|»"

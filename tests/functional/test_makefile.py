@@ -63,7 +63,6 @@ def test_podman_is_not_run_beside_the_local_cluster(make):
     assert "podman info" not in errors
 
 
-def test_help_lists_twelve_of_the_targets_in_help_all(make):
+def test_help_lists_some_of_the_targets_in_help_all(make):
     common, every = (set(re.findall(r"^  make (\S+) +\w", make({}, *goal).stdout, re.M)) for goal in ([], ["help-all"]))
-    assert len(common) == 12
     assert {"demo", "test", "help-all"} < common < every

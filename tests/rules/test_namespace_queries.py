@@ -13,7 +13,7 @@ from incident_commander._facts.promql import queries
 from incident_commander._facts.promql.syntax import parse
 from incident_commander.api.meta import TargetRef
 from tests.rules import promtool
-from tests.unit.diagnosis.builders import NS, merged, node
+from tests.unit.agents.diagnosis.builders import NS, merged, node
 
 NODE = merged(node(), {"status": {"addresses": [{"type": "InternalIP", "address": "10.0.0.1"}]}})
 POD = f'namespace="{NS}",pod="web-1"'

@@ -23,7 +23,7 @@ from incident_commander._facts.promql.queue_catalogue import FAMILIES
 from incident_commander.api.policy import Mode
 from tests.rules import promtool
 from tests.unit.cli.doctor.test_preview import deploy
-from tests.unit.evidence.test_queue_bindings import profile, worker
+from tests.unit.facts.metrics.test_queue_bindings import profile, worker
 
 STEPS = 60
 START = time.time() // 15 * 15 - 15 * STEPS

@@ -23,8 +23,8 @@ from incident_commander._facts.metrics.symptoms.reader import SymptomReader
 from incident_commander._facts.metrics.symptoms.regressions import build_condition
 from tests.rules import promtool
 from tests.unit.cli.doctor.test_preview import deploy
-from tests.unit.evidence.fakes import FakeCluster
-from tests.unit.evidence.test_request_sources import deployment, profile, service
+from tests.unit.facts.fakes import FakeCluster
+from tests.unit.facts.metrics.test_request_sources import deployment, profile, service
 
 STEPS = 40
 START = time.time() // 15 * 15 - 15 * STEPS

@@ -9,7 +9,7 @@ from incident_agents._voters.symptom_matches import match_symptoms
 from incident_commander._adapters.prometheus.metrics import PrometheusMetrics
 from incident_commander._facts.promql.queries import equals
 from tests.rules import promtool
-from tests.unit.planning.symptom_fix import QUERY, build_incident, build_runbook
+from tests.unit.fixes.planning.symptom_fix import QUERY, build_incident, build_runbook
 
 AT = int(time.time()) - 600
 ODD_NAMES = ('x"}) or vector(9) #', "back\\", "two\nlines", "${alert.labels.db}", ".*", "größe")

@@ -7,7 +7,7 @@ from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
 from incident_rehearsal._campaign.invariants.leaks import find_leaks
 from tests.simulation.test_secrets import USER, Outage
-from tests.unit.gateway.rest.harness import VIEWS, Identity, connect
+from tests.unit.processes.console.rest.harness import VIEWS, Identity, connect
 
 
 @pytest.mark.parametrize("has_literal_values", [False, True], ids=["current plan", "plan of an earlier release"])

@@ -14,7 +14,7 @@ from incident_rehearsal._campaign.model import Inputs
 from incident_rehearsal._campaign.run import Simulation
 from incident_rehearsal._simulator.objects import copy_json
 from tests.simulation.test_fault_families import compose
-from tests.unit.executor.stage import EXECUTOR
+from tests.unit.processes.executor.stage import EXECUTOR
 
 JOB, FIELD = "ineffective-custom-job", "custom-field"
 

@@ -27,7 +27,7 @@ from incident_rehearsal._simulator.prometheus.rules import DEFAULT_RULES, Rule
 from incident_rehearsal._simulator.scenarios.scenario import Service
 from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
 from incident_rehearsal._simulator.world import World
-from tests.unit.notifier.story import policy as notification
+from tests.unit.processes.notifier.story import policy as notification
 
 CRASH = Exit(1, ("giving up",))
 RATE = 'sum by (namespace, pod) (rate(http_requests_total{{code=~"{}"}}[1m]))'

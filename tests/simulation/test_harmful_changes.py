@@ -18,7 +18,7 @@ from incident_rehearsal._simulator.scenarios.scenario import Service
 from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
 from incident_rehearsal._simulator.world import World
 from tests.simulation.test_deliberate_edits import merge
-from tests.unit.planning.test_harmful_changes import reroute
+from tests.unit.fixes.planning.test_harmful_changes import reroute
 
 SETTINGS = {"LAYOUT": "rows", "MAINTENANCE": "off"}
 

@@ -28,8 +28,8 @@ from incident_rehearsal._simulator.identities import service_account
 from tests.simulation import test_fix_proposals
 from tests.simulation.test_fix_proposals import Shop, set_mode
 from tests.unit.adapters.llm.products import PRICE
-from tests.unit.investigation.harness import READ, ScriptedModel
-from tests.unit.investigation.test_providers import CLAUDE, serve_converse
+from tests.unit.agents.investigation.harness import READ, ScriptedModel
+from tests.unit.agents.investigation.test_providers import CLAUDE, serve_converse
 
 AUTHOR = service_account("investigator")
 PROPOSE, DONE = ("propose_fix", {"reason": "The mode makes web crash."}), ("answer", {"claims": []})

@@ -24,7 +24,7 @@ from tests.simulation.test_fix_proposals import Shop
 from tests.simulation.test_investigator_fixes import AUTHOR, DONE, PROPOSE, preview, reconcile, settle, try_mode
 from tests.simulation.test_proposed_fix_verdicts import Store
 from tests.simulation.test_working_offers import add_canary
-from tests.unit.investigation.harness import ScriptedModel, cite
+from tests.unit.agents.investigation.harness import ScriptedModel, cite
 
 
 def read_opening(model):

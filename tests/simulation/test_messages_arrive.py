@@ -24,9 +24,9 @@ from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
 from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
 from incident_rehearsal._simulator.world import World
 from tests.simulation.run import COMPONENTS
-from tests.unit.coordinator.board import NOW, Board
-from tests.unit.notifier.story import ACTING, ASKED, ESCALATED, HEALED, OPENED, RESOLVED, incident
-from tests.unit.notifier.story import policy as notification
+from tests.unit.processes.coordinator.board import NOW, Board
+from tests.unit.processes.notifier.story import ACTING, ASKED, ESCALATED, HEALED, OPENED, RESOLVED, incident
+from tests.unit.processes.notifier.story import policy as notification
 
 COORDINATOR = COMPONENTS + "coordinator"
 FLOOD = 100

@@ -29,7 +29,7 @@ from tests.simulation.test_last_working_state import extend_simulator  # noqa: F
 from tests.simulation.test_related_incidents import Platform
 from tests.simulation.test_shared_fix import parse_workers
 from tests.simulation.test_suspected_jobs import Batch, fail_silently
-from tests.unit.gateway.harness import alert, webhook
+from tests.unit.processes.gateway.harness import alert, webhook
 
 
 def describe(system):

@@ -30,7 +30,7 @@ from incident_rehearsal._campaign.run import Simulation
 from incident_rehearsal._campaign.situations import SITUATIONS
 from incident_rehearsal._simulator.behaviour import Behaviour
 from tests.simulation.test_related_incidents import Platform
-from tests.unit.views.summary_rules import check_rules
+from tests.unit.reporting.views.summary_rules import check_rules
 
 INPUTS = Inputs(operator_faults=False)
 SEEDS = range(int(os.environ.get("AGREEMENT_TRIALS", "3")))

@@ -22,7 +22,7 @@ from incident_rehearsal._simulator.identities import service_account
 from incident_rehearsal._simulator.scenarios.scenario import Service
 from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
 from incident_rehearsal._simulator.world import World
-from tests.unit.notifier.story import policy as notification
+from tests.unit.processes.notifier.story import policy as notification
 
 CRASH = Exit(1, ("panic: index out of range",))
 LADDER = {

@@ -11,7 +11,7 @@ from incident_rehearsal._campaign.steps import Behave, Edit, Release
 from incident_rehearsal._campaign.workload import crash
 from tests.simulation.test_detection import Shop
 from tests.unit.cli.stage import Stage, words
-from tests.unit.gateway.rest.harness import Identity, connect, fetch
+from tests.unit.processes.console.rest.harness import Identity, connect, fetch
 
 POOLER = "[pgbouncer]\npool_mode = session\nignore_startup_parameters = {}\nadmin_users = unrelated\n"
 OLD, NEW = "extra_float_digits", "search_path"

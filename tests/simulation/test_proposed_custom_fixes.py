@@ -19,8 +19,8 @@ from incident_rehearsal._simulator.scenarios.scenario import Service
 from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
 from tests.simulation import test_fix_proposals
 from tests.simulation.test_fix_proposals import Shop
-from tests.unit.executor.test_set_field import CLUSTER, LISTED, RESOURCE, SCALE, add_cluster
-from tests.unit.planning.symptom_fix import MANIFESTS
+from tests.unit.fixes.planning.symptom_fix import MANIFESTS
+from tests.unit.processes.executor.test_set_field import CLUSTER, LISTED, RESOURCE, SCALE, add_cluster
 
 JOB_OFFER = {"proposals": True, "target": "Deployment/web", "parameters": {"DB": {"enum": ["orders"]}}}
 FIELD_OFFER = {"proposals": True, "parameters": {"/spec/instances": {"minimum": 3, "maximum": 5}}}

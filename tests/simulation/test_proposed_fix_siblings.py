@@ -28,7 +28,7 @@ from incident_rehearsal._simulator.scenarios.scenario import Service
 from incident_rehearsal._simulator.system import build_policy
 from tests.simulation.test_fix_proposals import ThrottledShop, set_mode
 from tests.simulation.test_standing_runbooks import Worker
-from tests.unit.coordinator.board import Board, later
+from tests.unit.processes.coordinator.board import Board, later
 
 
 class TwoAlertShop(ThrottledShop):

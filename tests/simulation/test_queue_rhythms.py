@@ -24,7 +24,7 @@ from incident_rehearsal._simulator.dataplane.queue_exporters import (
     RabbitMQPlugin,
 )
 from incident_rehearsal._simulator.world import World
-from tests.unit.evidence.test_queue_bindings import profile, worker
+from tests.unit.facts.metrics.test_queue_bindings import profile, worker
 
 SEEDS = sorted({*range(int(os.environ.get("QUEUE_SEEDS", "15"))), 44, 64, 69})
 """The last three read RabbitMQ's cached backlog during a drain and at its end."""

@@ -15,7 +15,7 @@ from incident_rehearsal._simulator.dataplane.traffic import Traffic
 from incident_rehearsal._simulator.scenarios.scenario import Service
 from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
 from incident_rehearsal._simulator.world import World
-from tests.unit.diagnosis.attribution.test_attribution import monitor_errors_as
+from tests.unit.agents.diagnosis.attribution.test_attribution import monitor_errors_as
 
 
 class Teams:

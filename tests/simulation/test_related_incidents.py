@@ -15,7 +15,7 @@ from incident_rehearsal._simulator.scenarios.scenario import Service
 from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
 from incident_rehearsal._simulator.world import World
 from tests.simulation.test_common_cause import Inbox
-from tests.unit.gateway.harness import alert, webhook
+from tests.unit.processes.gateway.harness import alert, webhook
 
 HEALTHY = Behaviour(start_lines=("listening on :8080",))
 

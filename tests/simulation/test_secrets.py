@@ -44,7 +44,7 @@ from incident_rehearsal._simulator.prometheus.recorded import RecordedPrometheus
 from incident_rehearsal._simulator.scenarios.scenario import Service
 from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
 from incident_rehearsal._simulator.world import World
-from tests.unit.investigation.harness import FixedStore
+from tests.unit.agents.investigation.harness import FixedStore
 
 USER = "ann@example.com"
 FILES = {

@@ -15,8 +15,8 @@ from incident_rehearsal._simulator import gitops
 from incident_rehearsal._simulator.faults import Fault
 from incident_rehearsal._simulator.prometheus.rules import Rule
 from tests.simulation.test_blast_radius import RehearsedSystem, Shop, World, build_policy, crashes_in_release_2
-from tests.unit.executor.stage import EXECUTOR
-from tests.unit.executor.test_set_field import (
+from tests.unit.processes.executor.stage import EXECUTOR
+from tests.unit.processes.executor.test_set_field import (
     CLUSTER,
     FENCE,
     FENCED,

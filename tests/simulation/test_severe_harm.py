@@ -24,7 +24,7 @@ from incident_rehearsal._simulator.scenarios.scenario import Service
 from incident_rehearsal._simulator.system import build_policy
 from tests.simulation import test_release_watch as releases
 from tests.simulation.test_detection import CRASHING, OOM, Shop
-from tests.unit.gateway.harness import alert, webhook
+from tests.unit.processes.gateway.harness import alert, webhook
 
 
 def build_shop(*traits, escalates=True, policies=()):

@@ -12,7 +12,7 @@ from tests.simulation.preset_shop import PresetShop
 from tests.simulation.release_shop import CRASH, ERRORS, KUBECTL, ReleaseShop, when_changed
 from tests.simulation.test_keeping_going import UNKNOWN_MODE, apply_first_fix, select
 from tests.simulation.test_one_page import describe
-from tests.unit.gateway.harness import alert, webhook
+from tests.unit.processes.gateway.harness import alert, webhook
 
 ASK = {"mode": "Approve", "safeFixes.enabled": False}
 

@@ -21,7 +21,7 @@ from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
 from incident_rehearsal._simulator.scenarios.requests import FAILING_RELEASE
 from incident_rehearsal._simulator.scenarios.resources import HARMFUL_FIX
 from tests.unit.cli.stage import Stage, words
-from tests.unit.views.summary_rules import check_rules
+from tests.unit.reporting.views.summary_rules import check_rules
 
 TESTS = Path(__file__).parents[1]
 SIMULATED = {scenario.name: scenario for scenario in (FAILING_RELEASE, HARMFUL_FIX, SCENARIOS["bad-image"])}

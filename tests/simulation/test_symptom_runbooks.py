@@ -12,7 +12,7 @@ from incident_rehearsal._simulator.prometheus.rules import Rule
 from incident_rehearsal._simulator.prometheus.server import RehearsedMetrics
 from incident_rehearsal._simulator.system import build_policy
 from tests.simulation.test_blast_radius import Behaviour, Exit, Service, Shop, crashes_in_release_2
-from tests.unit.planning.symptom_fix import MANIFESTS
+from tests.unit.fixes.planning.symptom_fix import MANIFESTS
 
 
 class Database(Shop):

@@ -16,7 +16,7 @@ from incident_commander.api import kinds
 from incident_commander.api.impact import Impact
 from incident_rehearsal._simulator.behaviour import Behaviour, Exit
 from tests.simulation.test_symptom_runbooks import Database
-from tests.unit.planning.symptom_fix import MANIFESTS
+from tests.unit.fixes.planning.symptom_fix import MANIFESTS
 
 LOG = "[red]ended <b>3</b> sessions"
 

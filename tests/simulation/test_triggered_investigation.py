@@ -15,7 +15,7 @@ from incident_commander.api.policy import Mode
 from incident_commander.api.statement import Severity
 from tests.simulation.test_fix_proposals import Shop
 from tests.simulation.test_investigator_fixes import DONE, reconcile, try_mode
-from tests.unit.investigation.harness import ScriptedModel, cite
+from tests.unit.agents.investigation.harness import ScriptedModel, cite
 
 WAIT_SECONDS = 540
 READ = ("read_manifests", {"objects": "cm/settings"})

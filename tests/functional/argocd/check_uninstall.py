@@ -17,7 +17,7 @@ from tests.chart.test_gitops import REPOSITORY
 from tests.chart.test_release import COMMAND, SetupJob, left_of_the_release
 from tests.functional.argocd.server import API, install_argocd
 from tests.functional.installed import MERGE_PATCH, wait
-from tests.unit.gitops.test_pause import APP, HOLD, hold
+from tests.unit.fixes.gitops.test_pause import APP, HOLD, hold
 
 pytestmark = pytest.mark.apiserver
 plane, kubectl = test_release.plane, test_release.kubectl

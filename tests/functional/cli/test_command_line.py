@@ -32,8 +32,8 @@ from incident_commander.api.statement import Decision, Statement, Vote
 from tests.functional.console.accounts import read_token
 from tests.functional.console.server import run_console
 from tests.functional.installed import GROUP_PATH, INCIDENTS, MERGE_PATCH, Installed, wait
-from tests.unit.consensus.council import plan
-from tests.unit.gateway.rest.harness import VIEWS
+from tests.unit.core.consensus.council import plan
+from tests.unit.processes.console.rest.harness import VIEWS
 
 pytestmark = pytest.mark.apiserver
 

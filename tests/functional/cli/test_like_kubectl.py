@@ -24,8 +24,8 @@ from tests.chart.test_fix_proposals import cluster, create_target, executor, exp
 from tests.controlplane.pki import Authority
 from tests.functional.docs.blocks import ROOT
 from tests.functional.installed import wait
-from tests.unit.actions import patches
-from tests.unit.actions.test_patch_object import patch
+from tests.unit.fixes.actions import patches
+from tests.unit.fixes.actions.test_patch_object import patch
 
 # ruff: noqa: F811 - the imported fixtures
 pytestmark = pytest.mark.apiserver

@@ -25,9 +25,9 @@ from tests.functional.console.accounts import bind_role, create_account, create_
 from tests.functional.console.server import run_console, wait_for_readiness
 from tests.functional.installed import install
 from tests.ports import free_port
-from tests.unit.gateway.console.harness import SESSION, open_stream, receive
-from tests.unit.gateway.console.provider import ANN
-from tests.unit.gateway.rest.harness import fetch
+from tests.unit.processes.console.harness import SESSION, open_stream, receive
+from tests.unit.processes.console.provider import ANN
+from tests.unit.processes.console.rest.harness import fetch
 
 SCRIPTS = Path(__file__).parent / "oidc"
 USER = f"oidc:{ANN}"

@@ -18,7 +18,7 @@ from incident_commander._processes.console.rest.app import create_app
 from incident_commander._processes.console.rest.backend import Backend
 from incident_commander._processes.console.rest.server import open_listener
 from incident_commander.settings import Settings
-from tests.unit.gateway.console.harness import serve
+from tests.unit.processes.console.harness import serve
 
 
 @asynccontextmanager

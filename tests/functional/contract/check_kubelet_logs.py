@@ -8,7 +8,14 @@ from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.api.kinds import POD
 from tests.functional.installed import wait
 from tests.realnode.node import real_node
-from tests.unit.rehearsal.test_log_tail import LIMIT_BYTES, SHAPES, TAIL_LINES, build_lines, get_tail, request_simulated
+from tests.unit.rehearsal.simulator.test_log_tail import (
+    LIMIT_BYTES,
+    SHAPES,
+    TAIL_LINES,
+    build_lines,
+    get_tail,
+    request_simulated,
+)
 
 
 @pytest.fixture(scope="module")

@@ -54,9 +54,9 @@ docs/diagnosis.md:
   "incident-commander diagnose -n shop --jaeger-url http://localhost:16686":
     reason: it needs a trace store; `make test-jaeger` tests the adapter
   "kubectl incident feedback web-5f2c81a90d wrong -n shop --cause \"the licence expired\" --rule rule.yaml":
-    runs: tests/unit/history/test_scorecard.py
+    runs: tests/unit/reporting/scorecard/test_scorecard.py
   "incident-commander rules test rule.yaml":
-    runs: tests/unit/rules/test_diagnosis_rules.py
+    runs: tests/unit/facts/rules/test_diagnosis_rules.py
   "kubectl incident bundle web-5f2c81a90d -n shop -o outage":
     runs: tests/unit/cli/test_bundle.py
 docs/first-hour.md:
@@ -73,7 +73,7 @@ docs/gitops.md:
   "kubectl incident doctor -n shop":
     runs: tests/functional/cli/test_doctor_gitops.py
   "kubectl incident pauses":
-    runs: tests/unit/gitops/test_pause.py
+    runs: tests/unit/fixes/gitops/test_pause.py
 docs/install.md:
   'make venv && export PATH="$PWD/.venv/bin:$PATH"':
     runs: tests/chart/test_doctor_values.py
@@ -87,9 +87,9 @@ docs/investigation.md:
   "kubectl exec -n incident-commander deploy/investigator -- incident-commander check-model":
     runs: tests/functional/llm/test_providers.py
   "export INCIDENT_COMMANDER_LANGUAGE_MODELS_FILE=models.yaml":
-    runs: tests/unit/investigation/test_commands.py
+    runs: tests/unit/agents/investigation/test_commands.py
   "incident-commander investigate --replay run.json --draft-rule rule.yaml":
-    runs: tests/unit/investigation/test_commands.py
+    runs: tests/unit/agents/investigation/test_commands.py
   "kubectl incident show web-5f2c81a90d -n shop --why":
     runs: tests/unit/cli/test_why.py
 docs/mcp.md:
@@ -130,7 +130,7 @@ docs/policies.md:
   "incident-commander rehearse --policies policy.yaml --workloads shop.yaml -n shop --opt-in --seeds 0..9 --report out/":
     runs: tests/unit/cli/test_rehearse.py
   "incident-commander scorecard -n shop":
-    runs: tests/unit/history/test_scorecard.py
+    runs: tests/unit/reporting/scorecard/test_scorecard.py
 docs/proposing-fixes.md:
   "kubectl incident propose deploy/web -n shop --reason \"Fast mode crashes\" \\":
     runs: tests/simulation/test_propose_command.py
@@ -140,7 +140,7 @@ docs/proposing-fixes.md:
     runs: tests/chart/test_fix_proposals.py
 docs/reference/api.md:
   "curl 'http://127.0.0.1:8090/api/v1/incidents?state=attention&limit=10'":
-    runs: tests/unit/gateway/rest/test_lifecycle.py
+    runs: tests/unit/processes/console/rest/test_lifecycle.py
     reason: the same routes are called there, in process
 docs/reference/approver-writes.md:
   "kubectl incident undo web-e728c9284a -n shop":
@@ -198,7 +198,7 @@ docs/reports.md:
   "kubectl incident report web-5f2c81a90d -n shop > web.md":
     runs: tests/unit/cli/test_report.py
   "kubectl incident feedback web-5f2c81a90d wrong -n shop --cause \"the licence expired\"":
-    runs: tests/unit/history/test_scorecard.py
+    runs: tests/unit/reporting/scorecard/test_scorecard.py
   "incident-commander report month -o html --out month.html                 # previous month, all namespaces":
     runs: tests/unit/cli/test_report.py
   "kubectl incident similar web-5f2c81a90d -n shop # past fixes and their results":

@@ -20,7 +20,7 @@ from incident_commander._reporting.audit.event import ENTRY, build_audit_event
 from incident_commander.errors import NotDelivered
 from tests.functional.event_sinks.shelves import SHELVES, BusyS3, InKinesis, InPostgresql, InS3, Shelf
 from tests.unit.adapters.nobody import nobody
-from tests.unit.history.audit.stories import Story
+from tests.unit.reporting.audit.stories import Story
 
 TEXT = "a \N{FIRE} \0 \u2028 \"quoted\" 'and' \\ <b> ${x} \n %s \x7f"
 

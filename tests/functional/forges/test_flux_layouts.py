@@ -8,7 +8,7 @@ from incident_commander._fixes.gitops.manifests import Tools
 from incident_commander._fixes.gitops.source import HELM_RELEASE, KUSTOMIZATION
 from incident_rehearsal._simulator.clock import VirtualClock
 from incident_rehearsal._simulator.forge import SimulatedForge
-from tests.unit.gitops import test_flux_sources as sources
+from tests.unit.fixes.gitops import test_flux_sources as sources
 
 TEMPLATE = """apiVersion: apps/v1
 kind: Deployment

@@ -17,8 +17,8 @@ from tests.functional.gateway.gateways import Scene
 from tests.functional.gateway.test_alertmanager import alertmanager_program, eventually  # noqa: F401
 from tests.functional.house import House
 from tests.ports import free_port
-from tests.unit.gateway.harness import Bench
-from tests.unit.gateway.test_polling import list_states
+from tests.unit.processes.gateway.harness import Bench
+from tests.unit.processes.gateway.test_polling import list_states
 
 LABELS = {"alertname": "Down (api)", "namespace": "shop", "deployment": "api"}
 CONFIG = {

@@ -10,7 +10,7 @@ from typing import Any
 from aiohttp import web
 
 from tests.unit.adapters.destinations.products.product import HttpProduct, file
-from tests.unit.investigation.harness import ANSWER, READ
+from tests.unit.agents.investigation.harness import ANSWER, READ
 
 Json = dict[str, Any]
 SIGNATURE = "c2lnbmVkLXJlYXNvbmluZw=="

@@ -28,8 +28,8 @@ from incident_commander._processes.user_requests.fix_proposals.investigator impo
 from incident_commander._reporting.llm.budget import DEFAULT, Amount
 from incident_commander.errors import ConfigurationError, ModelFailure, NotAnswered
 from tests.functional.llm.providers import SERVERS, Anthropic, Azure, Gateway, Gemini, Ollama, Responses
-from tests.unit.investigation.harness import READ, cite, open_scope, run
-from tests.unit.llm.scripted import SAY
+from tests.unit.agents.investigation.harness import READ, cite, open_scope, run
+from tests.unit.reporting.llm.scripted import SAY
 
 CHECK_CALLS = [READ, ("answer", {"claims": [cite("The error code is 48213.", "R1.1")]})]
 
@@ -259,7 +259,7 @@ from incident_commander._adapters.llm import DRIVERS
 from incident_commander._cli.apps import full_app
 from incident_commander._processes.runtime.language_models import parse_model_config
 from tests.unit.adapters.llm.products import Bedrock, OpenAiCompatible
-from tests.unit.llm.scripted import SAY
+from tests.unit.reporting.llm.scripted import SAY
 
 async def ask(server):
     async with server.serving():

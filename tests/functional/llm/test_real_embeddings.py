@@ -14,8 +14,8 @@ from incident_commander._reporting.llm.models import Models
 from incident_commander.api.incident import Phase
 from tests.realmodel import serving
 from tests.unit.cli.stage import NOW, Stage, incident
-from tests.unit.coordinator.test_accounts import Clock
-from tests.unit.llm.scripted import ledger
+from tests.unit.processes.coordinator.test_accounts import Clock
+from tests.unit.reporting.llm.scripted import ledger
 
 PAGES = {
     "release": ("WebDown after a deployment", "The new version of the program crashed at once."),

@@ -16,7 +16,7 @@ from incident_commander._processes.runtime.language_models import parse_model_co
 from incident_commander._reporting.llm.models import Models
 from incident_commander._reporting.llm.task import Shape, Task, build_schema
 from tests.realmodel import serving
-from tests.unit.llm.scripted import ledger
+from tests.unit.reporting.llm.scripted import ledger
 
 
 class City(Shape):

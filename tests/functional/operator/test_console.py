@@ -21,9 +21,9 @@ from tests.functional.console.server import run_console
 from tests.functional.house import House
 from tests.functional.installed import MERGE_PATCH
 from tests.functional.operator.case import Case
-from tests.unit.gateway.console.harness import SESSION, describe, open_stream, receive, wait_for_close
-from tests.unit.gateway.console.provider import ANN, serve_provider
-from tests.unit.gateway.rest.harness import VIEWS, fetch
+from tests.unit.processes.console.harness import SESSION, describe, open_stream, receive, wait_for_close
+from tests.unit.processes.console.provider import ANN, serve_provider
+from tests.unit.processes.console.rest.harness import VIEWS, fetch
 
 OTHER = "other-team"
 

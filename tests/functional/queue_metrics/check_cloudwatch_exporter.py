@@ -20,7 +20,7 @@ from incident_commander._facts.metrics.workers.health import QueueState
 from incident_commander._fixes.verification.service.queues import require_consumption
 from tests.functional.queue_metrics.servers import build_job, run, scrape, wait_for
 from tests.ports import free_port
-from tests.unit.evidence.test_queue_bindings import worker
+from tests.unit.facts.metrics.test_queue_bindings import worker
 
 VERSION, MINUTES, SENT = "0.16.0", 12, 600
 METRICS = {

@@ -18,7 +18,7 @@ from incident_commander._facts.metrics.workers.health import QueueState
 from tests.controlplane import debian
 from tests.functional.queue_metrics.servers import build_job, run, scrape, wait_for
 from tests.ports import free_port
-from tests.unit.evidence.test_queue_bindings import worker
+from tests.unit.facts.metrics.test_queue_bindings import worker
 
 STOCK = ["queue_coarse_metrics", "queue_metrics"]
 """The families in the Cluster Operator's ServiceMonitor."""

@@ -26,8 +26,8 @@ from incident_commander._facts.metrics.symptoms.reader import SymptomReader
 from incident_commander._facts.metrics.symptoms.regressions import build_condition
 from incident_commander.api.service_profile import ServiceProfile
 from tests.ports import free_port
-from tests.unit.evidence.fakes import FakeCluster
-from tests.unit.evidence.test_request_sources import deployment, profile
+from tests.unit.facts.fakes import FakeCluster
+from tests.unit.facts.metrics.test_request_sources import deployment, profile
 
 STEPS, POD = 40, "web-5d8f7c9b6-aaaaa"
 START = int(time.time()) // 15 * 15 - 15 * STEPS

@@ -20,7 +20,7 @@ from incident_commander.errors import MetricsUnavailable
 from tests.conda import install_packages
 from tests.controlplane import debian
 from tests.ports import free_port
-from tests.unit.evidence.test_request_sources import deployment, service
+from tests.unit.facts.metrics.test_request_sources import deployment, service
 
 HAPROXY = """
 global

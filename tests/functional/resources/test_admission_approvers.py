@@ -22,7 +22,7 @@ from incident_commander.api.plan import MAX_STEPS, Verb
 from incident_rehearsal._simulator.world import World
 from tests.functional.installed import wait
 from tests.functional.resources.incidents import DIGEST, refusal
-from tests.unit.guards.test_approver_permissions import build_removal, execute
+from tests.unit.fixes.guards.test_approver_permissions import build_removal, execute
 
 pytestmark = pytest.mark.apiserver
 

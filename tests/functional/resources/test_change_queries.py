@@ -23,7 +23,7 @@ from tests.controlplane import ApiError
 from tests.functional.installed import MERGE_PATCH, Installed
 from tests.functional.resources.incidents import deployment
 from tests.functional.resources.test_journal_of_changes import kept
-from tests.unit.gateway.rest import harness
+from tests.unit.processes.console.rest import harness
 
 pytestmark = pytest.mark.apiserver
 

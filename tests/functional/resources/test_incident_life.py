@@ -13,7 +13,7 @@ from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.plan import ActionName
 from tests.controlplane import ApiError
 from tests.functional.installed import INCIDENTS, MERGE_PATCH, Installed
-from tests.unit.actions.test_job_template import build_template, plan_fix
+from tests.unit.fixes.actions.test_job_template import build_template, plan_fix
 
 pytestmark = pytest.mark.apiserver
 

@@ -15,10 +15,10 @@ from incident_commander._adapters.traces import build_traces
 from incident_commander._facts.snapshot.spans import format_otlp
 from incident_commander.errors import TracesUnavailable
 from incident_commander.settings import Settings
-from tests.unit.diagnosis.builders import NOW, NS
-from tests.unit.diagnosis.localise.test_localise import build_traced, list_origins
-from tests.unit.evidence.fakes import FakeCluster
-from tests.unit.evidence.test_traces import collect
+from tests.unit.agents.diagnosis.builders import NOW, NS
+from tests.unit.agents.diagnosis.localise.test_localise import build_traced, list_origins
+from tests.unit.facts.fakes import FakeCluster
+from tests.unit.facts.snapshot.test_traces import collect
 
 FIRST_PORT = 21100
 LISTENERS = (

@@ -23,7 +23,7 @@ from incident_commander.errors import MetricsUnavailable, QueryRefused
 from tests.controlplane import debian
 from tests.ports import free_port
 from tests.rules import test_forecast_queries as forecasts
-from tests.unit.evidence.test_alert_links import check_links
+from tests.unit.facts.promql.test_alert_links import check_links
 
 NOW = datetime.now(UTC).replace(microsecond=0)
 OUTAGE = NOW - timedelta(minutes=10)

@@ -8,7 +8,7 @@ from incident_commander._adapters.prometheus.alert_polling import AlertmanagerRe
 from incident_commander._adapters.prometheus.alertmanager_api import MAX_RESPONSE_BYTES
 from incident_commander._facts.intake.polling import ListedState
 from incident_commander.errors import ConfigurationError
-from tests.unit.gateway.harness import alert
+from tests.unit.processes.gateway.harness import alert
 
 
 async def poll(alerts, status=None):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from incident_commander._adapters.kubernetes.lanes import SoftConcurrencyLimit
-from tests.unit.runtime.virtual_loop import run
+from tests.unit.processes.runtime.virtual_loop import run
 
 
 async def ask(lanes: SoftConcurrencyLimit, seconds: float, ended: list[float]) -> None:

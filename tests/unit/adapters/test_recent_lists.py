@@ -12,7 +12,7 @@ from incident_commander._adapters.kubernetes.recent import RecentLists, start_re
 from incident_commander._core.ports.freshness import require_fresh_reads, stamp_new_reads
 from incident_commander.api.kinds import INCIDENT, NODE, POD
 from incident_commander.errors import NotFound, Unavailable
-from tests.unit.runtime.virtual_loop import run
+from tests.unit.processes.runtime.virtual_loop import run
 
 NODES = (NODE, None, None, None)
 PODS = (POD, "shop", None, None)

@@ -4,7 +4,7 @@ from bench.ablation import Ablation
 from incident_agents._diagnosis.analysers import ALL
 from incident_agents._diagnosis.engine import run_diagnosis
 from incident_commander.api.causes import Cause
-from tests.unit.diagnosis.captured_cases import recorded
+from tests.unit.agents.diagnosis.captured_cases import recorded
 
 
 def test_only_the_deciding_analyser_loses_the_case() -> None:

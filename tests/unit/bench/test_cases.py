@@ -11,8 +11,8 @@ import pytest
 
 from bench.cases import main
 from bench.expected import Answer, Expected, Marks, Unusable, judged, read
-from tests.unit.adapters.bundle.folders import bundle
-from tests.unit.diagnosis.builders import crash_looping, deployment, pod, replica_set
+from tests.unit.agents.diagnosis.builders import crash_looping, deployment, pod, replica_set
+from tests.unit.facts.bundles.folders import bundle
 
 OURS = Answer(
     verdict="CauseFound",

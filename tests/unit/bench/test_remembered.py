@@ -11,7 +11,7 @@ from bench.table import rows
 from incident_commander._core.ports import Question, Reply
 from incident_commander.api.pattern import Pattern
 from tests import realmodel
-from tests.unit.llm.scripted import Scripted
+from tests.unit.reporting.llm.scripted import Scripted
 
 THEN = datetime(2025, 1, 1, tzinfo=UTC)
 

@@ -43,7 +43,7 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Mode
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis, Severity
 from incident_rehearsal._simulator.patching import merge
-from tests.unit.consensus.council import NOW, UID, WEB, Council, plan
+from tests.unit.core.consensus.council import NOW, UID, WEB, Council, plan
 
 COUNCIL = Council(6, about=IncidentSpec(target_ref=WEB).target_identity)
 PLAN = plan(summary="Back to web:1")

@@ -23,7 +23,7 @@ from incident_commander.api.plan import Plan, PromQLCheck, VerificationPlan
 from incident_commander.api.policy import Mode
 from incident_rehearsal._simulator.system import build_policy
 from tests.unit.cli.stage import PLAN, Stage, applied, incident, words
-from tests.unit.consensus.council import NOW, plan
+from tests.unit.core.consensus.council import NOW, plan
 
 UNDO = "`ic undo web-crash -n shop` reverts the change"
 UNTIL = {"deadline": NOW + timedelta(minutes=10)}

@@ -30,7 +30,7 @@ from incident_commander.api.names import LABEL_ARCHIVED, LABEL_RESTORED, OPERATO
 from incident_rehearsal._simulator.world import World
 from tests.unit.cli.stage import COUNCIL, FakeCluster, Ran, Stage, words
 from tests.unit.cli.test_verifying import done
-from tests.unit.consensus.council import NOW, UID
+from tests.unit.core.consensus.council import NOW, UID
 
 
 class _Now(SystemClock):

@@ -20,8 +20,8 @@ from incident_commander._facts.bundles.dump.loader import open_bundle
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.errors import Forbidden
-from tests.unit.diagnosis.builders import NS, crash_looping, deployment, node, pod, replica_set
-from tests.unit.evidence.fakes import FakeCluster
+from tests.unit.agents.diagnosis.builders import NS, crash_looping, deployment, node, pod, replica_set
+from tests.unit.facts.fakes import FakeCluster
 
 WEB = deployment(ready=0)
 RS = replica_set(WEB, "6d4b75cb6d", ready=0)

@@ -19,8 +19,8 @@ from incident_commander.api.role import Role
 from incident_rehearsal._simulator.behaviour import Behaviour
 from incident_rehearsal._simulator.journals import start_journals
 from incident_rehearsal._simulator.objects import kube_time
-from tests.unit.guards.scene import past
-from tests.unit.rehearsal.shop import Shop
+from tests.unit.fixes.guards.scene import past
+from tests.unit.rehearsal.simulator.shop import Shop
 
 
 class Night(Shop):

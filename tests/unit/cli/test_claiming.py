@@ -8,7 +8,7 @@ import pytest
 from incident_commander.api.incident import Claim, Incident, Outcome, Phase, Snooze, StepOutcome
 from incident_commander.api.notes import MAX_NOTES, Closure, Note
 from tests.unit.cli.stage import Stage, applied, incident, words
-from tests.unit.consensus.council import NOW, UID
+from tests.unit.core.consensus.council import NOW, UID
 
 INCIDENTS = "incidents.incidentcommander.io"
 

@@ -10,7 +10,7 @@ from incident_commander.api.incident import Approval, Phase
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.policy import Mode, RemediationPolicy, RemediationPolicySpec
 from tests.unit.cli.stage import COUNCIL, HOSTILE, PLAN, Stage, incident, words
-from tests.unit.consensus.council import NOW, UID, Council, plan
+from tests.unit.core.consensus.council import NOW, UID, Council, plan
 
 AGENTS = "agents.incidentcommander.io"
 

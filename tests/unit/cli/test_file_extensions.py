@@ -6,7 +6,7 @@ from incident_commander._facts.bundles.bundle import Bundle
 from incident_commander._facts.bundles.dump.loader import open_bundle
 from incident_commander._facts.rules.validation import compile_files
 from incident_commander.api import kinds
-from tests.unit.adapters.bundle.test_dumps import CONTAINER, ERROR, NAME, NS, POD, dump_list, pack
+from tests.unit.facts.bundles.test_dumps import CONTAINER, ERROR, NAME, NS, POD, dump_list, pack
 
 
 @pytest.mark.parametrize("name", ["rule.YAML", "rule.Yml", "rule.JSON"])

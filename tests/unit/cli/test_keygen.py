@@ -12,7 +12,7 @@ from incident_commander._core.consensus.membership import list_members
 from incident_commander.api.agent import Agent
 from incident_commander.api.role import Role
 from tests.unit.cli.stage import Stage
-from tests.unit.consensus.council import NOW
+from tests.unit.core.consensus.council import NOW
 
 
 @pytest.mark.parametrize("role", list(Role))

@@ -16,7 +16,7 @@ from incident_commander.api.names import ANNOTATION_KEY_ID
 from incident_commander.api.role import Role
 from incident_commander.errors import ClusterError, Conflict, Forbidden, NotFound, Unavailable
 from tests.unit.cli.stage import FakeCluster, Stage, words
-from tests.unit.consensus.council import NOW
+from tests.unit.core.consensus.council import NOW
 
 NAMESPACE = "incident-commander"
 

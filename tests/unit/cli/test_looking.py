@@ -22,7 +22,7 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.meta import ObjectMeta
 from tests.unit.cli.stage import COUNCIL, HOSTILE, PLAN, Stage, applied, incident, words
-from tests.unit.consensus.council import NOW, plan
+from tests.unit.core.consensus.council import NOW, plan
 
 
 class TestList:

@@ -24,8 +24,8 @@ from incident_commander.api import kinds
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.errors import Forbidden
 from tests.unit.cli.stage import Stage, incident, words
-from tests.unit.consensus.council import plan
-from tests.unit.decisions.fixes import FixCluster
+from tests.unit.core.consensus.council import plan
+from tests.unit.processes.user_requests.fixes import FixCluster
 
 REF = {"namespace": "shop", "name": "web-crash"}
 PASSWORD = "hunter2hunter2"

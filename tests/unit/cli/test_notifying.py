@@ -19,7 +19,7 @@ from incident_commander.api.notification_policy import NotificationEvent
 from incident_commander.errors import NotFound
 from incident_commander.settings import PREFIX
 from tests.unit.cli.stage import FakeCluster, Stage, incident, words
-from tests.unit.consensus.council import NOW
+from tests.unit.core.consensus.council import NOW
 
 OURS = "incident-commander"
 SETTING = f"{PREFIX}NOTIFY_DESTINATIONS_FILE"

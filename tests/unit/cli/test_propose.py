@@ -15,8 +15,8 @@ from incident_commander._processes.user_requests.fix_proposals import client
 from incident_commander.api import kinds
 from incident_commander.api.fix_proposal.preview import FixPreview, PreviewRefusal
 from tests.unit.cli.stage import Ran, Stage, words
-from tests.unit.decisions.fixes import REQUEST, STEP, FixCluster, finish
-from tests.unit.gateway.rest.harness import Identity, connect, fetch, read_problem
+from tests.unit.processes.console.rest.harness import Identity, connect, fetch, read_problem
+from tests.unit.processes.user_requests.fixes import REQUEST, STEP, FixCluster, finish
 
 PATCH = "cm web -p 'data: {a: b}' --reason moved"
 REFUSED = FixPreview(refusals=[PreviewRefusal(reason="Frozen", message="a freeze window is open")])

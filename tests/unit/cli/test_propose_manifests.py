@@ -12,10 +12,10 @@ from incident_commander._processes.user_requests.fix_proposals.request import Fi
 from incident_commander._processes.user_requests.fix_proposals.tools import FixTools
 from incident_commander.api import kinds
 from incident_commander.errors import Forbidden
-from tests.unit.actions.test_patch_object import patch as plan_patch
 from tests.unit.cli.stage import words
 from tests.unit.cli.test_propose import run
-from tests.unit.decisions.fixes import FixCluster
+from tests.unit.fixes.actions.test_patch_object import patch as plan_patch
+from tests.unit.processes.user_requests.fixes import FixCluster
 
 APP = """
 apiVersion: apps/v1

@@ -13,7 +13,7 @@ from incident_commander.api.impact import Impact
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from tests.unit.cli.stage import FakeCluster, Stage, applied, incident, words
-from tests.unit.consensus.council import NOW
+from tests.unit.core.consensus.council import NOW
 
 DONE = incident(Phase.RESOLVED, outcome=Outcome.REMEDIATED, execution=applied())
 

@@ -23,7 +23,7 @@ from incident_commander.api import kinds
 from incident_commander.errors import ClusterError, Invalid
 from incident_rehearsal._simulator.objects import kube_time
 from tests.unit.cli.test_changes import Night
-from tests.unit.verification.test_service import WRITE, build_pods, serve, step
+from tests.unit.fixes.verification.test_service import WRITE, build_pods, serve, step
 
 GOOD, BAD = "pool:\n  size: 10\nlog: info", "pool:\n  size: 0\nlog: info"
 

@@ -6,7 +6,7 @@ import json
 import pytest
 
 from tests.unit.cli.stage import Stage, words
-from tests.unit.planning.symptom_fix import MANIFESTS, QUERY, build_incident
+from tests.unit.fixes.planning.symptom_fix import MANIFESTS, QUERY, build_incident
 
 
 @pytest.fixture

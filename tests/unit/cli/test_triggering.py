@@ -7,7 +7,7 @@ from incident_commander._facts.intake.naming import target_hash
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.names import LABEL_TARGET_HASH
 from tests.unit.cli.stage import FakeCluster, Stage, incident, words
-from tests.unit.consensus.council import WEB
+from tests.unit.core.consensus.council import WEB
 
 DEPLOYMENT = {
     "apiVersion": "apps/v1",

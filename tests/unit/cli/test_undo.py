@@ -13,8 +13,8 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import CheckResult, Incident, Phase, StepOutcome, Verification
 from incident_commander.api.plan import ActionName
 from tests.unit.cli.stage import PLAN, Stage, applied, incident, words
-from tests.unit.consensus.council import NOW, plan
-from tests.unit.guards.scene import past
+from tests.unit.core.consensus.council import NOW, plan
+from tests.unit.fixes.guards.scene import past
 
 OPS = "incident-commander"
 

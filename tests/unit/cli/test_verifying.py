@@ -26,7 +26,7 @@ from incident_commander.api.incident import (
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.policy import ConsensusPolicy, Mode, RemediationPolicy, RemediationPolicySpec
 from tests.unit.cli.stage import COUNCIL, HOSTILE, PLAN, Ran, Stage, applied, incident, words
-from tests.unit.consensus.council import NOW, UID, Council, plan
+from tests.unit.core.consensus.council import NOW, UID, Council, plan
 
 ATTEMPT = ("status", "execution", "attempts", 0)
 STEP = (*ATTEMPT, "steps", 0)

@@ -6,7 +6,7 @@ from pathlib import Path
 from incident_commander.api.incident import Incident, Phase, UndoRequest
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis
 from tests.unit.cli.stage import HOSTILE, PLAN, FakeCluster, Stage, applied, incident
-from tests.unit.llm.explained import explained
+from tests.unit.reporting.llm.explained import explained
 
 
 def analysed() -> Incident:

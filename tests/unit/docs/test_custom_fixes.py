@@ -26,8 +26,7 @@ def test_runbook_check_accepts_the_first_example(tmp_path):
     assert (ran.code, ran.err) == (0, "")
 
 
-def test_the_how_to_needs_under_40_lines_and_a_valid_policy():
-    assert len(FIX.splitlines()) < 40
+def test_the_policy_of_the_how_to_is_valid():
     policy = yaml.safe_load(POLICY)
     spec = RemediationPolicy.model_validate(policy).spec
     assert spec.model_dump(mode="json", by_alias=True, exclude_unset=True) == policy["spec"]

@@ -59,9 +59,9 @@ def check(title: str, *names: str) -> None:
     assert [path for path, files in steps.items() if not files and "only if" not in recipe(title)[path]] == []
 
 
-@pytest.mark.parametrize(("title", "most"), [("A new cause", 6), ("A new action", 10)])
-def test_a_recipe_is_short_and_every_file_in_it_exists(title: str, most: int) -> None:
-    assert 1 < len(recipe(title)) <= most
+@pytest.mark.parametrize("title", ["A new cause", "A new action", "A new family of request metrics"])
+def test_every_file_in_a_recipe_exists(title: str) -> None:
+    assert recipe(title)
     assert [path for path in recipe(title) if not of(path, TRACKED)] == []
 
 

@@ -1,5 +1,6 @@
 """The layout rules of docs/developing.md."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -35,3 +36,16 @@ def test_bytecode_does_not_justify_a_package(tmp_path):
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).touch()
     assert find_single_module_packages(tmp_path) == ["alone"]
+
+
+@pytest.mark.parametrize("source", ["operator", "agents", "rehearsal"])
+def test_only_a_layer_has_an_underscore(source):
+    modules = [path.relative_to(ROOT / source) for path in (ROOT / source).rglob("*.py")]
+    assert modules
+    assert [path for path in modules if any(re.match("_[a-z]", part) for part in path.parts[2:])] == []
+
+
+def test_only_the_api_and_the_released_top_level_modules_are_public():
+    paths = [*ROOT.glob("*/incident_*/*.py"), *(path.parent for path in ROOT.glob("*/incident_*/*/__init__.py"))]
+    public = {path.stem for path in paths if not path.name.startswith("_")}
+    assert public == {"api", "errors", "log_level", "moved", "renamed", "sdk", "settings"}

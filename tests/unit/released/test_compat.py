@@ -21,8 +21,8 @@ from incident_commander._processes.gateway.alerts.load_limit import Admission
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.moved import MOVED_NAMES
-from tests.unit.diagnosis.builders import NOW, log
-from tests.unit.diagnosis.shop import shop
+from tests.unit.agents.diagnosis.builders import NOW, log
+from tests.unit.agents.diagnosis.shop import shop
 from tests.unit.released.test_released import DATA
 
 pytestmark = pytest.mark.filterwarnings("ignore::DeprecationWarning")

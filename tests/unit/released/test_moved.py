@@ -1,15 +1,18 @@
 """What was written against an earlier release imports as it did, and gets today's classes."""
 
 import importlib
+import importlib.util
 import subprocess
 import sys
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
 from incident_commander.moved import MOVED
 
 RELEASED = (Path(__file__).parent / "modules.txt").read_text(encoding="utf-8").splitlines()
+SUPPORTED = (Path(__file__).parent / "supported_modules.txt").read_text(encoding="utf-8").splitlines()
 
 
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")
@@ -20,12 +23,12 @@ def test_every_module_of_a_release_can_be_imported(module: str) -> None:
 
 def test_an_old_path_gives_the_module_of_the_new_one_and_says_so() -> None:
     sys.modules.pop("incident_commander.intake.lane", None)
-    with pytest.warns(DeprecationWarning, match=r"incident_commander.intake.lane is .*correlation_key now"):
+    with pytest.warns(DeprecationWarning, match=r"lane is incident_commander\.intake\.correlation_key now"):
         old = importlib.import_module("incident_commander.intake.lane")
     new = importlib.import_module("incident_commander.intake.correlation_key")
     assert old is new
     assert new.__spec__ is not None
-    assert new.__spec__.name == "incident_commander.intake.correlation_key"
+    assert new.__spec__.name == "incident_commander._facts.intake.correlation_key"
 
 
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")
@@ -71,3 +74,32 @@ def test_every_module_of_a_release_can_be_imported_from_its_package() -> None:
     """A new process is needed, because a dotted import would hide a failure of this form."""
     statements = ("from {} import {}".format(*module.rsplit(".", 1)) for module in RELEASED if "." in module)
     subprocess.run([sys.executable, "-W", "ignore", "-"], input="\n".join(statements), text=True, check=True)
+
+
+@pytest.mark.parametrize("form", ["import {0}.{1}; {0}.{1}", "from {0} import {1}"])
+def test_a_supported_path_imports_without_a_warning(form: str) -> None:
+    statements = (form.format(*module.rsplit(".", 1)) for module in SUPPORTED if "." in module)
+    subprocess.run([sys.executable, "-W", "error", "-"], input="\n".join(statements), text=True, check=True)
+
+
+def test_the_simulator_may_be_the_first_package_that_a_program_imports() -> None:
+    subprocess.run([sys.executable, "-W", "error", "-c", "import incident_rehearsal.clock"], check=True)
+
+
+def test_a_split_package_lists_and_exports_the_names_of_its_successor() -> None:
+    names: dict[str, object] = {}
+    exec("from incident_commander.evidence.logs import *; from incident_agents.diagnosis.analysers import *", names)
+    assert {"summarise", "ALL"} <= names.keys()
+    assert "ALL" in dir(importlib.import_module("incident_agents.diagnosis.analysers"))
+
+
+def test_patching_a_split_package_patches_its_successor_and_is_undone() -> None:
+    successor = importlib.import_module("incident_agents._diagnosis.analysers")
+    original = successor.ALL
+    with patch("incident_agents.diagnosis.analysers.ALL", {}):
+        assert successor.ALL == {}
+    assert successor.ALL is original
+
+
+def test_a_module_that_never_existed_is_not_found_below_a_moved_package() -> None:
+    assert importlib.util.find_spec("incident_commander.guards.typo") is None

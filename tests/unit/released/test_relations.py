@@ -7,10 +7,10 @@ from incident_commander._processes.coordinator.decide import decide
 from incident_commander.api.incident import Phase
 from incident_commander.api.reasons import Reason
 from incident_rehearsal._simulator.clock import VirtualClock
-from tests.unit.coordinator.board import NOW, TARGET, Board, a_plan
-from tests.unit.coordinator.test_cascading import OBJECTS, incident, stored
-from tests.unit.coordinator.test_shared_cause import OWN
-from tests.unit.evidence.fakes import FakeCluster
+from tests.unit.facts.fakes import FakeCluster
+from tests.unit.processes.coordinator.board import NOW, TARGET, Board, a_plan
+from tests.unit.processes.coordinator.test_cascading import OBJECTS, incident, stored
+from tests.unit.processes.coordinator.test_shared_cause import OWN
 
 
 def propose():

@@ -11,7 +11,7 @@ from incident_commander._fixes.actions.action import Bounds, Situation
 from incident_commander._fixes.guards.approval import check_approval
 from incident_commander._fixes.planning.recompute import confirm_step
 from incident_commander.api.plan import Plan
-from tests.unit.guards.scene import policy, scene
+from tests.unit.fixes.guards.scene import policy, scene
 
 STORED = json.loads(Path(__file__).with_name("stored_plans.json").read_text())
 

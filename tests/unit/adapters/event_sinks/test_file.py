@@ -9,7 +9,7 @@ import pytest
 
 from incident_commander._adapters.event_sinks.file import File
 from incident_commander.errors import NotDelivered
-from tests.unit.history.audit.stories import Story
+from tests.unit.reporting.audit.stories import Story
 
 
 def lines(path: Path) -> list[str]:

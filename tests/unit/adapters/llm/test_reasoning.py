@@ -13,7 +13,7 @@ from incident_commander._reporting.llm.budget import Amount, Limits, Period
 from incident_commander._reporting.llm.models import AllModelsFailed, Models
 from incident_commander.errors import ConfigurationError
 from tests.unit.adapters.llm.products import Bedrock, OpenAiCompatible
-from tests.unit.llm.scripted import SAY, ledger
+from tests.unit.reporting.llm.scripted import SAY, ledger
 
 
 class ThinkingServer(OpenAiCompatible):

@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.unit.adapters.bundle.folders import bundle
+from tests.unit.agents.diagnosis.builders import NS, deployment, node
 from tests.unit.cli.diagnose.test_diagnose import RS, SICK, WEB, run
-from tests.unit.diagnosis.builders import NS, deployment, node
+from tests.unit.facts.bundles.folders import bundle
 
 
 @pytest.fixture

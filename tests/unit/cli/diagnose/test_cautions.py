@@ -4,10 +4,10 @@ import json
 
 import pytest
 
-from tests.unit.adapters.bundle.folders import bundle, write
+from tests.unit.agents.diagnosis.analysers.running.test_crashes import rolled_out
+from tests.unit.agents.diagnosis.builders import NS, container, crash_looping, meta
 from tests.unit.cli.diagnose.test_diagnose import run
-from tests.unit.diagnosis.analysers.running.test_crashes import rolled_out
-from tests.unit.diagnosis.builders import NS, container, crash_looping, meta
+from tests.unit.facts.bundles.folders import bundle, write
 
 
 @pytest.fixture

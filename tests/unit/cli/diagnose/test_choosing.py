@@ -6,7 +6,7 @@ from datetime import timedelta
 
 from incident_commander._cli.diagnose.choosing import select_changes
 from incident_commander._facts.changes.timeline import Change
-from tests.unit.diagnosis.builders import NOW
+from tests.unit.agents.diagnosis.builders import NOW
 
 
 def ago(minutes: float, ref: str, text: str = "created", *, symptom: bool = False) -> Change:

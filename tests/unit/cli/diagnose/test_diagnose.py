@@ -23,8 +23,7 @@ from incident_commander._reporting.formatting.markdown import escape_markdown, f
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.errors import Forbidden
-from tests.unit.adapters.bundle.folders import MANIFEST, bundle, listed, write
-from tests.unit.diagnosis.builders import (
+from tests.unit.agents.diagnosis.builders import (
     NS,
     container,
     crash_looping,
@@ -39,7 +38,8 @@ from tests.unit.diagnosis.builders import (
     template,
     waiting,
 )
-from tests.unit.evidence.fakes import FakeCluster
+from tests.unit.facts.bundles.folders import MANIFEST, bundle, listed, write
+from tests.unit.facts.fakes import FakeCluster
 
 WEB = deployment(ready=0)
 RS = replica_set(WEB, "6d4b75cb6d", ready=0)

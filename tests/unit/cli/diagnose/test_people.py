@@ -11,7 +11,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Hypothesis
-from tests.unit.diagnosis.builders import deployment, evidence
+from tests.unit.agents.diagnosis.builders import deployment, evidence
 
 WEB = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name="web")
 

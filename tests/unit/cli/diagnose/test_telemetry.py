@@ -16,9 +16,9 @@ from typer.testing import CliRunner
 from incident_commander._cli.apps import full_app
 from incident_commander._cli.work.session import Connection, Session
 from incident_commander._facts.snapshot.spans import format_otlp
-from tests.unit.diagnosis.builders import NS
-from tests.unit.diagnosis.localise.test_localise import END, build_traced
-from tests.unit.evidence.fakes import FakeCluster
+from tests.unit.agents.diagnosis.builders import NS
+from tests.unit.agents.diagnosis.localise.test_localise import END, build_traced
+from tests.unit.facts.fakes import FakeCluster
 
 APPLICATION = build_traced(0, "self time", 1, size=3)
 

@@ -16,10 +16,10 @@ from incident_commander._cli.diagnose.markdown import report_markdown
 from incident_commander._cli.diagnose.terminal import render_page
 from incident_commander._core.ports import Object
 from incident_commander.api.causes import Cause
+from tests.unit.agents.diagnosis import builders
+from tests.unit.agents.diagnosis.builders import NOW, log, meta
+from tests.unit.agents.diagnosis.shop import Shop, shop
 from tests.unit.cli.diagnose.test_people import case, found
-from tests.unit.diagnosis import builders
-from tests.unit.diagnosis.builders import NOW, log, meta
-from tests.unit.diagnosis.shop import Shop, shop
 
 REFUSED = 'pq: password authentication failed for user "orders"'
 

@@ -13,7 +13,7 @@ from incident_commander._processes.runtime.event_sinks import CONFIG_MAP, FILE
 from incident_commander.api import kinds
 from incident_commander.errors import NotDelivered
 from incident_rehearsal._simulator.world import World
-from tests.unit.notifier.test_recording import Shelf, Stage
+from tests.unit.processes.notifier.test_recording import Shelf, Stage
 
 NAMESPACE = "incident-commander"
 

@@ -24,7 +24,7 @@ from incident_commander.api.meta import format_time
 from incident_commander.api.names import ANNOTATION_KEY_ID, ROLES
 from incident_commander.api.schemas import get_schemas
 from tests.unit.cli.stage import HOSTILE
-from tests.unit.consensus.council import NOW, Council
+from tests.unit.core.consensus.council import NOW, Council
 
 NAMESPACE = "incident-commander"
 ROUTES: dict[str, Any] = {

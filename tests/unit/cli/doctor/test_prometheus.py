@@ -18,7 +18,7 @@ from incident_commander._cli.checks.network_policies import find_blocking_policy
 from incident_commander.api import kinds
 from incident_commander.errors import NotFound, Unavailable
 from tests.unit.cli.doctor.test_checks import NAMESPACE, installation, the
-from tests.unit.consensus.council import NOW
+from tests.unit.core.consensus.council import NOW
 
 AWAY = {"reachable": Unread("http://prometheus.monitoring:9090: connection refused")}
 

@@ -7,7 +7,7 @@ from incident_commander._cli.checks.finding import Verdict
 from incident_commander._cli.checks.install_checks import CHECKS, check_safe_fixes
 from incident_commander.api import kinds
 from incident_commander.api.presets import Preset, build_policy
-from tests.unit.consensus.council import NOW
+from tests.unit.core.consensus.council import NOW
 
 
 def check(preset, *, changes="true", destinations=("pager",), **spec):

@@ -6,7 +6,7 @@ import warnings
 from incident_agents._diagnosis.engine import build_case
 from incident_agents._diagnosis.finding import Finding
 from incident_commander._facts.snapshot.evidence import Evidence
-from tests.unit.diagnosis.builders import incident
+from tests.unit.agents.diagnosis.builders import incident
 
 
 def detect(path: str, evidence: Evidence, *workloads: str) -> list[Finding]:

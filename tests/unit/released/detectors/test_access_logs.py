@@ -3,8 +3,8 @@
 from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander._core.ports import Object
 from incident_commander.api.causes import Cause
-from tests.unit.diagnosis.builders import log, meta
-from tests.unit.diagnosis.shop import Shop, shop, tier
+from tests.unit.agents.diagnosis.builders import log, meta
+from tests.unit.agents.diagnosis.shop import Shop, shop, tier
 from tests.unit.released.detectors.calling import detect
 
 

@@ -1,8 +1,8 @@
 """A broker advertises a name that resolves only in its own namespace."""
 
 from incident_commander.api.causes import Cause
-from tests.unit.diagnosis.builders import log, service
-from tests.unit.diagnosis.shop import Shop, shop
+from tests.unit.agents.diagnosis.builders import log, service
+from tests.unit.agents.diagnosis.shop import Shop, shop
 from tests.unit.released.detectors.calling import detect
 
 LOST = "java.net.UnknownHostException: broker-1.broker-headless"

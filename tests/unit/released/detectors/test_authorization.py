@@ -9,9 +9,9 @@ import pytest
 from incident_agents._diagnosis.finding import Finding
 from incident_commander._core.ports import Object
 from incident_commander.api.causes import Cause
-from tests.unit.diagnosis.builders import ago, log
-from tests.unit.diagnosis.custom_resources.builders import resource
-from tests.unit.diagnosis.shop import shop
+from tests.unit.agents.diagnosis.builders import ago, log
+from tests.unit.agents.diagnosis.custom_resources.builders import resource
+from tests.unit.agents.diagnosis.shop import shop
 from tests.unit.released.detectors.calling import detect
 
 BY_NONE = '"GET /orders HTTP/1.1" 403 - rbac_access_denied_matched_policy[none] - "-" 0 19 0 - "10.244.1.23" "curl"'

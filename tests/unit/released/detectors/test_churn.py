@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from incident_commander.api.causes import Cause
-from tests.unit.diagnosis.builders import deployment, evidence, merged, pod, replica_set, template
+from tests.unit.agents.diagnosis.builders import deployment, evidence, merged, pod, replica_set, template
 from tests.unit.released.detectors.calling import detect
 
 RELOADED = "reloader.stakater.com/last-reloaded-from"

@@ -6,8 +6,8 @@ import pytest
 
 from incident_agents._diagnosis.finding import Finding
 from incident_commander._core.ports import Object
-from tests.unit.diagnosis.builders import ago, meta
-from tests.unit.diagnosis.shop import shop
+from tests.unit.agents.diagnosis.builders import ago, meta
+from tests.unit.agents.diagnosis.shop import shop
 from tests.unit.released.detectors.calling import detect
 
 

@@ -4,8 +4,8 @@ import pytest
 
 from incident_agents._diagnosis.finding import Finding
 from incident_commander.api.causes import Cause
-from tests.unit.diagnosis.builders import container, meta
-from tests.unit.diagnosis.shop import shop
+from tests.unit.agents.diagnosis.builders import container, meta
+from tests.unit.agents.diagnosis.shop import shop
 from tests.unit.released.detectors.calling import detect
 
 

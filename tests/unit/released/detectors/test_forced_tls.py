@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.unit.diagnosis.builders import log
-from tests.unit.diagnosis.custom_resources.builders import resource
-from tests.unit.diagnosis.shop import shop
+from tests.unit.agents.diagnosis.builders import log
+from tests.unit.agents.diagnosis.custom_resources.builders import resource
+from tests.unit.agents.diagnosis.shop import shop
 from tests.unit.released.detectors.calling import detect
 
 

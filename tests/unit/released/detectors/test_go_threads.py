@@ -12,8 +12,8 @@ from incident_agents._diagnosis.engine import build_case
 from incident_commander._compat.detectors.go_threads import Threads, find_excess_threads
 from incident_commander._facts.kube import pods
 from incident_commander.api import kinds
-from tests.unit.diagnosis.analysers.performance.test_cpu import throttled
-from tests.unit.diagnosis.builders import NOW, incident, log, node
+from tests.unit.agents.diagnosis.analysers.performance.test_cpu import throttled
+from tests.unit.agents.diagnosis.builders import NOW, incident, log, node
 
 KLOG = "I0303 11:58:02.130000       1 main.go:63] serving"
 

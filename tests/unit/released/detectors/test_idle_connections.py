@@ -3,8 +3,8 @@
 from incident_agents._diagnosis.finding import Finding
 from incident_commander._facts.snapshot.evidence import Note
 from incident_commander.api.causes import Cause
-from tests.unit.diagnosis.builders import log, meta
-from tests.unit.diagnosis.shop import Shop, shop
+from tests.unit.agents.diagnosis.builders import log, meta
+from tests.unit.agents.diagnosis.shop import Shop, shop
 from tests.unit.released.detectors.calling import detect
 
 

@@ -2,7 +2,7 @@
 
 from incident_commander._facts.snapshot.evidence import Note
 from incident_commander.api.causes import Cause
-from tests.unit.diagnosis.shop import shop
+from tests.unit.agents.diagnosis.shop import shop
 from tests.unit.released.detectors.calling import detect
 
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from incident_commander.api.causes import Cause
-from tests.unit.diagnosis.builders import log
-from tests.unit.diagnosis.shop import shop
+from tests.unit.agents.diagnosis.builders import log
+from tests.unit.agents.diagnosis.shop import shop
 from tests.unit.released.detectors.calling import detect
 
 LINE = (

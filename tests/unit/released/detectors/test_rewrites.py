@@ -4,8 +4,8 @@ import pytest
 
 from incident_commander._core.ports import Object
 from incident_commander.api.causes import Cause
-from tests.unit.diagnosis.builders import meta
-from tests.unit.diagnosis.shop import shop
+from tests.unit.agents.diagnosis.builders import meta
+from tests.unit.agents.diagnosis.shop import shop
 from tests.unit.released.detectors.calling import detect
 
 

@@ -5,8 +5,8 @@ from datetime import timedelta
 from incident_agents._diagnosis.finding import Finding
 from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
-from tests.unit.diagnosis.builders import NOW, log
-from tests.unit.diagnosis.shop import shop
+from tests.unit.agents.diagnosis.builders import NOW, log
+from tests.unit.agents.diagnosis.shop import shop
 from tests.unit.released.detectors.calling import detect
 
 ENDED = "WARN consumer of queue export was closed: delivery acknowledgement on channel 4 timed out"

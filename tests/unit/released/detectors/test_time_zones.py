@@ -8,7 +8,7 @@ import pytest
 
 from incident_commander._compat.detectors.time_zones import check_time_zone
 from incident_commander._core.ports import Object
-from tests.unit.diagnosis.builders import meta
+from tests.unit.agents.diagnosis.builders import meta
 
 
 def cron_job(schedule: str = "0 6 * * *", zone: str = "Europe/Madrid", **spec: Any) -> Object:

@@ -11,8 +11,8 @@ from incident_agents._diagnosis.finding import Finding
 from incident_commander._core.ports import Object
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus
-from tests.unit.diagnosis.builders import NOW, ago, meta
-from tests.unit.diagnosis.shop import shop
+from tests.unit.agents.diagnosis.builders import NOW, ago, meta
+from tests.unit.agents.diagnosis.shop import shop
 from tests.unit.released.detectors.calling import detect
 
 

@@ -6,8 +6,8 @@ import pytest
 
 from incident_agents._diagnosis.finding import Finding
 from incident_commander.api.causes import Cause
-from tests.unit.diagnosis.builders import log, meta
-from tests.unit.diagnosis.shop import shop, tier
+from tests.unit.agents.diagnosis.builders import log, meta
+from tests.unit.agents.diagnosis.shop import shop, tier
 from tests.unit.released.detectors.calling import detect
 
 READS = 'INFO reading secret="shop/till-tls"'

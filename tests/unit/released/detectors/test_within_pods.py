@@ -1,8 +1,8 @@
 """Refused connections to localhost."""
 
 from incident_commander.api.causes import Cause
-from tests.unit.diagnosis.builders import crash_looping, log, running
-from tests.unit.diagnosis.shop import shop
+from tests.unit.agents.diagnosis.builders import crash_looping, log, running
+from tests.unit.agents.diagnosis.shop import shop
 from tests.unit.released.detectors.calling import detect
 
 REFUSED = 'connect() failed (111: Connection refused) while connecting to upstream, upstream: "http://127.0.0.1:3000/"'

@@ -1,0 +1,138 @@
+"""The autonomy table, over all of its inputs."""
+
+import pytest
+
+from incident_commander._core.consensus.autonomy.late_rules import LATE_RULES
+from incident_commander._core.consensus.autonomy.record import Evidence, add_evidence, build_autonomy, read_facts
+from incident_commander._core.consensus.autonomy.review import explain_changed_evidence, is_more_automatic
+from incident_commander._core.consensus.digest import plan_digest
+from incident_commander._core.tables.autonomy.facts import (
+    Author,
+    AutonomyFacts,
+    Consent,
+    Disruption,
+    Harm,
+    Intent,
+    Link,
+    WayBack,
+)
+from incident_commander._core.tables.autonomy.table import AUTONOMY_TABLE
+from incident_commander._core.tables.row import find_row
+from incident_commander.api.autonomy import AutonomyDecision as Decision
+from incident_commander.api.policy import SafeFixes
+from tests.unit.core.tables.decision_tables import find_decisions, vary
+from tests.unit.fixes.guards.scene import scene
+
+SAFE = AutonomyFacts(Harm.DOWN, Link.FITTING, consent=Consent.SAFE_FIXES)
+UNATTENDED = {Decision.APPLY, Decision.ASK_THEN_APPLY}
+CASES = [
+    (Decision.WITHDRAW, Harm.ENDED),
+    (Decision.WITHDRAW, Link.REFUTED),
+    (Decision.REPORT, Harm.MILD),
+    (Decision.ASK, WayBack.UNSAFE),
+    (Decision.ASK, WayBack.UNKNOWN),
+    (Decision.ASK, Intent.PROTECTIVE),
+    (Decision.ASK, Link.SHARED),
+    (Decision.ASK, Disruption.SERVING),
+    (Decision.ASK, Author.PROPOSER),
+    (Decision.ASK, Consent.REQUIRED),
+    (Decision.ASK, Consent.WITHHELD),
+    (Decision.APPLY, Consent.BASIC, Link.TIMING),
+    (Decision.APPLY, Harm.BLOCKED),
+    (Decision.ASK_THEN_APPLY, Link.TIMING),
+    (Decision.ASK, Harm.BLOCKED, Link.TIMING),
+]
+
+
+@pytest.mark.parametrize(
+    ("row", "case"), [*zip(AUTONOMY_TABLE, CASES, strict=True)], ids=[r.rule.name for r in AUTONOMY_TABLE]
+)
+def test_each_row_decides_a_case_that_no_other_row_would(row, case):
+    decision, *values = case
+    facts = vary(SAFE, values)
+    assert (find_row(AUTONOMY_TABLE, facts), row.decision) == (row, decision)
+    if row is not AUTONOMY_TABLE[-1]:
+        assert find_row([other for other in AUTONOMY_TABLE if other is not row], facts).decision is not decision
+
+
+@pytest.mark.parametrize(
+    "condition",
+    [
+        Harm.ENDED | Harm.MILD,
+        Link.SHARED | Link.REFUTED,
+        ~WayBack.SAFE,
+        Intent.PROTECTIVE,
+        Disruption.SERVING,
+        Author.PROPOSER,
+        Consent.WITHHELD | Consent.REQUIRED,
+    ],
+)
+def test_no_input_writes_without_an_approval(condition):
+    assert find_decisions(AutonomyFacts, AUTONOMY_TABLE, condition).isdisjoint(UNATTENDED)
+
+
+def test_only_the_opt_in_applies_an_unanswered_request():
+    assert Decision.ASK_THEN_APPLY not in find_decisions(AutonomyFacts, AUTONOMY_TABLE, ~Consent.SAFE_FIXES)
+
+
+@pytest.mark.parametrize("value", [Link.FITTING, WayBack.SAFE, Intent.ORDINARY, Disruption.NONE])
+def test_any_rule_asks_without_the_opt_in(value):
+    facts = vary(SAFE, [Consent.BASIC]).add_evidence(value)
+    assert find_row(AUTONOMY_TABLE, facts).decision is Decision.ASK
+
+
+def test_evidence_never_improves_a_fact():
+    assert vary(SAFE, [Link.SHARED]).add_evidence(Link.FITTING).link is Link.SHARED
+
+
+def build_plan(*values, evidence=(), is_enabled=True):
+    autonomy = build_autonomy(vary(SAFE, values), evidence, Decision.APPLY, SafeFixes(enabled=is_enabled))
+    reason = None if autonomy.decision is Decision.APPLY else autonomy.reason
+    return scene().plan.model_copy(update={"autonomy": autonomy, "approval_reason": reason})
+
+
+def test_the_reason_is_the_evidence_for_the_deciding_row():
+    evidence = [Evidence("A", "it stops pods", Disruption.SERVING), Evidence("B", "it migrated", WayBack.UNSAFE)]
+    autonomy = build_plan(evidence=evidence).autonomy
+    assert (autonomy.reason, [concern.code for concern in autonomy.concerns]) == ("it migrated", ["A", "B"])
+
+
+@pytest.mark.parametrize("rule", LATE_RULES, ids=lambda rule: rule.code)
+@pytest.mark.parametrize("link", [Link.FITTING, Link.TIMING])
+def test_every_late_rule_makes_an_ordinary_request(rule, link):
+    plan = add_evidence(build_plan(link), rule, "a doubt")
+    assert (plan.autonomy.decision, plan.autonomy.reason, plan.unanswered_seconds) == (Decision.ASK, "a doubt", None)
+    assert (plan.autonomy.with_safe_fixes, plan.digest) == (Decision.ASK, plan_digest(plan))
+
+
+def test_only_a_record_under_the_opt_in_is_signed_and_can_allow_a_wait():
+    signed, unsigned = build_plan(Link.TIMING), build_plan(Link.TIMING, is_enabled=False)
+    assert plan_digest(unsigned) == plan_digest(unsigned.model_copy(update={"autonomy": None})) != plan_digest(signed)
+    assert (signed.unanswered_seconds, unsigned.unanswered_seconds) == (300, None)
+
+
+def test_a_voter_objects_to_an_earlier_write_only():
+    applied, delayed, requested = (build_plan(link) for link in (Link.FITTING, Link.TIMING, Link.SHARED))
+    hurried = delayed.model_copy(update={"autonomy": delayed.autonomy.model_copy(update={"wait_seconds": 60})})
+    order = [applied, hurried, delayed, requested]
+    assert [[is_more_automatic(a, b) for b in order] for a in order] == [[a < b for b in range(4)] for a in range(4)]
+
+
+def test_an_unknown_stored_value_speaks_against_the_plan():
+    facts = read_facts(build_plan().autonomy.model_copy(update={"way_back": "Other", "consent": ""}))
+    assert (facts.way_back, facts.consent) == (WayBack.UNSAFE, Consent.REQUIRED)
+
+
+@pytest.mark.parametrize(
+    ("before", "now", "is_changed"),
+    [
+        ([], [("Downgrade", "a volume")], True),
+        ([("Downgrade", "a volume")], [("Downgrade", "a volume"), ("ReleaseJob", "Job a ran")], True),
+        ([("ReleaseJob", "Job a ran")], [("ReleaseJob", "Job b ran")], True),
+        ([("LostFirstLog", "2 restarts")], [("LostFirstLog", "5 restarts")], False),
+        ([("Downgrade", "a volume")], [], False),
+    ],
+)
+def test_an_approval_covers_only_the_doubts_that_its_request_showed(before, now, is_changed):
+    shown, current = (build_plan(evidence=[Evidence(*e, WayBack.UNKNOWN) for e in side]) for side in (before, now))
+    assert bool(explain_changed_evidence(shown, current)) is is_changed

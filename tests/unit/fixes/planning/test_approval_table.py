@@ -1,0 +1,195 @@
+"""The approval rules for newer callers and for restores from the journal, in the planner and the executor."""
+
+from dataclasses import replace
+from datetime import timedelta
+
+import pytest
+
+from incident_commander._compat import remediation as compat
+from incident_commander._core.ports import Version
+from incident_commander._core.ports.revision_records import Observed
+from incident_commander._facts.kube.revisions import list_revisions
+from incident_commander._facts.kube.revisions_order import identify_template
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._facts.workloads.dependants import Dependant
+from incident_commander._fixes.actions.action import Situation
+from incident_commander._fixes.actions.fields import changes
+from incident_commander._fixes.actions.restore.span import Span
+from incident_commander._fixes.planning.approval.derivation import Derivation
+from incident_commander._fixes.planning.approval.writes import Write
+from incident_commander._fixes.planning.autonomy.decision import decide_autonomy, judge_write
+from incident_commander._fixes.planning.data import require_data_kept
+from incident_commander.api import kinds
+from incident_commander.api.blast_radius import Dependency
+from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Incident
+from incident_commander.api.plan import ActionName
+from incident_commander.api.statement import Hypothesis
+from incident_commander.errors import Refusal
+from tests.unit.fixes.actions.test_revert_spec import pods, service
+from tests.unit.fixes.actions.workloads import NOW, container, pod, replica_set, template, workload
+from tests.unit.fixes.guards.scene import policy, scene
+from tests.unit.fixes.planning.test_harmful_changes import IMAGE, LIMIT, RUNBOOK, derive_revert, env
+from tests.unit.fixes.planning.test_intent import roll_out
+
+RESTORE = policy(restoreLastWorkingState=True)
+EDITS = policy(restoreLastWorkingState=True, revertHarmfulEdits=True)
+LENIENT = policy(restoreLastWorkingState=True, userEdits="Override")
+OLD, NEW = IMAGE
+
+
+def blame(**facts):
+    return Hypothesis(cause=Cause.HARMFUL_CHANGE, confidence=80, summary="", facts={"measuredHarm": "true"} | facts)
+
+
+def judge(plan, situation, rules, **facts):
+    """Return the planner's reasons. Unless facts of the diagnosis decide, the executor must agree."""
+    derivation = Derivation(Incident(), blame(**facts), RUNBOOK, {str(plan.object): situation}, rules, plan)
+    reasons = [concern.message for concern in decide_autonomy(derivation).autonomy.concerns]
+    if not facts:
+        assert judge_write(Write(plan, plan.steps[0], situation, NOW), rules) == next(iter(reasons), None)
+    return "; ".join(reasons)
+
+
+def restore(*objects, path="template", start=0):
+    """Plan the return to one of an object's versions, oldest first. Its revisions are gone, as after a re-creation."""
+    live, ref = objects[-1], build_target_ref(objects[-1])
+    versions = [
+        Version(
+            kinds.find_kind_by_name(ref.kind),
+            "shop",
+            ref.name,
+            ref.uid,
+            NOW + timedelta(minutes=n - 9),
+            "",
+            obj,
+            str(n),
+        )
+        for n, obj in enumerate(objects)
+    ]
+    plan = scene().plan
+    update = {
+        "action": ActionName.REVERT_CHANGE,
+        "target": ref,
+        "parameters": {"versions": str(Span.between(versions[start], versions[-1]))},
+        "operations": changes(live, {f"/spec/{path}": objects[start]["spec"][path]}).operations,
+    }
+    update = {"cause": Cause.HARMFUL_CHANGE, "object": ref, "steps": [plan.steps[0].model_copy(update=update)]}
+    return plan.model_copy(update=update), Situation(live, {"pods": []}, versions=versions[::-1])
+
+
+def deploy(*edits):
+    return [workload(spec={"template": template(container() | edit)}) for edit in edits]
+
+
+def test_a_restore_is_automatic_only_with_the_opt_in_and_measured_harm():
+    case = restore(*deploy(OLD, NEW))
+    assert judge(*case, RESTORE) == ""
+    assert "restoreLastWorkingState" in judge(*case, policy(userEdits="Override", revertHarmfulEdits=True))
+    request = judge(*case, LENIENT, measuredHarm="", doubt="only the timing links them")
+    assert request == "the revert is unproven and may not help: only the timing links them"
+
+
+def test_a_rollback_that_is_offered_as_the_last_working_state_needs_the_opt_in():
+    case = derive_revert(*roll_out(*IMAGE), policy()), Situation(*roll_out(*IMAGE))
+    assert "restoreLastWorkingState" in judge(*case, policy(), lastWorkingState="true")
+    assert judge(*case, RESTORE, lastWorkingState="true") == ""
+
+
+@pytest.mark.parametrize(
+    ("edits", "rules", "reason"),
+    [
+        ([OLD | LIMIT[0], OLD | LIMIT[1], NEW | LIMIT[1]], RESTORE, "revertHarmfulEdits"),
+        ([OLD | LIMIT[0], OLD | LIMIT[1], NEW | LIMIT[1]], EDITS, ""),
+        ([OLD, OLD | {"securityContext": {"runAsUser": 7}}, NEW], EDITS, "involves"),
+        ([OLD | env(DB_HOST="a"), NEW | env(DB_HOST="b")], EDITS, "a database address"),
+        ([OLD, NEW, NEW | env(COLOUR="red")], LENIENT, "may have migrated data"),
+    ],
+)
+def test_every_crossed_change_is_judged(edits, rules, reason):
+    reasons = judge(*restore(*deploy(*edits)), rules)
+    assert reason in reasons if reason else not reasons
+
+
+def test_a_release_that_was_withdrawn_by_re_creation_does_not_come_back():
+    assert "rolled back earlier" in judge(*restore(*deploy(OLD, NEW, OLD), start=1), LENIENT)
+
+
+@pytest.mark.parametrize(
+    ("index", "observed", "reason"),
+    [
+        (0, Observed.ROLLED_BACK | Observed.WITHDRAWN, "withdrawn by a user"),
+        (0, Observed.FAILED, "failed when it last ran"),
+        (1, Observed.MIGRATED, "migrated data"),
+    ],
+)
+def test_revision_records_apply_to_a_restore(index, observed, reason):
+    objects = deploy(OLD, NEW)
+    plan, situation = restore(*objects)
+    records = {identify_template(objects[index]["spec"]["template"]).digest: observed}
+    assert reason in judge(plan, replace(situation, related=roll_out(*IMAGE)[1], revision_records=records), LENIENT)
+
+
+def test_a_logged_migration_applies_to_a_restore():
+    plan, situation = restore(*deploy(OLD, NEW))
+    assert "may have migrated" in judge(plan, situation, LENIENT, migrationUnknown="the log is gone")
+    with pytest.raises(Refusal, match="has migrated"):
+        require_data_kept(plan, blame(migrated="applied V7"), {str(plan.object): situation}, LENIENT)
+
+
+def test_a_restore_whose_history_is_gone_needs_approval():
+    plan, situation = restore(*deploy(OLD, NEW))
+    assert "journals lack" in judge(plan, replace(situation, versions=None), LENIENT)
+
+
+def test_a_service_is_not_exposed_again_automatically():
+    states = (service() | {"spec": service()["spec"] | {"type": name}} for name in ("LoadBalancer", "ClusterIP"))
+    plan, situation = restore(*states, path="type")
+    assert "access control" in judge(plan, replace(situation, related=pods(app="stock", tier="backend")), EDITS)
+
+
+def build_caller(created, *, is_restart=False):
+    front = workload(name="front", uid="uid-front")
+    first, second = (template(container() | image) for image in (OLD, OLD if is_restart else NEW))
+    second["metadata"]["annotations"] = {"kubectl.kubernetes.io/restartedAt": created}
+    sets = [replica_set(front, 1, first), replica_set(front, 2, second, created=created)]
+    return Dependant(front, Dependency.CALLER, revisions=list_revisions(front, {"replicasets.apps": sets}))
+
+
+@pytest.mark.parametrize(
+    ("caller", "has_served", "waits"),
+    [
+        (build_caller("2026-02-02T00:05:00Z"), True, True),
+        (build_caller("2026-02-01T23:59:58Z"), True, True),
+        (build_caller("2026-02-01T23:55:00Z"), True, False),
+        (build_caller("2026-02-02T00:05:00Z", is_restart=True), True, False),
+        (build_caller("2026-02-02T00:05:00Z"), False, False),
+    ],
+    ids=["later", "same apply", "earlier", "restarted", "never ready"],
+)
+def test_a_caller_that_was_released_since_makes_a_rollback_wait(caller, has_served, waits):
+    target, related = roll_out(*IMAGE)
+    if not has_served:
+        related["pods"] = [pod(owner=related["replicasets.apps"][1], ready=False, phase="Pending")]
+    reasons = judge(derive_revert(target, related, LENIENT), Situation(target, related, callers=[caller]), LENIENT)
+    assert "the caller Deployment/shop/front" in reasons if waits else not reasons
+
+
+def test_a_policy_can_put_only_rollbacks_on_measured_harm_behind_approval():
+    rules, situation = policy(approval={"forMeasuredHarm": True}, userEdits="Override"), Situation(*roll_out(*IMAGE))
+    plan = derive_revert(*roll_out(*IMAGE), rules)
+    assert "forMeasuredHarm" in judge(plan, situation, rules)
+    assert judge(plan.model_copy(update={"cause": Cause.CRASH_AFTER_ROLLOUT}), situation, rules) == ""
+
+
+def test_the_deprecated_functions_agree_with_the_table():
+    situation = Situation(*roll_out({"image": "web:latest"} | LIMIT[0], {"image": "web:latest"} | LIMIT[1]))
+    plan = derive_revert(situation.target, situation.related, policy())
+    situations = {str(plan.object): situation}
+    same, reasons = compat.check_replacement(plan, RUNBOOK, blame(), situations, policy())
+    conflict = compat.find_intent_conflict(plan, blame(), situations, policy())
+    assert (same, "; ".join([*reasons, conflict])) == (plan, plan.approval_reason)
+    assert compat.find_intent_conflict(plan, blame(), situations, EDITS) is None
+    assert "lowered cpu limit" in compat.find_step_conflict(plan.steps[0], situation, policy(), NOW)
+    assert compat.find_step_conflict(plan.steps[0], situation, LENIENT, NOW) is None
+    assert not compat.is_edit_revert(plan)

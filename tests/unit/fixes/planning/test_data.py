@@ -1,0 +1,75 @@
+"""No plan loses or spoils data, however sure the diagnosis is."""
+
+import pytest
+
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from tests.unit.fixes.planning.case import FACTS, deployment, find, hypothesis, policy, runbook, situation, situations
+from tests.unit.fixes.planning.test_stakes import ANY, RESTART, ROLL_BACK
+
+
+@pytest.mark.parametrize(("step", "reasons"), [(ROLL_BACK, ["DataMigrated"]), (RESTART, [])])
+def test_nobody_is_sure_enough_to_go_back_behind_a_migration(step, reasons):
+    sure = hypothesis(confidence=97, facts={**FACTS, "migrated": "Batch 9 run: 2 migrations"})
+    found = find(runbook("r", step, **ANY), hypotheses=[sure])
+    assert ([one.reason for one in found.declined], bool(found.plans)) == (reasons, not reasons)
+
+
+def with_folder(folder, kind="Deployment", replicas=3):
+    target = {**deployment(), "kind": kind}
+    target["spec"]["replicas"] = replicas
+    spec = target["spec"]["template"]["spec"]
+    spec["volumes"] = [{"name": "d", "emptyDir": {}}]
+    spec["containers"][0]["volumeMounts"] = [{"name": "d", "mountPath": folder}]
+    return target
+
+
+def refusals(target, **more):
+    sure = hypothesis(confidence=97, object=build_target_ref(target))
+    found = find(runbook("r", RESTART, **ANY), hypotheses=[sure], situations=situations(situation(target)), **more)
+    assert bool(found.plans) != bool(found.declined)
+    return [one.reason for one in found.declined]
+
+
+@pytest.mark.parametrize(
+    "target",
+    [with_folder("/srv", "StatefulSet"), with_folder("/var/spool/mail"), with_folder("/data", replicas=1)],
+    ids=["a StatefulSet", "work under way", "a lone pod"],
+)
+def test_pods_with_the_only_copy_of_data_are_restarted_only_where_the_policy_says_so(target):
+    assert refusals(target) == ["LocalData"]
+    assert refusals(target, policy=policy(limits={"deleteEmptyDirData": True})) == []
+
+
+@pytest.mark.parametrize(
+    "target", [with_folder("/tmp", "StatefulSet"), with_folder("/data"), with_folder("/www", replicas=1)]
+)
+def test_what_can_be_made_again_may_go(target):
+    assert refusals(target) == []
+
+
+@pytest.mark.parametrize(
+    ("note", "reasons"),
+    [("Do NOT restart before the queue is empty", ["RestartUnwanted"]), ("restart it when it hangs", [])],
+)
+def test_a_warning_of_its_owners_is_heeded(note, reasons):
+    target = deployment()
+    target["metadata"]["annotations"] = {"example.com/on-call": note}
+    assert refusals(target) == reasons
+
+
+@pytest.mark.parametrize("step", [ROLL_BACK, RESTART])
+def test_nothing_is_tried_against_what_only_a_provider_can_change(step):
+    sure = hypothesis(confidence=97, facts={**FACTS, "outside": "402 Payment Required"})
+    assert [one.reason for one in find(runbook("r", step, **ANY), hypotheses=[sure]).declined] == ["NotInCluster"]
+
+
+@pytest.mark.parametrize("allowed", [False, True])
+def test_discarding_data_that_may_be_replicated_needs_approval_unless_the_policy_allows_it(allowed):
+    target = with_folder("/data")
+    (plan,) = find(
+        runbook("r", RESTART, **ANY),
+        hypotheses=[hypothesis(confidence=97, object=build_target_ref(target))],
+        situations=situations(situation(target)),
+        policy=policy(limits={"deleteEmptyDirData": allowed}),
+    ).plans
+    assert (plan.blast_radius.local_data, plan.approval_reason is None) == (["/data"], allowed)

@@ -1,0 +1,235 @@
+"""When measured harm is enough to take a change back, and when the plan waits for approval."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+import yaml
+
+from incident_agents._voters.log_evidence import add_reported_facts, find_logged_hypothesis
+from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander._fixes.actions.action import Situation
+from incident_commander._fixes.guards.approval import check_approval
+from incident_commander._fixes.planning.approval.sensitive_edits import find_sensitive_edit, switches_data
+from incident_commander._fixes.planning.change_steps import Reversal, encode_reversals
+from incident_commander._fixes.planning.planner import derive
+from incident_commander._fixes.planning.provenance import require_provenance
+from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Incident
+from incident_commander.api.plan import ActionName
+from incident_commander.api.policy import Mode, UserEdits
+from incident_commander.api.runbook import Runbook
+from incident_commander.api.statement import Citation, CitationKind, Diagnosis, Hypothesis
+from incident_commander.errors import Refusal
+from incident_rehearsal._simulator.system import build_policy
+from tests.unit.fixes.actions.test_revert_spec import edited, pods, service
+from tests.unit.fixes.actions.workloads import NOW
+from tests.unit.fixes.guards.scene import scene
+from tests.unit.fixes.planning.test_intent import roll_out
+
+RUNBOOK = Runbook.model_validate(
+    yaml.safe_load((Path(__file__).parents[4] / "runbooks" / "revert-harmful-change.yaml").read_text())
+)
+SERVICES = [
+    {"metadata": {"namespace": "shop", "name": name}, "spec": {"selector": selector, "ports": [{"port": port}]}}
+    for name, port, selector in (
+        ("api", 80, {"a": "1"}),
+        ("next", 80, {"a": "2"}),
+        ("main", 5432, {"a": "3"}),
+        ("partner", 80, {}),
+    )
+]
+OPT_IN = build_policy(Mode.AUTO, revert_harmful_edits=True)
+
+
+def env(**values):
+    return {"env": [{"name": name, "value": value} for name, value in values.items()]}
+
+
+def derive_revert(target, related, policy, *, confidence=90, measured=True, **known):
+    ref = build_target_ref(target)
+    write = (
+        Reversal(ActionName.ROLLBACK_ROLLOUT, ref, "1")
+        if ref.kind == "Deployment"
+        else Reversal(ActionName.REVERT_CHANGE, ref)
+    )
+    facts = encode_reversals([write]) | {"previousHealthy": "true"} | ({"measuredHarm": "true"} if measured else {})
+    hypothesis = Hypothesis(cause=Cause.HARMFUL_CHANGE, object=ref, confidence=confidence, summary="", facts=facts)
+    plan = derive(Incident(), hypothesis, RUNBOOK, {str(ref): Situation(target, related, **known)}, policy, NOW)
+    require_provenance(Incident(), plan, RUNBOOK)
+    return plan
+
+
+IMAGE = {"image": "web:1.4.0"}, {"image": "web:1.5.0"}
+LIMIT = tuple({"resources": {"limits": {"cpu": cpu}}} for cpu in ("1", "50m"))
+
+
+@pytest.mark.parametrize(
+    ("versions", "by_default", "with_opt_in"),
+    [
+        (IMAGE, True, True),
+        ((env(STORE="db:5432"), env(STORE="bd:5432")), True, True),
+        (LIMIT, False, True),
+        ((env(WORKERS="8"), env(WORKERS="1")), False, True),
+        ((IMAGE[0] | env(DB_HOST="a"), IMAGE[1] | env(DB_HOST="b")), False, False),
+        (({}, {"securityContext": {"runAsNonRoot": True}}), False, False),
+    ],
+)
+def test_planner_and_executor_grant_the_same_autonomy(versions, by_default, with_opt_in):
+    target, related = roll_out(*versions)
+    for policy, is_automatic in ((build_policy(Mode.AUTO), by_default), (OPT_IN, with_opt_in)):
+        plan = derive_revert(target, related, policy)
+        assert (plan.approval_reason is None) is is_automatic, plan.approval_reason
+        forged = plan.model_copy(update={"approval_reason": None})
+        inputs = replace(scene(), plan=forged, step=plan.steps[0], target=target, related=related, policy=policy)
+        assert check_approval(inputs).allowed is is_automatic
+
+
+@pytest.mark.parametrize(("confidence", "measured"), [(50, False), (65, False), (95, False), (55, True)])
+def test_doubtful_suspect_gets_the_same_steps_but_always_needs_approval(confidence, measured):
+    policy = build_policy(Mode.AUTO, revert_harmful_edits=True, user_edits=UserEdits.OVERRIDE)
+    plan = derive_revert(*roll_out(*IMAGE), policy, confidence=confidence, measured=measured)
+    assert plan.approval_reason
+    assert plan.steps == derive_revert(*roll_out(*IMAGE), policy).steps
+
+
+def test_voter_never_adopts_a_reported_measurement():
+    plan = derive_revert(*roll_out(*IMAGE), OPT_IN)
+    own = Hypothesis(cause=plan.cause, object=plan.object, confidence=60, summary="")
+    logged = Citation(kind=CitationKind.LOG, ref="Pod/shop/web-1", path="web", value="ERROR")
+    reported = Diagnosis(hypotheses=[own.model_copy(update={"facts": {"measuredHarm": "true"}, "evidence": [logged]})])
+    assert find_logged_hypothesis(plan, reported) is None
+    assert not add_reported_facts(own, reported).facts
+
+
+def test_step_outside_the_namespace_does_not_match_the_runbook():
+    plan = derive_revert(*roll_out(*IMAGE), OPT_IN)
+    foreign = {"name": "roll-back 2", "target": plan.object.model_copy(update={"namespace": "bank"})}
+    forged = plan.model_copy(update={"steps": [*plan.steps, plan.steps[0].model_copy(update=foreign)]})
+    with pytest.raises(Refusal, match="outside the namespace"):
+        require_provenance(Incident(), forged, RUNBOOK)
+
+
+def test_service_without_backends_needs_no_opt_in():
+    ready, policy = pods(app="stock"), build_policy(Mode.AUTO)
+    assert derive_revert(service(), ready, policy).approval_reason is None
+    assert derive_revert(service(), pods(app="stock", tier="backend"), policy).approval_reason
+
+
+def reroute(kind, old, new):
+    def build_spec(name):
+        ingress = {"host": "shop.example.com", "http": {"paths": [{"backend": {"service": {"name": name}}}]}}
+        return {"rules": [ingress if kind == "Ingress" else {"backendRefs": [{"name": name}]}]}
+
+    api_version = "networking.k8s.io/v1" if kind == "Ingress" else "gateway.networking.k8s.io/v1"
+    route = edited("Service", build_spec(old), build_spec(new), {"f:rules": {}})
+    return route | {"kind": kind, "apiVersion": api_version}, {"services": SERVICES}
+
+
+@pytest.mark.parametrize("kind", ["Ingress", "HTTPRoute"])
+def test_route_returns_to_a_backend_that_still_exists(kind):
+    plan = derive_revert(*reroute(kind, "api", "next"), OPT_IN)
+    (operation,) = plan.steps[0].operations
+    assert (plan.approval_reason, json.loads(operation.value)) == (None, reroute(kind, "", "api")[0]["spec"]["rules"])
+    assert "maintenance" in derive_revert(*reroute(kind, "api", "maintenance-page"), OPT_IN).approval_reason
+    with pytest.raises(Refusal, match="does not exist"):
+        derive_revert(*reroute(kind, "retired", "next"), OPT_IN)
+
+
+FORMS = {
+    "variable": lambda key, value: {"containers": [{"name": "auth-db", **env(**{key: value})}]},
+    "argument": lambda key, value: {"containers": [{"name": "app", "args": ["--auth", f"--{key}", value]}]},
+    "key": lambda key, value: {key: value},
+    "yaml": lambda key, value: {"app.yaml": f"auth:\n  mode: basic\napp:\n  {key}: {value}\n"},
+    "ini": lambda key, value: {"app.ini": f"[auth]\nmode = basic\n[app]\n{key} = {value}\n"},
+}
+
+
+@pytest.mark.parametrize("form", FORMS)
+@pytest.mark.parametrize(
+    ("key", "old", "new", "category"),
+    [
+        ("WORKERS", "8", "1", None),
+        ("DB_POOL_SIZE", "20", "1", None),
+        ("AUTH_TIMEOUT", "5s", "1ms", None),
+        ("maintenance_work_mem", "64MB", "1MB", None),
+        ("CACHE_ENABLED", "true", "false", None),
+        ("proxy_pass", "http://api", "http://next.shop.svc:80", None),
+        ("DB_PASSWORD", "1234", "5678", "a credential"),
+        ("apiKey", "old", "new", "a credential"),
+        ("PGHOST", "blue", "green", "a database address"),
+        ("REDIS_DB", "0", "1", "a database address"),
+        ("STORE", "main:5432", "other:5432", "a database address"),
+        ("STORE", "main", "other", "a database address"),
+        ("RATES", "http://api", "https://rates.example", "an external address"),
+        ("RATES", "https://rates.example", "http://api", "an external address"),
+        ("RATES", "http://api", "http://partner", "an external address"),
+        ("ALLOWED_ORIGINS", "all", "none", "access control"),
+        ("REQUIRE_SIGNED_REQUESTS", "false", "true", "access control"),
+        ("DISABLE_WRITES", "false", "true", "a maintenance switch"),
+        ("AWS_REGION", "eu-west-1", "eu-north-1", "an external address"),
+        ("RATES", "fx.io", "rates.com", "an external address"),
+        ("WORKER_PAUSED", "0", "1", "a maintenance switch"),
+        ("CACHE_PASSWORD", "1234", "5678", "a credential"),
+        ("REDIS_CACHE_DB", "0", "1", "a database address"),
+        ("requireLogin", "0", "1", "access control"),
+        ("MAINTENANCE_MODE", "0", "1", "a maintenance switch"),
+        ("MODE", "normal", "read-only", "a maintenance switch"),
+    ],
+)
+def test_category_does_not_depend_on_where_a_setting_is_stored(form, key, old, new, category):
+    assert find_sensitive_edit(FORMS[form](key, old), FORMS[form](key, new), SERVICES) == category
+
+
+@pytest.mark.parametrize("namespace", ["shop", "team-dbc0", "shop-ca"])
+@pytest.mark.parametrize(("host", "category"), [("next", None), ("redis", "a database address")])
+def test_category_does_not_depend_on_the_name_of_the_workloads_namespace(namespace, host, category):
+    services = [service | {"metadata": service["metadata"] | {"namespace": namespace}} for service in SERVICES]
+    for address in (host, f"{host}.{namespace}.svc", f"{host}.{namespace}.svc.cluster.local."):
+        assert find_sensitive_edit({"API_HOST": "api"}, {"API_HOST": address}, services) == category
+
+
+@pytest.mark.parametrize("text", ["maintenance:\n  enabled: {}\n", "[auth]\nenabled = {}\n", "allow:\n- {}\n"])
+def test_enclosing_section_makes_a_line_sensitive(text):
+    assert find_sensitive_edit({"app.conf": text.format("no")}, {"app.conf": text.format("yes")}, SERVICES)
+
+
+@pytest.mark.parametrize(("previous", "is_switch"), [("web", False), ("store", True), ("old-store", True)])
+def test_a_selector_that_only_grew_around_stateless_pods_is_no_database_switch(previous, is_switch):
+    volumes = {"web": [], "store": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]}
+    pods = [{"kind": "Pod", "metadata": {"labels": {"app": app}}, "spec": {"volumes": v}} for app, v in volumes.items()]
+    assert switches_data({"app": previous}, pods) is is_switch
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "is_switch"),
+    [
+        ("web:1", "web:maintenance", True),
+        ("shop/maintenance-page:1", "shop/web:2", True),
+        ("fleet-maintenance:1", "fleet-maintenance:2", False),
+        ("auth:1", "auth:2-fix-login", False),
+    ],
+)
+def test_an_image_can_be_a_maintenance_switch(old, new, is_switch):
+    before, after = ({"containers": [{"name": "web", "image": image}]} for image in (old, new))
+    assert find_sensitive_edit(before, after, SERVICES) == ("a maintenance switch" if is_switch else None)
+
+
+@pytest.mark.parametrize(
+    ("renamed", "is_sensitive"), [({"DB_HOST": "main"}, False), (None, False), ({"DB_HOST": "next"}, True)]
+)
+def test_a_renamed_config_map_involves_a_database_only_if_its_address_differs(renamed, is_sensitive):
+    target, related = roll_out(*({"envFrom": [{"configMapRef": {"name": name}}]} for name in ("db-1", "db-2")))
+    switched = {"db-1": {"DB_HOST": "main"}} | ({"db-2": renamed} if renamed else {})
+    missing = [] if renamed else ["ConfigMap/db-2"]
+    plan = derive_revert(target, related, OPT_IN, switched_config=switched, missing_objects=missing)
+    assert ("a database address" in (plan.approval_reason or "")) is is_sensitive
+
+
+def test_a_rollback_to_pods_that_cannot_start_is_refused():
+    target, related = roll_out(*({"envFrom": [{"configMapRef": {"name": name}}]} for name in ("old", "new")))
+    with pytest.raises(Refusal, match="could not start without ConfigMap/old"):
+        derive_revert(target, related, OPT_IN, missing_objects=["ConfigMap/old"])
