@@ -17,10 +17,10 @@ from incident_agents._diagnosis.attribution.needs import (
 )
 from incident_agents._diagnosis.attribution.outages import build_request_graph, list_dependants, measure_workloads
 from incident_agents._diagnosis.attribution.reversals import plan_revert
-from incident_agents._diagnosis.attribution.ways_back import Way
 from incident_agents._diagnosis.case import Case, cached_per_case, group_by
 from incident_agents._diagnosis.finding import Finding
 from incident_agents._diagnosis.topology.calls import transitive_callees
+from incident_commander._core.tables.revert_method import Way
 from incident_commander._facts.changes.change_sets import ChangeSet, list_change_sets
 from incident_commander._facts.changes.workload_changes import Change, ChangeKind, ObjectEdit
 from incident_commander._facts.kube.mounts import get_sources

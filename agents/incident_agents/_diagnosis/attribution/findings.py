@@ -16,12 +16,12 @@ from incident_agents._diagnosis.attribution.delegation import describe_approver_
 from incident_agents._diagnosis.attribution.effects import list_differences
 from incident_agents._diagnosis.attribution.results import REVERT_RESULT, assess_revert
 from incident_agents._diagnosis.attribution.reversals import plan_revert
-from incident_agents._diagnosis.attribution.ways_back import Way
 from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.finding import MAX_FACT_LENGTH, Finding, build_workload_finding
 from incident_agents._diagnosis.reasons.migrations import ROLL_FORWARD_REMEDY, describe_way_back
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.tables.cause.facts import FixResult
+from incident_commander._core.tables.revert_method import Way
 from incident_commander._facts.changes.workload_changes import Change, ChangeKind
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.migrators import runs_migration_tool

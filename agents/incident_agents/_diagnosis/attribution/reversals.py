@@ -9,10 +9,10 @@ from incident_agents._diagnosis.attribution.admission import is_refused_by, list
 from incident_agents._diagnosis.attribution.candidates import list_timeline
 from incident_agents._diagnosis.attribution.effects import list_differences
 from incident_agents._diagnosis.attribution.jobs import is_running
-from incident_agents._diagnosis.attribution.ways_back import WAYS_BACK, Record, Shape, Way, WayFacts, Writer
 from incident_agents._diagnosis.case import Case, cached_per_case, group_by
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.ports.change_history import Unavailable
+from incident_commander._core.tables.revert_method import WAYS_BACK, Record, Shape, Way, WayFacts, Writer
 from incident_commander._core.tables.row import find_row
 from incident_commander._facts.changes.edited import ObjectChange, list_edits
 from incident_commander._facts.changes.reverts import invert, list_field_edits
