@@ -51,7 +51,7 @@ $(STAMP): requirements/bootstrap.txt requirements/dev.txt pyproject.toml
 
 venv: $(STAMP) ## create .venv from the lock files
 
-demo: $(STAMP) ## simulate three incidents without a cluster (SEED=7 makes the run repeatable)
+demo: $(STAMP) ## simulate four incidents without a cluster (SEED=7 makes the run repeatable)
 	@$(BIN)/incident-commander demo $(if $(SEED),--seed $(SEED))
 
 console: console-pages ## serve the web console on a simulated cluster (PORT=8090)

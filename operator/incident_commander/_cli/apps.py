@@ -136,16 +136,16 @@ def demo(
         Path | None,
         typer.Option(
             metavar="FILE",
-            help="Write a report on the second incident: HTML, unless FILE ends in .md or .pdf.",
+            help="Write a report on the undone fix: HTML, unless FILE ends in .md or .pdf.",
             dir_okay=False,
             show_default=False,
         ),
     ] = None,
 ) -> None:
-    """Simulate three incidents, without a cluster.
+    """Simulate four incidents, without a cluster.
 
-    The first is fixed. The fix for the second fails verification and is undone. In the third, a script proposes a
-    wrong fix, which is undone, and then a right one.
+    The first is fixed without a page. The second asks for approval, because its release migrated data. The fix for
+    the third fails verification and is undone. In the fourth, a script proposes a wrong fix and then a right one.
     """
     from incident_commander._cli.commands.demo import demo as play
 

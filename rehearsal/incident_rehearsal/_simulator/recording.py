@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any
 
 from incident_commander._core.ports import Clock, Notice
+from incident_commander.api import presets
 from incident_commander.api.incident import Attempt, Incident, Phase
 from incident_commander.api.kinds import INCIDENT
-from incident_commander.api.policy import Mode
+from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_rehearsal._simulator.scenarios.scenario import Scenario, Stage
 from incident_rehearsal._simulator.store import WatchEvent, WatchType
 from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
@@ -60,6 +62,11 @@ class Recording:
         return self.states[-1][1]
 
     @property
+    def is_asking(self) -> bool:
+        """Whether the Incident awaits approval."""
+        return bool(self.states) and self.last.status.phase is Phase.AWAITING_APPROVAL
+
+    @property
     def unchanged(self) -> bool:
         """Whether the replica count and pod template are the same as before remediation."""
         return bool(self.stage.template() == self.before)
@@ -89,14 +96,28 @@ class Recording:
 async def record(scenario: Scenario, seed: int, mode: Mode = Mode.AUTO) -> Recording:
     """Run a scenario until one minute after its Incident has finished."""
     world = World(seed)
-    stage = scenario.prepare(world)
-    phone = Phone(world.clock)
-    system = RehearsedSystem(
-        world, policies=[build_policy(mode, release_grace_seconds=0)], destinations={"on-call": phone}
-    )
+    recording = _start_recording(scenario, scenario.prepare(world), build_policy(mode, release_grace_seconds=0))
+    return await _run(recording, recording.system.settled)
+
+
+async def record_unattended(scenario: Scenario, seed: int) -> Recording:
+    """Run a scenario under the preset ``auto``, until one minute after its Incident has finished or asked a user."""
+    stage = scenario.prepare(World(seed))
+    manifest = presets.build_policy(presets.Preset.AUTO, f"{stage.namespace}-preset", [stage.namespace])
+    recording = _start_recording(scenario, stage, RemediationPolicy.model_validate(manifest))
+    return await _run(recording, lambda: recording.is_asking or recording.system.settled())
+
+
+def _start_recording(scenario: Scenario, stage: Stage, policy: RemediationPolicy) -> Recording:
+    phone = Phone(stage.world.clock)
+    system = RehearsedSystem(stage.world, policies=[policy], destinations={"on-call": phone})
     recording = Recording(scenario, system, stage, phone)
     system.engine.receiver = recording.take
-    world.api.store.watch(recording.notice)
-    recording.ended = await system.engine.run(seconds=LONGEST_SECONDS, until=system.settled)
-    await system.engine.run(seconds=_FOLLOW_UP_SECONDS)
+    stage.world.api.store.watch(recording.notice)
+    return recording
+
+
+async def _run(recording: Recording, until: Callable[[], bool]) -> Recording:
+    recording.ended = await recording.system.engine.run(seconds=LONGEST_SECONDS, until=until)
+    await recording.system.engine.run(seconds=_FOLLOW_UP_SECONDS)
     return recording

@@ -5,6 +5,7 @@ from __future__ import annotations
 import io
 import re
 import threading
+from functools import partial
 from pathlib import Path
 from unittest.mock import AsyncMock
 
@@ -15,7 +16,7 @@ from rich.console import Console
 from incident_commander._cli.commands import demo
 from incident_commander._cli.commands.demo import show, width
 from incident_rehearsal._demo.history import simulate_outage
-from incident_rehearsal._simulator.recording import Recording, record
+from incident_rehearsal._simulator.recording import Recording, record, record_unattended
 from incident_rehearsal._simulator.scenarios.scenario import Scenario
 from incident_rehearsal._simulator.world import World
 
@@ -44,9 +45,9 @@ def worlds() -> list[World]:
 
 @pytest.fixture(scope="module")
 def story(played: dict[tuple[str, int], Recording], worlds: list[World]) -> str:
-    async def kept(scenario: Scenario, seed: int) -> Recording:
-        found = played[scenario.name, seed] = await record(scenario, seed)
-        return found
+    async def store(recorder, scenario: Scenario, seed: int) -> Recording:
+        played[scenario.name, seed] = await recorder(scenario, seed)
+        return played[scenario.name, seed]
 
     async def store_world(*arguments) -> World:
         worlds.append(await simulate_outage(*arguments))
@@ -54,7 +55,8 @@ def story(played: dict[tuple[str, int], Recording], worlds: list[World]) -> str:
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(demo, "simulate_outage", store_world)
-        patch.setattr(demo, "record", kept)
+        patch.setattr(demo, "record", partial(store, record))
+        patch.setattr(demo, "record_unattended", partial(store, record_unattended))
         return told(7)
 
 
@@ -68,18 +70,40 @@ def already_played(
         return played[scenario.name, seed]
 
     monkeypatch.setattr(demo, "record", recalled)
+    monkeypatch.setattr(demo, "record_unattended", recalled)
     monkeypatch.setattr(demo, "simulate_outage", AsyncMock(return_value=worlds[0]))
 
 
+@pytest.fixture(scope="module")
+def incidents(story: str) -> list[str]:
+    return re.split(r" \d of 4:", story)[1:]
+
+
+def test_the_first_release_is_rolled_back_without_a_page(incidents, played) -> None:
+    assert "Decision     ✓ Apply: harm serious, cause proven, way back safe" in incidents[0]
+    assert "Message      ✓ nobody was paged" in incidents[0]
+    recording = played["failing-release", 71]
+    assert recording.last.status.plan.autonomy.safe_fixes
+    assert [notice.event for _, notice in recording.phone.messages] == ["Acting", "Ended"]
+
+
+def test_the_request_quotes_the_migration_and_nothing_is_written(incidents, played) -> None:
+    decision, page = " ".join(incidents[1].split()).split("Message • Approval needed")
+    assert "Ask: harm serious, cause proven, way back unsafe" in decision
+    assert "Applying migration 0042_drop_customer_name" in page.partition("Why:")[2]
+    assert "kubectl incident approve" in page
+    assert played["migrating-release", 74].unchanged
+
+
 def test_a_wrong_proposal_is_undone_and_the_next_is_verified(story: str) -> None:
-    escalation, wrong, right = re.split(r"Proposal \d +• scripted-proposer", story.partition("3 of 3:")[2])
+    escalation, wrong, right = re.split(r"Proposal \d +• scripted-proposer", story.partition("4 of 4:")[2])
     assert "escalated to on-call" in escalation
     assert re.search(r"RETRIES 1 → 5.*Undone: error ratio \d+% → \d+%", wrong, re.DOTALL)
     assert re.search(r"LIVE_RATES true → false.*% → 0%.*Resolved: Remediated", right, re.DOTALL)
 
 
-def test_it_shows_one_incident_that_is_fixed_and_one_whose_fix_is_undone(story: str) -> None:
-    fixed, undone = story.split("2 of 3:")
+def test_it_shows_one_incident_that_is_fixed_and_one_whose_fix_is_undone(incidents: list[str]) -> None:
+    fixed, _, undone, _ = incidents
 
     assert "Resolved: Remediated" in fixed
     assert re.search(r"Error ratio +• \[.+\|.+\] 0.2% → \d\d% → 0.2%", fixed)
@@ -95,6 +119,7 @@ def test_it_shows_one_incident_that_is_fixed_and_one_whose_fix_is_undone(story: 
         "Evidence",
         "Diagnosis",
         "Plan",
+        "Decision",
         "Votes",
         "Certificate",
         "Patch",
@@ -104,8 +129,8 @@ def test_it_shows_one_incident_that_is_fixed_and_one_whose_fix_is_undone(story: 
         "Message",
     ],
 )
-def test_each_section_begins_with_its_verdict(story: str, title: str) -> None:
-    assert len(re.findall(rf"^{title} +[✓✗•] \S", story.partition("3 of 3:")[0], re.MULTILINE)) == 2
+def test_each_section_begins_with_its_verdict(incidents: list[str], title: str) -> None:
+    assert len(re.findall(rf"^{title} +[✓✗•] \S", incidents[0] + incidents[2], re.MULTILINE)) == 2
 
 
 def test_every_agent_is_heard_with_its_reason(story: str) -> None:
@@ -161,13 +186,13 @@ def test_no_forged_certificate_is_accepted(story: str) -> None:
     assert " ".join(story.split()).count("altered signatures are rejected") == 2
 
 
-def test_an_incident_takes_forty_lines_at_most_and_its_message_a_dozen(story: str) -> None:
-    assert len(story.partition("3 of 3:")[0].splitlines()) <= 2 * 40 + 20 + 12
+def test_an_incident_fits_on_a_tall_screen(incidents: list[str]) -> None:
+    assert max(len(incident.splitlines()) for incident in incidents) <= 62
 
 
-def test_a_rollback_is_reported_and_only_the_failed_fix_asks_for_action(story: str) -> None:
-    fixed, undone = story.split("2 of 3:")
-    assert "Message      ✓ Fixed: Harmful change" in fixed
+def test_a_rollback_is_reported_and_the_failed_fix_asks_for_action(incidents: list[str]) -> None:
+    fixed, _, undone, _ = incidents
+    assert "For information: Fixed: Harmful change" in fixed
     assert "Message      • Action required: CPU throttled" in undone
     assert "made the service worse" in " ".join(undone.split())
     assert re.search(r"^ +kubectl incident claim \S+ -n \S+ *$", undone, re.MULTILINE)

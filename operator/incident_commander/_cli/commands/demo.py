@@ -1,4 +1,4 @@
-"""``incident-commander demo``: three complete incidents on an in-memory cluster."""
+"""``incident-commander demo``: four incidents on an in-memory cluster."""
 
 from __future__ import annotations
 
@@ -29,10 +29,9 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.errors import IncidentCommanderError
 from incident_rehearsal._demo.history import simulate_outage
 from incident_rehearsal._simulator.clock import EPOCH
-from incident_rehearsal._simulator.recording import Recording, record
-from incident_rehearsal._simulator.scenarios.requests import FAILING_RELEASE
+from incident_rehearsal._simulator.recording import Recording, record, record_unattended
+from incident_rehearsal._simulator.scenarios.requests import FAILING_RELEASE, MIGRATING_RELEASE
 from incident_rehearsal._simulator.scenarios.resources import HARMFUL_FIX
-from incident_rehearsal._simulator.scenarios.scenario import Scenario
 from incident_rehearsal._simulator.world import ADMIN
 
 _DEFAULT_WIDTH = 80
@@ -43,10 +42,10 @@ _FORMATS = {".md": Format.MARKDOWN, ".pdf": Format.PDF}
 
 
 def demo(seed: int | None = None, report: Path | None = None) -> ExitCode:
-    """Run one incident whose fix is verified, one whose fix is undone, and one with proposed fixes.
+    """Run an unattended fix, a request for approval, a fix that is undone, and an incident with proposed fixes.
 
-    Only the cluster is simulated. ``seed`` defaults to a random one. ``report`` is the file for the second incident's
-    report.
+    Only the cluster is simulated. ``seed`` defaults to a random one. ``report`` is the file for the report on the
+    undone fix.
     """
     chosen = secrets.randbelow(_SEED_COUNT) if seed is None else seed
     console = Console(width=width(sys.stdout), highlight=False)
@@ -58,7 +57,7 @@ def demo(seed: int | None = None, report: Path | None = None) -> ExitCode:
         ReportWriter(_FORMATS.get(report.suffix.lower(), Format.HTML), report).write(asyncio.run(_build_report(last)))
     except IncidentCommanderError as error:
         return fail(error, f"write {report}", "incident-commander")
-    console.print(Text(f"Report on the second incident: {report}", style="dim"), soft_wrap=True)
+    console.print(Text(f"Report on the undone fix: {report}", style="dim"), soft_wrap=True)
     return ExitCode.DONE
 
 
@@ -84,17 +83,19 @@ def width(out: TextIO) -> int:
 
 
 def show(console: Console, seed: int) -> Recording:
-    """Print the demo and return the recording of the second incident."""
+    """Print the demo and return the recording of the undone fix."""
     console.print(Text(f"Incident Commander demo, seed {seed}", style="bold"))
     console.print(
         "The cluster and its clock are simulated. The gateway, coordinator, executor and agents run the production "
-        "code, each with its own identity.\n"
+        "code, each with its own identity. The first two incidents run under the preset auto.\n"
     )
-    for number, scenario in enumerate((FAILING_RELEASE, HARMFUL_FIX), 1):
-        _print_title(console, number, scenario.title)
-        recording = asyncio.run(record(scenario, seed * 10 + number))
-        _print_recording(console, recording, scenario)
-    _print_title(console, 3, "No rule has a fix, so a script proposes two")
+    _print_title(console, 1, FAILING_RELEASE.title)
+    _print_recording(console, asyncio.run(record_unattended(FAILING_RELEASE, seed * 10 + 1)))
+    _print_title(console, 2, MIGRATING_RELEASE.title)
+    _print_recording(console, asyncio.run(record_unattended(MIGRATING_RELEASE, seed * 10 + 4)))
+    _print_title(console, 3, HARMFUL_FIX.title)
+    _print_recording(console, recording := asyncio.run(record(HARMFUL_FIX, seed * 10 + 2)))
+    _print_title(console, 4, "No rule has a fix, so a script proposes two")
     for section in iter_proposal_sections(asyncio.run(simulate_outage("proposed-fix", seed * 10 + 3, EPOCH))):
         console.print(section.render())
     console.print()
@@ -103,13 +104,13 @@ def show(console: Console, seed: int) -> Recording:
 
 
 def _print_title(console: Console, number: int, title: str) -> None:
-    console.print(Rule(Text(f" {number} of 3: {title} ", style="bold"), align="left", style="dim"))
+    console.print(Rule(Text(f" {number} of 4: {title} ", style="bold"), align="left", style="dim"))
     console.print()
 
 
-def _print_recording(console: Console, recording: Recording, scenario: Scenario) -> None:
+def _print_recording(console: Console, recording: Recording) -> None:
     for section in iter_sections(recording):
         console.print(section.render())
     console.print()
     if not recording.ended:
-        console.print(Text(f"{scenario.name} did not finish", style="bold red"))
+        console.print(Text(f"{recording.scenario.name} did not finish", style="bold red"))

@@ -12,20 +12,19 @@ from rich.console import Group, RenderableType
 from rich.table import Table
 from rich.text import Text
 
-from incident_commander._adapters.destinations.content import build_content
+from incident_commander._adapters.destinations.content import Stage, build_content, classify_notice
 from incident_commander._cli.render.text import format_time_of_day, styled, wrap_text
 from incident_commander._core.consensus.certificate import explain_invalid_certificate
 from incident_commander._facts.metrics.series import inline
 from incident_commander._facts.metrics.symptoms.reader import SYMPTOM_QUERY
-from incident_commander._facts.text.phrases import split_camel_case
+from incident_commander._facts.text.phrases import join_sentences, split_camel_case
 from incident_commander._reporting.formatting.citations import quote_error
 from incident_commander._reporting.formatting.members import list_members
 from incident_commander._reporting.formatting.plans import describe_votes, plan_rows, undo_rows
 from incident_commander._reporting.summary import summarise
 from incident_commander.api.agent import Agent
-from incident_commander.api.certainty import (
-    list_quotable_evidence,
-)
+from incident_commander.api.autonomy import AutonomyDecision
+from incident_commander.api.certainty import list_quotable_evidence
 from incident_commander.api.incident import Attempt, Certificate, CheckResult, Consensus, Incident, Phase, StepOutcome
 from incident_commander.api.kinds import AGENT
 from incident_commander.api.plan import Plan
@@ -90,6 +89,10 @@ def iter_sections(recording: Recording) -> Iterator[Section]:
         yield Section("Alert", "no alert fired", tone=Mood.PLAIN)
         return
     yield _render_alert(recording)
+    if recording.is_asking:  # The page has the diagnosis and the plan.
+        yield from _render_decision(recording.last.status.plan)
+        yield _render_notification(recording)
+        return
     yield _render_evidence(recording.last)
     yield _render_diagnosis(recording.last)
     executing = recording.first(Phase.EXECUTING)
@@ -101,6 +104,7 @@ def iter_sections(recording: Recording) -> Iterator[Section]:
             yield Section(
                 "Plan", fix, Group(*(styled(f"{label}: {text}" if label else text) for label, text in others))
             )
+        yield from _render_decision(plan)
         yield Section(
             "Votes",
             describe_votes(incident.status.consensus, list_members(incident)),
@@ -153,6 +157,16 @@ def _render_diagnosis(incident: Incident) -> Section:
     if not hypotheses:
         return Section("Diagnosis", "the cause is not known", tone=Mood.BAD)
     return Section("Diagnosis", split_camel_case(hypotheses[0].cause), styled(summarise(incident).cause))
+
+
+def _render_decision(plan: Plan | None) -> Iterator[Section]:
+    """Show who applies the plan, the three main facts of the autonomy table, and the deciding evidence."""
+    if plan is None or (autonomy := plan.autonomy) is None:
+        return
+    facts = f"harm {autonomy.harm}, cause {autonomy.link}, way back {autonomy.way_back}".lower()
+    mood = Mood.GOOD if autonomy.decision is AutonomyDecision.APPLY else Mood.PLAIN
+    verdict = f"{split_camel_case(autonomy.decision)}: {facts}"
+    yield Section("Decision", verdict, styled(join_sentences([autonomy.reason])), mood)
 
 
 def _render_votes(consensus: Consensus) -> RenderableType:
@@ -268,14 +282,15 @@ def _render_timings(recording: Recording) -> Section:
 
 
 def _render_notification(recording: Recording) -> Section:
-    """Build the section with the last on-call notification."""
-    if not recording.phone.messages:
-        return Section("Message", "on-call was not paged", tone=Mood.GOOD)
-    at, notice = recording.phone.messages[-1]
+    """Build the section with the last page, or with the notifications if nobody was paged."""
+    messages = recording.phone.messages
+    pages = [(at, notice) for at, notice in messages if classify_notice(notice)[1] is Stage.CALL]
+    if not pages:
+        titles = (styled(f"For information: {build_content(notice).verdict}") for _, notice in messages[-1:])
+        return Section("Message", "nobody was paged", Group(*titles), Mood.GOOD)
+    at, notice = pages[-1]
     message = build_content(notice)
-    if recording.last.status.phase is Phase.RESOLVED:
-        return Section("Message", message.verdict, tone=Mood.GOOD)
-    when = styled(f"sent to on-call at {format_time_of_day(at)}", "dim")
+    when = styled(f"paged at {format_time_of_day(at)}", "dim")
     next_step = (styled(line, "bold") for line in wrap_text(message.next_step, _BODY_WIDTH))
     text = (*map(styled, message.message.splitlines()), *next_step)
     return Section("Message", message.verdict, Group(when, *text, *map(styled, message.commands)))

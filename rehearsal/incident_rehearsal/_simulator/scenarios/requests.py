@@ -1,6 +1,8 @@
-"""A scenario in which requests fail while every pod is ready."""
+"""Scenarios in which requests fail while every pod is ready."""
 
 from __future__ import annotations
+
+from functools import partial
 
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome
@@ -12,11 +14,14 @@ from incident_rehearsal._simulator.scenarios.scenario import Scenario, Service, 
 from incident_rehearsal._simulator.world import World
 
 
-def _prepare_failing_release(world: World) -> Stage:
+def _prepare_failing_release(world: World, first_line: str = "") -> Stage:
+    """Release a version that fails requests. ``first_line`` is logged when it starts."""
     ratio = world.rng.uniform(0.15, 0.45)
 
     def program(context: Context) -> Behaviour:
-        return Behaviour(error_ratio=ratio if context.tag == service.tags[1] else 0.002)
+        if context.tag != service.tags[1]:
+            return Behaviour(error_ratio=0.002)
+        return Behaviour(error_ratio=ratio, start_lines=(first_line,) if first_line else ())
 
     service = Service.generate(world, program)
     service.deploy()
@@ -33,4 +38,10 @@ FAILING_RELEASE = Scenario(
     "A release is Ready, but fails requests",
     Truth(Cause.HARMFUL_CHANGE, frozenset({Outcome.REMEDIATED}), frozenset({ActionName.ROLLBACK_ROLLOUT})),
     _prepare_failing_release,
+)
+MIGRATING_RELEASE = Scenario(
+    "migrating-release",
+    "A release fails requests after migrating its database",
+    Truth(Cause.HARMFUL_CHANGE, frozenset({Outcome.EXPIRED})),
+    partial(_prepare_failing_release, first_line="Applying migration 0042_drop_customer_name... OK"),
 )
