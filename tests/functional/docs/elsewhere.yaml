@@ -1,7 +1,7 @@
 # Blocks of commands on the pages that no test of this folder runs, known by their first line: what runs the same
 # (runs: a file of the project), or why nothing can (reason).
 README.md:
-  "make demo    # three incidents on a simulated cluster":
+  "make demo    # four incidents on a simulated cluster":
     runs: tests/unit/cli/test_demo.py
   'make venv && export PATH="$PWD/.venv/bin:$PATH"':
     runs: tests/chart/test_doctor_values.py
