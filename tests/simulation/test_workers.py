@@ -13,6 +13,7 @@ from incident_rehearsal._simulator.behaviour import Behaviour, Exit
 from incident_rehearsal._simulator.dataplane.broker import BrokerQueue
 from incident_rehearsal._simulator.dataplane.queue_exporters import CLOUDWATCH_EXPORTER, YACE, KafkaExporter
 from incident_rehearsal._simulator.detection import DETECTOR
+from incident_rehearsal._simulator.gitops import APPLICATION, SimulatedGitOps
 from incident_rehearsal._simulator.prometheus.rules import DEFAULT_RULES, Rule
 from incident_rehearsal._simulator.scenarios.scenario import Service
 from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
@@ -49,7 +50,8 @@ class Shop:
         world = self.world = World(seed, rules=rules, scrape_seconds=30, noise=True)
         groups = {"namespaceGroups": [{"name": "shop", "namespaces": ["shop", broker]}]} if broker != "shop" else {}
         spec = {"workers": workers, "verification": {"windowSeconds": 240}, **groups, **spec}
-        self.system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO, **spec)])
+        self.git = SimulatedGitOps(world) if "gitOps" in spec else None
+        self.system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO, **spec)], gitops=self.git)
         for namespace in sorted({"shop", broker}):
             world.add_namespace(namespace, managed=True)
         world.add_node("node-1", cpu="16")
@@ -75,6 +77,9 @@ class Shop:
         self.pricing = Service(world, "shop", "pricing", lambda context: versions[context.tag], tuple(versions), 1)
         self.pricing.deploy()
         self.worker.deploy()
+        if self.git:
+            worker = world.api.change(kinds.DEPLOYMENT, "shop", "worker", self.git.mark, manager=self.git.manager)
+            self.git.adopt([worker])
         self.queue = BrokerQueue(world, broker, "rabbitmq", "orders", 4, exporter)
 
     async def wait(self, seconds):
@@ -122,7 +127,8 @@ class Shop:
 
     @property
     def writes(self):
-        return [entry.call.resource for entry in list_foreign_writes(self.system)]
+        resources = (entry.call.resource for entry in list_foreign_writes(self.system))
+        return [resource for resource in resources if resource != APPLICATION.resource]
 
 
 async def start(**options):
@@ -420,4 +426,23 @@ async def test_a_release_is_not_rolled_back_on_late_samples_without_approval(nam
     shop = await start_behind(name)
     shop.worker.roll_out(tag="requeues")
     await shop.approve("RollbackRollout")
+    assert_remediated(await shop.finish())
+
+
+async def test_a_late_merge_is_verified_on_a_slow_exporters_samples_from_after_it():
+    shop = Shop(
+        workers={"automaticFixes": True},
+        rules=DEFAULT_RULES,
+        strategy="Recreate",
+        exporter=CLOUDWATCH_EXPORTER,
+        gitOps="PullRequest",
+    )
+    await shop.wait(900)
+    manifest = shop.git.read(shop.world.api.get(kinds.DEPLOYMENT, "shop", "worker"))
+    manifest["spec"]["template"]["spec"]["containers"][0]["image"] = f"{shop.worker.repository}:crashes"
+    shop.git.release(manifest)
+    await shop.reach(Phase.AWAITING_MERGE)
+    await shop.wait(1200)
+    shop.git.merge(1)
+    await shop.reach(Phase.VERIFYING)
     assert_remediated(await shop.finish())

@@ -72,7 +72,7 @@ from incident_commander._processes.coordinator.verification.queues import (
     list_diagnosed_queues,
     read_queues,
 )
-from incident_commander._processes.coordinator.verification.timeline import read_surroundings
+from incident_commander._processes.coordinator.verification.timeline import get_write_time, read_surroundings
 from incident_commander._reporting.formatting.plans import describe_manual_undo, get_written_object
 from incident_commander._reporting.history.attempts import find_overtaken_step, is_revert
 from incident_commander.api import kinds
@@ -227,7 +227,8 @@ async def _add_measurements(
         alerts = [alert for alert in alerts if alert.status is AlertStatus.FIRING]
         symptom = None if symptom and symptom.check.reason == Course.UNKNOWN else symptom
     if not observation.scaled_to_zero:
-        symptom = require_consumption(symptom, queues, list_diagnosed_queues(incident), attempt.started_at)
+        written_at = get_write_time(attempt, record) if record else attempt.started_at
+        symptom = require_consumption(symptom, queues, list_diagnosed_queues(incident), written_at)
     if symptom:
         checks, has_failed = (symptom.check, *checks), has_failed or symptom.is_decisive
         outdated = {alert.name for alert in alerts if alert.fingerprint in symptom.outdated_alerts}
