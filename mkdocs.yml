@@ -51,6 +51,7 @@ nav:
           - reference/reasons.md
           - reference/lifecycle.md
           - reference/resumption.md
+          - reference/thresholds.md
       - Custom resources:
           - reference/incidents.md
           - reference/remediationpolicies.md

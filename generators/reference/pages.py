@@ -26,6 +26,7 @@ from generators.reference import (
     resources,
     resumption,
     settings,
+    thresholds,
     verdicts,
 )
 from incident_commander._adapters.telemetry.instruments import reference as metrics
@@ -54,6 +55,7 @@ _PAGES = {
     "request-metrics": request_metrics.page,
     "settings": settings.page,
     "sinks": destinations.sinks,
+    "thresholds": thresholds.page,
     "verdicts": verdicts.page,
 }
 
