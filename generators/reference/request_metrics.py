@@ -68,7 +68,7 @@ there. This takes two more queries. A job may have any name, but it is read only
 siblings assume that `service.name` is the workload's name.
 
 A scraped pod that exports another `k8s_pod_name`, or several values of `exported_job`, is a shared Collector. Release
-analysis and verification do not count these requests as its own.
+analysis and verification do not count these requests as its own, but a diagnosis in the Collector's namespace does.
 
 ## Custom metrics
 
