@@ -6,7 +6,7 @@ README.md:
   'make venv && export PATH="$PWD/.venv/bin:$PATH"':
     runs: tests/chart/test_doctor_values.py
     reason: pushing needs a registry; e2e/lifecycle builds and installs the image
-  "incident-commander list -n shop        # about a minute after the release":
+  "incident-commander list -n shop        # one to six minutes after the release":
     runs: tests/functional/docs/test_modes.py
 charts/incident-commander/README.md:
   "helm install incident-commander charts/incident-commander --namespace incident-commander --create-namespace \\":
