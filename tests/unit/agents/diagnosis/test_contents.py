@@ -26,7 +26,7 @@ def named_in(source: str) -> set[Cause]:
     """With those of its parts: modules beside analysers that have no question of their own, and yield findings."""
     named = {Cause[name] for name in re.findall(r"\bCause\.([A-Z_]+)\b", source) if name in Cause.__members__}
     for part in re.findall(
-        r"^from (incident_agents\.diagnosis\.(?:analysers|node_faults)\.\S+) import", source, re.MULTILINE
+        r"^from (incident_agents\._diagnosis\.(?:analysers|node_faults)\.\S+) import", source, re.MULTILINE
     ):
         text = inspect.getsource(importlib.import_module(part))
         if "\nQUESTION = " not in text and "-> Iterator[Finding]:" in text:
