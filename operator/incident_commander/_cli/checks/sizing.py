@@ -35,11 +35,11 @@ class MemoryUse:
 
 
 MEMORY_USE: Mapping[str, MemoryUse] = {
-    "gateway": MemoryUse(110, 0.3),
-    "coordinator": MemoryUse(176, 4.8),
+    "gateway": MemoryUse(119, 0.3),
+    "coordinator": MemoryUse(202, 4.8),
     "executor": MemoryUse(156, 0.4),
-    "detector": MemoryUse(120, 4.4),
-    **{f"agent-{role}": MemoryUse(217, 0.8) for role in Role if role not in WRITERS},
+    "detector": MemoryUse(122, 4.4),
+    **{f"agent-{role}": MemoryUse(224, 0.8) for role in Role if role not in WRITERS},
     **{f"agent-{role}": MemoryUse(248, 3.0) for role in WRITERS},
 }
 """By the name of the Deployment. See "A month of churn" in bench/README.md for the measurements."""
