@@ -174,7 +174,7 @@ async def observe(
 def _check_prevention(incident: Incident, runway: Runway | None, attempt: Attempt) -> Check:
     if is_preventive_revert(incident.status.plan):
         return check_growth_stopped(incident.status.forecast, runway)
-    return check_runway(incident.status.forecast, runway, attempt.started_at)
+    return check_runway(incident.status.forecast, runway, get_write_time(attempt, incident.status.verification))
 
 
 async def _add_measurements(
@@ -192,9 +192,10 @@ async def _add_measurements(
     is_overtaken, service, surroundings = bool(observation.changed_since), Observation(()), None
     effects = Effects()
     symptoms: list[Symptom] = []
+    written_at = get_write_time(attempt, record)
     health = next((check for check in observation.checks if check.name == WORKLOAD_HEALTHY), None)
     if has_completed_run(health):
-        alerts = [alert for alert in alerts if not is_earlier_job_failure(alert, attempt.started_at)]
+        alerts = [alert for alert in alerts if not is_earlier_job_failure(alert, written_at)]
     started_at = (record and record.started_at) or attempt.started_at
     is_final = plan is not None and (now - started_at).total_seconds() >= plan.verification.window_seconds
     queues = [] if observation.scaled_to_zero else await read_queues(cluster, metrics, incident, now, is_final=is_final)
@@ -227,7 +228,6 @@ async def _add_measurements(
         alerts = [alert for alert in alerts if alert.status is AlertStatus.FIRING]
         symptom = None if symptom and symptom.check.reason == Course.UNKNOWN else symptom
     if not observation.scaled_to_zero:
-        written_at = get_write_time(attempt, record) if record else attempt.started_at
         symptom = require_consumption(symptom, queues, list_diagnosed_queues(incident), written_at)
     if symptom:
         checks, has_failed = (symptom.check, *checks), has_failed or symptom.is_decisive

@@ -9,12 +9,25 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 
 from incident_commander._core.ports import Clock, Cluster
+from incident_commander._facts.forecasting.result import Status
 from incident_commander._facts.workloads.health.batch import check_job
+from incident_commander._fixes.verification.observation import WORKLOAD_HEALTHY, Observation
+from incident_commander._processes.coordinator import measurement
 from incident_commander._processes.coordinator.measurement import observe
-from incident_commander.api.incident import Attempt, CheckResult, Incident, StepOutcome, StepRecord
+from incident_commander.api.incident import (
+    Alert,
+    Attempt,
+    Check,
+    CheckResult,
+    Incident,
+    StepOutcome,
+    StepRecord,
+    Verification,
+)
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, FieldValue, Op, Operation, PromQLCheck, Verb, VerificationPlan
 from incident_commander.errors import NotFound, Unavailable
+from tests.unit.fixes.planning.test_prevention import build_volume
 from tests.unit.processes.coordinator.board import NOW
 
 JOB = TargetRef(api_version="batch/v1", kind="Job", namespace="shop", name="migrate", uid="u1")
@@ -158,3 +171,38 @@ async def test_range_that_predates_the_fix_cannot_fail_it(minutes: int, value: f
     incident = Incident.model_validate({"metadata": {"name": "i"}, "spec": {"severity": "Warning"}})
     seen = await observe(Mock(), metrics, Mock(now=lambda: NOW), incident, plan, JOB, NOW - timedelta(minutes=minutes))
     assert [measured.result for measured in seen.checks] == [result]
+
+
+def merge_late(now, **spec):
+    """Return an Incident and its attempt, whose pull request was open for six hours and has just been deployed."""
+    opened_at = now - timedelta(hours=6)
+    attempt = Attempt(
+        id="1-x", round=1, plan_digest="sha256:x", started_at=opened_at, outcome="Applied", delivery="PullRequest"
+    )
+    incident = Incident.model_validate({"metadata": {"name": "i"}, "spec": {"severity": "Warning", **spec}})
+    status = incident.status.model_copy(update={"verification": Verification(started_at=now)})
+    return incident.model_copy(update={"status": status}), attempt
+
+
+@pytest.mark.parametrize(
+    ("after", "result"),
+    [(build_volume(), CheckResult.INCONCLUSIVE), (build_volume(0.2, Status.WATCH, limit=150), CheckResult.PASS)],
+    ids=["unchanged", "expanded"],
+)
+def test_the_wait_for_a_merge_is_not_counted_as_time_that_the_fix_gained(after, result):
+    incident, attempt = merge_late(after.at)
+    status = incident.status.model_copy(update={"forecast": build_volume().to_forecast()})
+    check = measurement._check_prevention(incident.model_copy(update={"status": status}), after, attempt)
+    assert check.result is result
+
+
+@pytest.mark.parametrize(("minutes_before_merge", "counts"), [(60, False), (0, True)])
+async def test_a_job_that_failed_before_the_merge_does_not_count_against_the_fix(minutes_before_merge, counts):
+    fired_at = NOW - timedelta(minutes=minutes_before_merge)
+    alert = Alert(labels={"alertname": "KubeJobFailed"}, fingerprint="a1", status="firing", starts_at=fired_at)
+    incident, attempt = merge_late(NOW, alerts=[alert])
+    health = Check(name=WORKLOAD_HEALTHY, result=CheckResult.PASS, reason="LastJobCompleted")
+    _, alerts = await measurement._add_measurements(
+        Mock(), None, None, Mock(now=lambda: NOW), incident, attempt, None, Observation((health,))
+    )
+    assert alerts == [alert] * counts

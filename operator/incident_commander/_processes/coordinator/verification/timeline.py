@@ -79,10 +79,12 @@ class Surroundings:
         return [pod for pod in members if fields.text(pod, "spec", "nodeName") not in self.lost_nodes]
 
 
-def get_write_time(attempt: Attempt, verification: Verification) -> datetime:
+def get_write_time(attempt: Attempt, verification: Verification | None) -> datetime:
     """Return the earliest time at which the cluster may have had the fix."""
+    if verification is None or verification.started_at is None:
+        return attempt.started_at
     is_merged = attempt.delivery is Delivery.PULL_REQUEST or verification.is_after_merge
-    return verification.started_at - _SYNC_NOTICE_DELAY if is_merged and verification.started_at else attempt.started_at
+    return verification.started_at - _SYNC_NOTICE_DELAY if is_merged else attempt.started_at
 
 
 async def read_surroundings(
