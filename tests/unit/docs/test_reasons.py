@@ -51,7 +51,9 @@ def test_every_reason_of_a_guard_is_explained(name: str, guard: object) -> None:
     assert reasons <= EXPLAINED
 
 
-@pytest.mark.parametrize("package", ["_fixes/planning", "_processes/executor", "_fixes/guards"])
+@pytest.mark.parametrize(
+    "package", ["_fixes/planning", "_fixes/guards", "_processes/executor", "_processes/coordinator/fix_proposals"]
+)
 def test_every_refusal_outside_of_the_actions_is_explained(package: str) -> None:
     said = set()
     for file in (ROOT / "operator" / "incident_commander" / package).glob("*.py"):
