@@ -18,7 +18,7 @@ from e2e.nodes.cluster import Nodes
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from release.source import export_commit
 
-PREVIOUS_COMMIT = "1b4fdafc"
+PREVIOUS_COMMIT = "3a01c46d"
 _REPOSITORY = "localhost/incident-commander"
 _PREVIOUS_IMAGE = f"{_REPOSITORY}:{PREVIOUS_COMMIT}"
 _OVERRIDES = Path(__file__).with_name("values.yaml")
