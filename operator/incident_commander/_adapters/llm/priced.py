@@ -17,7 +17,7 @@ from incident_commander.errors import ConfigurationError, ModelFailure, NotAnswe
 MAX_TIMEOUT_SECONDS = 120
 """Maximum request timeout in seconds."""
 TIMEOUT_SETTINGS = {
-    "seconds": f"request timeout, up to {MAX_TIMEOUT_SECONDS}; defaults to 15 to 40, depending on the task"
+    "seconds": f"request timeout, up to {MAX_TIMEOUT_SECONDS}; defaults to 15 to 60, depending on the task"
 }
 MAX_RESPONSE_BYTES = 1024 * 1024
 """Applies after decompression."""

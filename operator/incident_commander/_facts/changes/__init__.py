@@ -1,1 +1,1 @@
-"""What changed in a workload and its configuration, when, and by which writer. Pure."""
+"""Changes to a workload and its configuration, with their times and writers. Pure."""
