@@ -109,12 +109,13 @@ async def _install_and_play(kind: Kind | None, access: Access) -> Monitoring:
     async with progress.step("Prometheus, Alertmanager and kube-state-metrics"):
         await installation.install_monitoring(api, progress)
         monitoring = await access.forward_monitoring()
+    # The operator must see the shop's first release, or it could not rule out a hook for the next five minutes.
+    async with progress.step("Incident Commander, with a policy that allows rollbacks in the shop"):
+        await installation.install_operator(api, progress)
     async with progress.step("A shop under load"):
         await installation.install_shop(api, progress)
         await monitoring.ready(progress)
     healthy_since = time.time()
-    async with progress.step("Incident Commander, with a policy that allows rollbacks in the shop"):
-        await installation.install_operator(api, progress)
     if kind is not None and kind.has_registry:
         async with progress.step("Grafana"):
             await installation.install_grafana(api, progress)
