@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.snapshot.evidence import reference
+from incident_commander._facts.text.phrases import format_count
 from incident_commander._fixes.actions.action import Action, StepRequest
 from incident_commander._fixes.actions.pods import build_pod_removal, require_replaceable
 from incident_commander._fixes.actions.steps import require_related
@@ -27,4 +28,5 @@ class DeletePod(Action):
         siblings = require_related(request.situation, kinds.POD)
         others = [p for p in siblings if fields.name(p) != fields.name(pod) and pods.is_ready(p)]
         summary = f"delete {reference(pod)}; {owner.kind} {owner.name} replaces it"
-        return build_pod_removal(request, Verb.DELETE, owner, f"{summary} ({len(others)} other pods are ready)")
+        note = f"that {owner.kind} has {format_count(len(others), 'other ready pod')}"
+        return build_pod_removal(request, Verb.DELETE, owner, f"{summary} ({note})")

@@ -13,7 +13,7 @@ def test_the_pod_is_deleted_and_that_cannot_be_taken_back() -> None:
     assert (step.verb, step.operations, step.undo.possible) == (Verb.DELETE, [], False)
     assert step.target.uid == "uid-web-0"
     assert "StatefulSet web" in step.undo.reason
-    assert "1 other pods are ready" in step.summary
+    assert step.summary.endswith("StatefulSet web replaces it (that StatefulSet has 1 other ready pod)")
 
 
 def test_the_step_does_not_change_while_other_pods_come_and_go() -> None:
