@@ -94,7 +94,7 @@ def review_diagnosis(
     if evidence.logs:  # An objection quotes the diagnosis.
         diagnosis = redact_diagnosis(case, evidence, diagnosis)
     if plan.cause is not Cause.HARMFUL_CHANGE:
-        diagnosis = _discount_timing(diagnosis)
+        diagnosis = _discount_timing(plan, diagnosis)
     diagnosis = focus_on_plan(plan, diagnosis)
     support = find_supporting_hypothesis(plan, diagnosis, case)
     if isinstance(support, Ballot):
@@ -198,15 +198,24 @@ def decide_vote(plan: Plan, review: Review, ballot: Ballot) -> Ballot:
     return replace(objection, extra_statement=ballot.extra_statement)
 
 
-def _discount_timing(diagnosis: Diagnosis) -> Diagnosis:
-    """Treat a change without measured harm as an unknown cause: it neither confirms nor contradicts another cause."""
+def _discount_timing(plan: Plan, diagnosis: Diagnosis) -> Diagnosis:
+    """Treat a change without measured harm as an unknown cause: it neither confirms nor contradicts another cause.
+
+    It is dropped if it would hide the plan's cause, which would otherwise rank first.
+    """
+    others = [h for h in diagnosis.hypotheses if not _lacks_measured_harm(h)]
+    if others and others[0].cause is plan.cause and others[0].confidence >= CONFIDENCE_THRESHOLD:
+        return diagnosis.model_copy(update={"hypotheses": others})
     hypotheses = [
-        h.model_copy(update={"cause": Cause.UNKNOWN, "facts": {}})
-        if h.cause is Cause.HARMFUL_CHANGE and h.facts.keys().isdisjoint((MEASURED_HARM, LAST_WORKING_STATE))
-        else h
+        h.model_copy(update={"cause": Cause.UNKNOWN, "facts": {}}) if _lacks_measured_harm(h) else h
         for h in diagnosis.hypotheses
     ]
     return diagnosis.model_copy(update={"hypotheses": hypotheses})
+
+
+def _lacks_measured_harm(hypothesis: Hypothesis) -> bool:
+    is_measured = MEASURED_HARM in hypothesis.facts or LAST_WORKING_STATE in hypothesis.facts
+    return hypothesis.cause is Cause.HARMFUL_CHANGE and not is_measured
 
 
 def filter_by_plan_object(plan: Plan, hypotheses: Sequence[Hypothesis], case: Case) -> list[Hypothesis]:
