@@ -33,6 +33,7 @@ async def kept(installed: Installed, *writers: Role) -> AsyncIterator[None]:
     stop = asyncio.Event()
     telemetry = PrometheusTelemetry(CollectorRegistry())
     clusters = []
+    journals = []
     tasks = []
     for writer in writers:
         file = installed.plane.kubeconfig_for(f"{OPERATOR_NAMESPACE}/agent-{writer.value}")
@@ -45,9 +46,12 @@ async def kept(installed: Installed, *writers: Role) -> AsyncIterator[None]:
             is_leader=lambda: True,
             telemetry=telemetry,
         )
+        journals.append(journaling)
         tasks.append(asyncio.create_task(journaling.run(stop)))
-    await asyncio.sleep(4)
     try:
+        async with asyncio.timeout(60):
+            while not all(journal.has_started() for journal in journals):  # noqa: ASYNC110 there is no event to await
+                await asyncio.sleep(0.1)
         yield
     finally:
         stop.set()
