@@ -11,6 +11,7 @@ import signal
 import ssl
 import subprocess
 import time
+import urllib.error
 import urllib.request
 from collections.abc import Callable, Mapping
 from pathlib import Path
@@ -90,6 +91,9 @@ def answers(url: str) -> bool:
     try:
         with urllib.request.urlopen(url, timeout=5, context=anybody) as answer:
             return bool(answer.status == 200)
+    except urllib.error.HTTPError as error:
+        error.close()  # It holds the response.
+        return False
     except OSError:
         return False
 

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import os
 import shutil
 import subprocess
 import time
-import urllib.error
 import urllib.request
 from collections.abc import Iterator
 from pathlib import Path
@@ -18,7 +16,7 @@ import yaml
 from prometheus_api_client import PrometheusConnect
 
 from charts.helm import CHART
-from e2e.cluster.parts import layout
+from e2e.cluster.parts import layout, processes
 from e2e.harness.dashboards import (
     ABOUT_MESSAGES,
     FROM_CADVISOR,
@@ -82,7 +80,7 @@ def scraping(house: House, tmp_path_factory: pytest.TempPathFactory) -> Iterator
         process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
     try:
         url = f"http://127.0.0.1:{port}"
-        house.wait("Prometheus is ready", lambda: _answers(f"{url}/-/ready"), seconds=60)
+        house.wait("Prometheus is ready", lambda: processes.answers(f"{url}/-/ready"), seconds=60)
         house.wait("all nine are scraped", lambda: _value(url, "sum(up)") == len(targets), seconds=60)
         yield url
     finally:
@@ -194,12 +192,6 @@ def alerts(url: str) -> set[str]:
     with urllib.request.urlopen(f"{url}/api/v1/alerts", timeout=10) as answer:
         found = json.loads(answer.read())["data"]["alerts"]
     return {alert["labels"]["alertname"] for alert in found}
-
-
-def _answers(url: str) -> bool:
-    with contextlib.suppress(OSError, urllib.error.HTTPError), urllib.request.urlopen(url, timeout=5) as answer:
-        return bool(answer.status == 200)
-    return False
 
 
 def _value(url: str, query: str) -> float:

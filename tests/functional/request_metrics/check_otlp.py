@@ -3,7 +3,7 @@
 import json
 import subprocess
 import time
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack, contextmanager
 from datetime import UTC, datetime
 from types import SimpleNamespace
 from urllib.request import Request, urlopen
@@ -14,6 +14,7 @@ from opentelemetry.sdk.metrics import MeterProvider
 from opentelemetry.sdk.metrics.export import PeriodicExportingMetricReader
 from opentelemetry.sdk.resources import Resource
 
+from e2e.cluster.parts.processes import answers
 from incident_commander._adapters.prometheus.metrics import PrometheusMetrics
 from incident_commander._cli.checks.preview.request_metrics import read_request_coverage
 from incident_commander._cli.checks.prometheus import PrometheusReader
@@ -100,7 +101,7 @@ def run_receiver(folder, otlp):
     with subprocess.Popen(command, cwd=folder) as process:
         try:
             for _ in range(300):
-                with suppress(OSError), urlopen(f"http://{address}/-/ready"):
+                if answers(f"http://{address}/-/ready"):
                     break
                 time.sleep(0.2)
             yield f"http://{address}"
