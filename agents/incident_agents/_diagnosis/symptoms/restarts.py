@@ -14,6 +14,8 @@ from incident_commander.api.incident import AlertStatus
 _MAX_FAILED_START = timedelta(seconds=10)
 _BOOT_TIME = timedelta(minutes=5)
 """Containers also crash for a while after a reboot, until the network and their dependencies are up."""
+_RESTART_TIME = timedelta(minutes=1)
+"""How long the kubelet may take to start a container that a reboot has stopped."""
 _MIN_FLAPPING_RESTARTS, _MIN_FLAPPING_OOM_KILLS = 5, 3
 _MAX_FLAPPING_RUN = timedelta(days=1)
 _LAST_EXIT = ("lastState", "terminated")
@@ -37,6 +39,13 @@ def find_reboots(case: Case) -> dict[str, datetime]:
         if times:
             reboots[node] = max(times)
     return reboots
+
+
+def is_restarting_with_node(case: Case, pod: Object) -> bool:
+    """Return True if the pod's unready containers were all lost moments ago, as in a reboot, and have not run since."""
+    states = [fields.mapping(c.status, "state", "terminated") for c in pods.containers(pod) if not c.ready]
+    times = [fields.moment(state, "finishedAt") if pods.was_lost(state) else None for state in states]
+    return bool(times) and all(at is not None and case.now - at <= _RESTART_TIME for at in times)
 
 
 def is_stable(case: Case, pod: Object, container: pods.Container) -> bool:

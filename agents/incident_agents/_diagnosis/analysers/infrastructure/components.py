@@ -20,6 +20,7 @@ from incident_agents._diagnosis.finding import Finding, Needs, Question, build_o
 from incident_agents._diagnosis.remedy import Remedy
 from incident_agents._diagnosis.summary import Summary
 from incident_agents._diagnosis.symptoms.known_errors import advise_on_message
+from incident_agents._diagnosis.symptoms.restarts import is_restarting_with_node
 from incident_agents._diagnosis.topology.calls import build_call_graph
 from incident_agents._diagnosis.topology.nodes import find_affected_refs, list_node_pods, list_nodes
 from incident_agents._diagnosis.topology.sandbox_failures import classify_sandbox_failure
@@ -207,7 +208,7 @@ def _check_component_pods(case: Case) -> Iterator[_Signal]:
         if cause is None or pods.is_terminating(pod) or not (problems := pods.find_container_problems(pod)):
             continue
         node = case.find(kinds.NODE, "", fields.text(pod, "spec", "nodeName"))
-        if node is not None and not _is_status_unknown(node, problems):
+        if node is not None and not _is_status_unknown(node, problems) and not is_restarting_with_node(case, pod):
             state = citing.cite_object(pod, "status.containerStatuses")
             error, remedy = _find_known_error(case, pod)
             node = _find_bgp_peer(case, error.value) or node if error is not None else node

@@ -293,3 +293,14 @@ def test_the_component_fact_is_the_name_of_the_failing_pod() -> None:
     etcd["status"]["containerStatuses"] = [crash_looping("etcd")]
     finding = next(h for h in made.diagnose().hypotheses if h.cause is Cause.CONTROL_PLANE_DOWN)
     assert finding.facts["component"] == etcd["metadata"]["name"]
+
+
+@pytest.mark.parametrize(
+    ("reason", "seconds_ago", "is_down"), [("Unknown", 14, False), ("Unknown", 120, True), ("Error", 14, True)]
+)
+def test_a_component_that_a_reboot_has_just_stopped_is_not_failing(reason, seconds_ago, is_down):
+    made = proxied(shop())
+    made.more[-1]["status"]["containerStatuses"] = [
+        running("kube-proxy", ready=False) | {"state": ended(255, reason, lived=500, since=seconds_ago)}
+    ]
+    assert any(h.cause is Cause.KUBE_PROXY_DOWN for h in made.diagnose().hypotheses) is is_down
