@@ -302,6 +302,14 @@ def test_a_rollback_that_fails_requests_is_undone_while_their_alert_is_still_pen
     assert "ServiceRecovered" not in trace
 
 
+def test_pods_that_crash_again_after_the_undo_of_a_harmful_fix_are_diagnosed():
+    trace = run_without_violations(generate_trial(444, Inputs()))
+    after_undo = trace.partition("made the service worse and was undone")[2]
+    assert re.search("CauseFound: CrashAfterRollout.*ApprovalRequired: .* back from revision", after_undo, re.DOTALL), (
+        trace
+    )
+
+
 def test_errors_that_begin_during_a_verification_page_before_its_end():
     service = ServiceSpec("market", "payments", replicas=2, traits=("recreate",))
     errors = SecondEvent("broken-previous-release", service.key, "Verifying", 240)

@@ -216,7 +216,9 @@ def _needs_check(view: View, failure: CurrentFailure, symptoms: Symptoms) -> boo
             return True
         recovered_at = _find_recovery(incident) if known.mode is not OutageMode.ALERT_ONLY else None
         return is_due and recovered_at is not None and (observed.last_alert_at or recovered_at) > recovered_at
-    if is_harm_fading(incident, view.now) and observed.mode.rank <= known.mode.rank and not symptoms.new_harm:
+    has_relapsed = (symptoms.relapsed_at or known.observed_at) > known.observed_at
+    has_direct_evidence = observed.mode.rank > known.mode.rank or symptoms.new_harm or has_relapsed
+    if is_harm_fading(incident, view.now) and not has_direct_evidence:
         return False
     if is_worse(observed, known) or symptoms.new_harm or _has_alert_outlasted_release(view):
         return True
@@ -227,7 +229,7 @@ def _needs_check(view: View, failure: CurrentFailure, symptoms: Symptoms) -> boo
     if _has_stalled_since(symptoms, known):
         return True  # The pods served in between, so the earlier cause may be gone.
     # More alerts are expected while all pods fail, unless the pods served in between.
-    has_served = symptoms.is_ready or (symptoms.relapsed_at or known.observed_at) > known.observed_at
+    has_served = symptoms.is_ready or has_relapsed
     return is_due and (known.mode is not OutageMode.DOWN or has_served)
 
 
