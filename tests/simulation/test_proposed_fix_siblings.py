@@ -18,7 +18,8 @@ from incident_commander._processes.coordinator.verification import fix
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.fix_proposal import FixVerdict
-from incident_commander.api.incident import Check, Incident
+from incident_commander.api.gitops import Delivery
+from incident_commander.api.incident import Alert, Check, Incident, IncidentStatus, Verification
 from incident_commander.api.policy import Mode
 from incident_commander.api.statement import Hypothesis
 from incident_rehearsal._demo.applications import Application
@@ -238,3 +239,24 @@ def test_only_a_job_that_had_already_failed_is_ignored(kind, name, fired_at, is_
     alert = SimpleNamespace(name=name, starts_at=later(fired_at))
     incident = SimpleNamespace(spec=SimpleNamespace(target_ref=SimpleNamespace(kind=kind), alerts=[alert]))
     assert siblings._reports_earlier_job(incident, later(0)) is is_ignored
+
+
+@pytest.mark.parametrize(("delivery", "result"), [(None, "Inconclusive"), (Delivery.PULL_REQUEST, "Pass")])
+async def test_a_job_that_failed_during_the_review_of_a_pull_request_failed_before_the_write(
+    monkeypatch, delivery, result
+):
+    incident = Board(status=IncidentStatus(verification=Verification(started_at=later(3600)))).incident
+    alert = Alert(fingerprint="j", status="firing", labels={"alertname": "KubeJobFailed"}, starts_at=later(60))
+    target = incident.spec.target_ref.model_copy(update={"kind": "Job"})
+    spec = incident.spec.model_copy(update={"target_ref": target, "alerts": [alert]})
+    job = incident.model_copy(update={"spec": spec, "metadata": incident.metadata.model_copy(update={"name": "job"})})
+
+    async def iter_incidents(*_):
+        yield job
+
+    monkeypatch.setattr(siblings, "iter_incidents", iter_incidents)
+    monkeypatch.setattr(siblings, "is_ongoing", lambda _: True)
+    monkeypatch.setattr(siblings, "observe_symptoms", AsyncMock(return_value=(None, None, [])))
+    attempt, served = SimpleNamespace(started_at=later(0), delivery=delivery), Check(name="UsersServed", result="Pass")
+    check = await siblings.confirm_served(None, None, incident, attempt, served, later(3900))
+    assert check.result == result

@@ -16,6 +16,7 @@ from incident_commander._processes.coordinator.fix_proposals.backends import obs
 from incident_commander._processes.coordinator.relations.intent import MAX_RELATED_GAP
 from incident_commander._processes.coordinator.relations.roots import is_ongoing
 from incident_commander._processes.coordinator.symptom_check import observe_symptoms
+from incident_commander._processes.coordinator.verification.timeline import get_write_time
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.failure import OutageMode
@@ -56,14 +57,16 @@ async def confirm_served(
     others = list(filter(is_ongoing, incidents))
     if metrics and (message := await _find_unreported_failure(metrics, incident, others, now)):
         served = served.model_copy(update={"result": CheckResult.INCONCLUSIVE, "message": message[:1024]})
+    written_at = get_write_time(attempt, incident.status.verification)
     for other in (other for other in siblings if other.key != incident.key and is_ongoing(other)):
-        if _reports_earlier_job(other, attempt.started_at):
+        if _reports_earlier_job(other, written_at):
             continue
         spec = incident.spec.model_copy(update={"alerts": other.spec.alerts, "target_ref": other.spec.target_ref})
         symptom, _, series = await observe_symptoms(
             cluster, metrics, incident.model_copy(update={"spec": spec}), attempt, now, is_overtaken=False
         )
-        if str(spec.target_ref) in unconnected and other.status.cascade is None and _is_separate(attempt, series):
+        is_unconnected = str(spec.target_ref) in unconnected and other.status.cascade is None
+        if is_unconnected and _is_separate(attempt, series, written_at):
             continue
         outdated = {alert.name for alert in spec.alerts if symptom and alert.fingerprint in symptom.outdated_alerts}
         alerts = [alert for alert in spec.alerts if alert.name not in outdated]
@@ -75,10 +78,10 @@ async def confirm_served(
     return served
 
 
-def _is_separate(attempt: Attempt, series: Sequence[Symptom]) -> bool:
+def _is_separate(attempt: Attempt, series: Sequence[Symptom], written_at: datetime) -> bool:
     """Return True if an unconnected workload's failure began after the write, or the outage was one of failing pods."""
     onsets = [symptom.step.first_bad_at for symptom in series if symptom.step]
-    is_later = bool(onsets) and min(onsets) > attempt.started_at.timestamp()
+    is_later = bool(onsets) and min(onsets) > written_at.timestamp()
     return is_later or bool(attempt.before and attempt.before.failure)
 
 
