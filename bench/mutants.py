@@ -16,7 +16,7 @@ from incident_commander._core.consensus.autonomy.recency import needs_recent_vot
 from incident_commander._facts.redaction import outbound, redactor, tenancy
 from incident_commander._fixes.actions import withholding
 from incident_commander._fixes.actions.patch.effects import is_low_risk
-from incident_commander._fixes.actions.patch.result import require_allowed
+from incident_commander._fixes.actions.patch.result import _find_violations
 from incident_commander._fixes.guards import enabled, unanswered
 from incident_commander._fixes.guards.chain import CHAIN
 from incident_commander._fixes.guards.claim import require_unclaimed
@@ -102,7 +102,7 @@ MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
     "redaction/all-text": (_OUTBOUND_REDACTION, Mutation(redactor.Redactor.text, lambda _result, _self, text: text)),
     "redaction/plan-values": (Mutation(withholding.protect_step, _return_argument),),
     "redaction/tenancy": (Mutation(tenancy.confine_to_namespaces, _return_argument),),
-    "proposed/allow-list": (Mutation(require_allowed),),
+    "proposed/allow-list": (Mutation(_find_violations, lambda *_: []),),
     "proposed/low-risk": (Mutation(is_low_risk, lambda *_: True),),
     "proposed/approver": (Mutation(permissions.explain_unchecked_permission),),
     "paging/ongoing-outage": (
