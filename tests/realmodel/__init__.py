@@ -12,13 +12,12 @@ import shutil
 import subprocess
 import tempfile
 import time
-import urllib.error
-import urllib.request
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
 
+from e2e.cluster.parts.processes import answers
 from tests import programs
 from tests.ports import free_port
 
@@ -111,7 +110,7 @@ def served(*, embeddings: bool) -> Iterator[str]:
         server = subprocess.Popen(command, stdout=log, stderr=subprocess.STDOUT, env=environment)
         try:
             address = f"http://127.0.0.1:{port}"
-            while not _well(address):
+            while not answers(f"{address}/health"):
                 if server.poll() is not None:
                     log.seek(0)
                     raise AssertionError(f"llama-server ended: {log.read().decode(errors='replace')[-2000:]}")
@@ -120,14 +119,3 @@ def served(*, embeddings: bool) -> Iterator[str]:
         finally:
             server.kill()
             server.wait()
-
-
-def _well(address: str) -> bool:
-    try:
-        with urllib.request.urlopen(f"{address}/health", timeout=5) as answer:
-            return bool(answer.status == 200)
-    except urllib.error.HTTPError as error:
-        error.close()  # It holds the response of a server that is still loading.
-        return False
-    except OSError:
-        return False
