@@ -15,7 +15,7 @@ REPLACEMENTS = {
     "9[59] of 100": "p95 or p99",
 }
 PATHS = ["operator", "agents", "rehearsal", "docs", "charts", "crds", "runbooks", "generators", "README.md"]
-VOCABULARIES = [":!*/llm/english.py", ":!*/usual_terms.*", ":!*/moved.txt", ":!*/renamed.txt"]
+VOCABULARIES = [":!*/llm/english.py", ":!*/usual_terms.*"]
 THIRD_PARTY_TEXT = re.compile(r"(example|phrases|unlike|says|until) = ")
 
 

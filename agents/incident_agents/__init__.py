@@ -1,5 +1,1 @@
 """The six agents (``_voters``), the investigation by a language model and the rule-based diagnosis."""
-
-from incident_commander.moved import install
-
-install()

@@ -44,7 +44,7 @@ def compile_tree(tree: Path) -> dict[str, str]:
         "PYTHONPATH": os.pathsep.join(str(tree / source) for source in _SOURCES),
         "PYTHONDONTWRITEBYTECODE": "",
     }
-    subprocess.run([sys.executable, "-c", "import incident_agents.assembly"], env=environment, check=True)
+    subprocess.run([sys.executable, "-c", "import incident_agents._voters.assembly"], env=environment, check=True)
     return environment
 
 

@@ -3,7 +3,3 @@
 It is in-memory, single-threaded and deterministic for a given seed. The demos, tests and benchmarks use it; the
 operator's processes never import it.
 """
-
-from incident_commander.moved import install
-
-install()

@@ -10,16 +10,15 @@ import json
 import sys
 from pathlib import Path
 
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.campaign.invariants.paging import Pager
-from incident_rehearsal.gitops import SimulatedGitOps
-from incident_rehearsal.objects import kube_time
-from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import EXECUTOR, RehearsedSystem, build_policy
-from incident_rehearsal.world import World
-
 from incident_commander.api import kinds
 from incident_commander.api.policy import Mode
+from incident_rehearsal._campaign.invariants.paging import Pager
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.gitops import SimulatedGitOps
+from incident_rehearsal._simulator.objects import kube_time
+from incident_rehearsal._simulator.scenarios.scenario import Service
+from incident_rehearsal._simulator.system import EXECUTOR, RehearsedSystem, build_policy
+from incident_rehearsal._simulator.world import World
 
 PHASES = {"approval": "AwaitingApproval", "verifying": "Verifying", "paused": "Verifying"}
 PAGED = {"recommended": "Closed", "overdue": "AwaitingApproval"}

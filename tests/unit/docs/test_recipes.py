@@ -27,13 +27,10 @@ PHRASES = "agents/incident_agents/_diagnosis/symptoms/known_errors/"
 """Each of them may say which cause is right; "A new phrase" tells of them."""
 COMMANDS = "agents/incident_agents/_diagnosis/causes/commands.toml"
 """Optional data, which the text below the recipe describes."""
-DEPRECATED = "operator/incident_commander/_compat/"
 BY_HAND = [
     file
     for file in TRACKED
-    if file.startswith(PRODUCT)
-    and not file.startswith((*GENERATED, PHRASES, COMMANDS, DEPRECATED))
-    and (ROOT / file).is_file()
+    if file.startswith(PRODUCT) and not file.startswith((*GENERATED, PHRASES, COMMANDS)) and (ROOT / file).is_file()
 ]
 
 

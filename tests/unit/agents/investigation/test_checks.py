@@ -4,7 +4,6 @@ import pytest
 
 from incident_agents._investigation.checks import check_answer, disarm, list_examples
 from incident_agents._investigation.prompt import Answer
-from incident_commander._compat.sentences import find_sentence_flaw
 from tests.unit.agents.investigation.harness import claim
 
 EXPLAINS = {f"Deployment/shop/{name}": ["S1"] for name in ("api", "api-gateway", "postgres")}
@@ -44,11 +43,6 @@ def test_ordinary_log_syntax_is_quoted(line):
     assert check("A request failed.", line).claims[0].quote == line
 
 
-def test_the_deprecated_word_check_finds_a_missing_workload():
-    assert find_sentence_flaw("Postgres refused the connection.", "connection refused", EXPLAINS)
-    assert not find_sentence_flaw("Postgres refused the connection.", "postgres: connection refused", EXPLAINS)
-
-
 @pytest.mark.parametrize(("name", "is_kept"), [("api", False), ("api-gateway", True)])
 def test_the_log_of_a_workload_with_a_longer_name_supports_no_cause(name, is_kept):
     cause = {"object": f"Deployment/{name}", "symptom": "S1", "sentence": "The pool is exhausted."}
@@ -58,23 +52,6 @@ def test_the_log_of_a_workload_with_a_longer_name_supports_no_cause(name, is_kep
 def test_a_rule_is_drafted_only_from_an_error():
     checked = check("It was logged.", "INFO server started", "ERROR pool exhausted")
     assert [example.value for example in list_examples(checked)] == ["ERROR pool exhausted"]
-
-
-@pytest.mark.parametrize(
-    ("sentence", "is_kept"),
-    [
-        ("All fifty seats are used.", False),
-        ("All four seats are used.", False),
-        ("All three seats are used.", True),
-        ("The seats are used by the billing service.", False),
-        ("The failing pod has no seat.", True),
-        ("It failed at 09:00 UTC on 17 November.", True),
-        ("It failed on November 17th, 2026.", True),
-        ("It failed on 3 November.", False),
-    ],
-)
-def test_the_deprecated_word_check_reads_numbers_names_and_dates(sentence, is_kept):
-    assert bool(find_sentence_flaw(sentence, "2026-11-17T09:00:02Z 3 of 3 seats used", EXPLAINS)) != is_kept
 
 
 @pytest.mark.parametrize(

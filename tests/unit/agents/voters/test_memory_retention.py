@@ -14,7 +14,6 @@ import pytest
 from incident_agents._voters.evidence_source import EvidenceSource
 from incident_agents._voters.preflight import RulebookReader
 from incident_commander._adapters.kubernetes.recent import RecentLists, start_read_snapshot
-from incident_commander._compat.interning import ListInterner
 from incident_commander._core.ports import cache
 from incident_commander._facts.collect import narrowing
 from incident_commander._facts.snapshot.evidence import Evidence
@@ -121,15 +120,6 @@ async def test_an_inherited_context_retains_no_lists(monkeypatch: pytest.MonkeyP
 
     _context, pod = await asyncio.create_task(reconcile())
     await fire_timers(monkeypatch, 2)
-    assert pod() is None
-
-
-async def test_the_interner_retains_no_objects():
-    async def read_pages():
-        yield [Payload(metadata={"uid": "a", "resourceVersion": "1"})]
-
-    interner = ListInterner()
-    pod = weakref.ref((await interner.collect(kinds.POD, read_pages()))[0])
     assert pod() is None
 
 

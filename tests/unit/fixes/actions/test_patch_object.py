@@ -10,7 +10,6 @@ import yaml
 
 from generators import patch_policy
 from incident_agents._voters.prediction.vote import new_memory_limit
-from incident_commander._compat.remediation import explain_unknown_migration
 from incident_commander._fixes.actions.action import Bounds, Situation
 from incident_commander._fixes.actions.json_patch import preview_patch
 from incident_commander._fixes.actions.patch.effects import is_low_risk
@@ -174,9 +173,6 @@ def test_a_patch_is_classified_by_its_effect():
     scale, start = (patch("spec: {replicas: 5}", workload(spec={"replicas": count})) for count in (2, 0))
     assert list(map(is_low_risk, (resize, scale, release, start))) == [True, True, False, False]
     assert new_memory_limit(resize) == ("log", 8 * 2**20)
-    doubt = SimpleNamespace(facts={"migrationUnknown": "no logs"})
-    assert explain_unknown_migration(SimpleNamespace(steps=[release]), doubt)
-    assert not explain_unknown_migration(SimpleNamespace(steps=[resize]), doubt)
 
 
 @pytest.mark.parametrize(("updated", "remaining"), [(3, None), (1, 0)])

@@ -5,7 +5,6 @@ from datetime import timedelta
 
 import pytest
 
-from incident_commander._compat import remediation as compat
 from incident_commander._core.ports import Version
 from incident_commander._core.ports.revision_records import Observed
 from incident_commander._facts.kube.revisions import list_revisions
@@ -180,16 +179,3 @@ def test_a_policy_can_put_only_rollbacks_on_measured_harm_behind_approval():
     plan = derive_revert(*roll_out(*IMAGE), rules)
     assert "forMeasuredHarm" in judge(plan, situation, rules)
     assert judge(plan.model_copy(update={"cause": Cause.CRASH_AFTER_ROLLOUT}), situation, rules) == ""
-
-
-def test_the_deprecated_functions_agree_with_the_table():
-    situation = Situation(*roll_out({"image": "web:latest"} | LIMIT[0], {"image": "web:latest"} | LIMIT[1]))
-    plan = derive_revert(situation.target, situation.related, policy())
-    situations = {str(plan.object): situation}
-    same, reasons = compat.check_replacement(plan, RUNBOOK, blame(), situations, policy())
-    conflict = compat.find_intent_conflict(plan, blame(), situations, policy())
-    assert (same, "; ".join([*reasons, conflict])) == (plan, plan.approval_reason)
-    assert compat.find_intent_conflict(plan, blame(), situations, EDITS) is None
-    assert "lowered cpu limit" in compat.find_step_conflict(plan.steps[0], situation, policy(), NOW)
-    assert compat.find_step_conflict(plan.steps[0], situation, LENIENT, NOW) is None
-    assert not compat.is_edit_revert(plan)

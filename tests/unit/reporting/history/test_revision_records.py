@@ -6,7 +6,6 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from incident_commander._compat.revisions import was_never_ready
 from incident_commander._core.ports.revision_records import Observed
 from incident_commander._facts.collect.situation import read_situation
 from incident_commander._facts.kube.revisions_order import identify_template
@@ -164,7 +163,6 @@ async def test_a_revision_that_recovers_is_no_longer_failed():
     digest = identify_template(app.release("bad")).digest
     situation = await app.read()
     assert situation.revision_records[digest] == Observed.FAILED
-    assert was_never_ready(situation.target, situation.related)
     app.crashing.clear()
     app.wait(200)
     assert (await app.read()).revision_records[digest] == Observed.SERVED

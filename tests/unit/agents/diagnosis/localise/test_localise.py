@@ -7,12 +7,9 @@ import pytest
 
 from bench.properties import check_noise
 from incident_agents._diagnosis.engine import build_case, diagnose
-from incident_agents._diagnosis.finding import Finding
 from incident_agents._diagnosis.localise.ranking import localise
-from incident_commander._compat.matching import reconcile
 from incident_commander._core.ports import Series, Span
 from incident_commander._facts.promql.trace_queries import SERVICE_GRAPH_GAP
-from incident_commander._facts.snapshot import citing
 from incident_commander._facts.snapshot.evidence import Log
 from incident_commander._fixes.planning.planner import match_runbooks
 from incident_commander.api.causes import Cause
@@ -107,13 +104,6 @@ def test_an_error_is_new_only_if_the_baseline_lacks_it(earlier, expected):
     assert list_origins(build_application(2, logs=[tail], baseline_logs=of_deleted_pod)) == expected
 
 
-def test_performance_findings_survive_only_where_the_measurement_agrees():
-    case = build_case(build_traced(1, "self time", 5), ALERT, NOW)
-    claims = [(Cause.CPU_SATURATED, 5), (Cause.CPU_SATURATED, 2), (Cause.NETWORK_LATENCY, 5), (Cause.MEMORY_LEAK, 2)]
-    findings = [Finding(cause, case.by_ref[f"Deployment/{NS}/s{n}"].target, 80, "", ()) for cause, n in claims]
-    assert [finding.confidence >= 50 for finding in reconcile(case, findings)] == [True, False, False, True]
-
-
 def test_a_location_matches_no_runbook_that_writes():
     top = diagnose(build_traced(1, "self time", 5), ALERT, NOW).hypotheses[0]
     match = {"causes": ["Unknown"], "minConfidence": 0}
@@ -145,17 +135,6 @@ def test_the_slowdown_that_more_requests_wait_for_ranks_first(rates, expected):
         series["request_latency_milliseconds"] += build_series(20, [after] * 3, service=name)
     found = diagnose(build_application(3, series=series), ALERT, NOW)
     assert {hypothesis.object.name for hypothesis in found.hypotheses} == {expected}
-
-
-@pytest.mark.parametrize(
-    ("fault", "kept"), [("self time", [2]), ("failed spans", [2, 5]), ("", [1, 2, 5])], ids=["slow", "failing", "flat"]
-)
-def test_a_measured_change_outranks_a_signature_that_cannot_cause_it(fault, kept):
-    case = build_case(build_traced(1, fault, 2, size=7), ALERT, NOW)
-    log = build_log("any", "ERROR no price for", ONSET, END)
-    targets = [case.by_ref[f"Deployment/{NS}/s{n}"].target for n in (1, 2, 5)]
-    findings = [Finding(Cause.APPLICATION_ERROR, t, 80, "", (citing.cite_log(log, log.lines[0]),)) for t in targets]
-    assert [f.object.name for f in reconcile(case, findings) if f.confidence >= 50] == [f"s{n}" for n in kept]
 
 
 def test_latency_that_no_span_gap_confirms_is_not_network_latency():

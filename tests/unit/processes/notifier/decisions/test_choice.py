@@ -5,9 +5,10 @@ from typing import Any
 
 import pytest
 
-from incident_commander._compat.decisions import Choice, choose
 from incident_commander._core.ports import Press
-from incident_commander._processes.user_requests.rules import DEFAULT_SNOOZE
+from incident_commander._processes.notifier.decisions.choice import build_request, describe_refusal
+from incident_commander._processes.user_requests.errors import DecisionRefused
+from incident_commander._processes.user_requests.rules import DEFAULT_SNOOZE, evaluate_decision
 from incident_commander.api.incident import Approval, Claim, Incident, Outcome, Phase, Snooze, StepOutcome, UndoRequest
 from tests.unit.cli.stage import PLAN, applied, incident
 from tests.unit.core.consensus.council import NOW
@@ -17,6 +18,14 @@ OTHER = "sha256:" + "1" * 64
 
 def press(decision: str, digest: str = PLAN.digest) -> Press:
     return Press("slack", "T1/U1", "ann", decision, "shop", "web-crash", digest)
+
+
+def choose(incident, pressed, user, now):
+    """Return the change for a button press, or the reply that refuses it."""
+    try:
+        return evaluate_decision(incident, build_request(pressed, user), now)
+    except DecisionRefused as refusal:
+        return describe_refusal(refusal, incident)
 
 
 def found(phase: Phase = Phase.AWAITING_APPROVAL, status: dict[str, Any] | None = None, **spec: Any) -> Incident:
@@ -65,7 +74,7 @@ def test_what_can_be_decided_is_written_in_the_name_of_who_pressed(
     decision: str, incident: Incident, field: str, value: Any
 ) -> None:
     made = choose(incident, press(decision), "ann", NOW)
-    assert isinstance(made, Choice), made
+    assert not isinstance(made, str), made
     assert (made.field, write(made.value)) == (field, write(value))
     again = found(incident.status.phase, {"execution": incident.status.execution}, **{field: value})
     told = choose(again, press(decision), "ann", NOW + timedelta(seconds=1))

@@ -1,1 +1,0 @@
-"""Deprecated single-scenario detectors. They can be called by their released names, but no analyser runs them."""
