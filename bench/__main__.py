@@ -1,7 +1,5 @@
 """Run the benchmarks, print each result beside its goal, and write out/bench.json."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

@@ -1,7 +1,5 @@
 """Add noise to a recording that must not change its diagnosis: chronic log errors and nearly idle services."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 from dataclasses import replace

@@ -4,8 +4,6 @@ Every case is diagnosed once to record which steps fire. Only those are disabled
 them run again. A step that never fires may still cover a failure that the cases lack: read it before deleting it.
 """
 
-from __future__ import annotations
-
 import argparse
 import inspect
 import sys

@@ -1,7 +1,5 @@
 """Checks that every acknowledged alert is recorded or counted in a stored Incident."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from datetime import datetime

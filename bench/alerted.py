@@ -1,7 +1,5 @@
 """Restricts a bundle to the operator's view: the first alert's target and the logs it would fetch."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

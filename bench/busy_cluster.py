@@ -3,8 +3,6 @@
 Every failure and release has its own namespace, whose workloads exist only for the minutes around it.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import gc

@@ -3,8 +3,6 @@
 A case's application is its name up to the first dash. Each case with a cause gives one sample: its first hypothesis.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tarfile

@@ -4,8 +4,6 @@ A case is a directory with ``expected.yaml`` (see ``bench/expected.py``) and its
 ``paste*.txt``. Alerts from ``webhook*.json`` are added to a bundle that has none.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

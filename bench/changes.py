@@ -1,7 +1,5 @@
 """Measures the cost and retention of the change journal with 5,000 continuously changing objects."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

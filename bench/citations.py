@@ -1,7 +1,5 @@
 """Checks citations by rebuilding them from the evidence."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from incident_commander._core.ports import Object

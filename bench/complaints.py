@@ -5,8 +5,6 @@ none if it is healthy or no message states the cause. Accuracy comes from two-fo
 weights fitted on all cases.
 """
 
-from __future__ import annotations
-
 import argparse
 import re
 import sys

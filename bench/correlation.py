@@ -3,8 +3,6 @@
 Topologies are random. Thresholds were tuned on seeds below 1,000; results use seeds from 1,000 up.
 """
 
-from __future__ import annotations
-
 import itertools
 import json
 import math

@@ -5,8 +5,6 @@ modules as this one. Request counts are generated, and the time that the simulat
 left out.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import gc

@@ -5,8 +5,6 @@ first: {"id", "ranked": [{"cause", "object", "confidence"}], "seconds" (CPU), "w
 "missing"}. ``missing`` lists citations that the bundle does not support.
 """
 
-from __future__ import annotations
-
 import argparse
 import gc
 import json

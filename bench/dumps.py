@@ -1,7 +1,5 @@
 """Measure ``diagnose bundle`` on generated dumps of a usual size and of ten times that size."""
 
-from __future__ import annotations
-
 import io
 import json
 import os

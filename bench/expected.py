@@ -1,7 +1,5 @@
 """Parses a case's ``expected.yaml`` and scores a diagnosis against it."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, fields

@@ -1,7 +1,5 @@
 """Statistics for benchmark results."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """An open-loop load generator: sends alerts on schedule without waiting for earlier responses."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

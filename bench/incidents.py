@@ -4,8 +4,6 @@ All nine processes run against a real API server and controllers with a simulate
 POST is timed here; other timestamps come from the audit log on the same machine.
 """
 
-from __future__ import annotations
-
 import contextlib
 import tempfile
 import time

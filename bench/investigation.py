@@ -1,7 +1,5 @@
 """Score your own language model on recorded outages, beside the rule engine. Every case is billed to you."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import sys

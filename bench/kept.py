@@ -5,8 +5,6 @@ the guards' history. The processes start twice: before any copy is archived, as 
 coordinator runs a retention sweep at start-up and hourly; latency is measured during and after a sweep.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import tempfile

@@ -1,7 +1,5 @@
 """Maps causes and their facts to the labels of a fault-injection benchmark. No other module uses these labels."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 
 from incident_commander.api.causes import Cause

@@ -3,8 +3,6 @@
 A case's ``before/pods.log``, from ``kubectl logs --prefix --timestamps``, supplies the baseline logs.
 """
 
-from __future__ import annotations
-
 import argparse
 import re
 import tarfile

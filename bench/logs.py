@@ -3,8 +3,6 @@
 To compare with drain3: ``uv run --with drain3 python -m bench.logs --drain3``.
 """
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import json

@@ -1,7 +1,5 @@
 """Measures the resident memory of an idle Kopf operator as a baseline."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

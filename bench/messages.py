@@ -1,7 +1,5 @@
 """A loopback webhook that measures notification latency."""
 
-from __future__ import annotations
-
 import json
 import threading
 from collections.abc import Iterator

@@ -6,8 +6,6 @@ would serve it, by a pod that has since logged more requests than a tail holds. 
 command exits with 1 if a change counts as safe.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import sys

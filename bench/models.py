@@ -3,8 +3,6 @@
 The model never responds, which is the worst case. The Incidents are the same as in ``bench.incidents``.
 """
 
-from __future__ import annotations
-
 import contextlib
 import tempfile
 import threading

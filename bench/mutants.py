@@ -1,7 +1,5 @@
 """The safety mechanisms that the mutation check disables. The product has no switches for them."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager

@@ -4,8 +4,6 @@ Each mutant runs on its named case. With --seeds, it runs instead on the generat
 its mechanism intervene, until the first violation.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

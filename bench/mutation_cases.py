@@ -1,7 +1,5 @@
 """For each mutant, a trial in which its mechanism is needed. The campaign's generator draws the same combinations."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 

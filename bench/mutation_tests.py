@@ -5,8 +5,6 @@ Mutants exist only in pytest's process, so the functional, chart and rule tests 
 the pytest plugin of both passes.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

@@ -6,8 +6,6 @@ The directories and the services' noise are those of bench.releases. A change is
 reports it, or if change analysis reports any service on its path.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Count the gradual failures that prediction prevents in seeded simulations: python -m bench.prevention."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import logging

@@ -8,8 +8,6 @@
 - In a recording, 30 nearly idle services with erratic metrics and spans change nothing.
 """
 
-from __future__ import annotations
-
 import argparse
 import gc
 import random

@@ -7,8 +7,6 @@ of traffic, latency and errors. Recordings are too coarse for bursts, warm-up an
 Some releases also have a blackbox probe, and callers with their own noise.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import lzma

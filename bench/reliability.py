@@ -5,8 +5,6 @@ Predictions come from ``bench.diagnosis``. The ground truth has one JSON line pe
 scored. A fixed fifth of the bundles, chosen by a hash of the id, is held out from tuning and reported separately.
 """
 
-from __future__ import annotations
-
 import argparse
 import hashlib
 import json

@@ -6,8 +6,6 @@ maps to the same Runbook, so only correctly diagnosed cases are used. The displa
 cases; ``kept_apart`` is the held-out half. ``with_a_model`` reranks keyword matches with all-MiniLM-L6-v2.
 """
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import json

@@ -3,8 +3,6 @@
 The API server, Prometheus, gateway and detector are real, with the chart's RBAC. Nodes and samples are simulated.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 import tempfile

@@ -1,7 +1,5 @@
 """Measure the scanner on 10,000 synthetic series, including the parsing of Prometheus' responses."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -1,7 +1,5 @@
 """Measures change-point detection: false positives on noise, and the detection rate and timing of real steps."""
 
-from __future__ import annotations
-
 import json
 import sys
 import time

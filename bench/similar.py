@@ -3,8 +3,6 @@
 Queries and history are simulated with different seeds. The threshold was tuned on seeds below 100.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import sys

@@ -5,8 +5,6 @@ the load generator, so CPU per alert is reported too. Several storm shapes run, 
 one with all nine processes. In the last, the other processes are niced to approximate CPU requests.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import contextlib

@@ -5,8 +5,6 @@ PATCH is sent until a client has its event. Every client receives every write. H
 access, and half have one namespace.
 """
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import os

@@ -1,7 +1,5 @@
 """Formats benchmark results and their goals as an 80-column table."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Removes parts of the evidence for ablation tests."""
 
-from __future__ import annotations
-
 import argparse
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Helm wrapper. Uses $HELM, the binary from e2e/cluster/binaries, or helm on PATH, in that order."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -3,8 +3,6 @@
 `python -m e2e outages DIR` runs externally defined outages.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Run externally defined outages on a live cluster and report each result and recovery time."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

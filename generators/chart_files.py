@@ -3,8 +3,6 @@
 The chart needs real files. Flux omits symbolic links from a git source, and would install a chart without CRDs.
 """
 
-from __future__ import annotations
-
 import shutil
 
 from charts.helm import CHART, ROOT

@@ -1,7 +1,5 @@
 """`python -m generators.chart_schema`: write the options of each integration into values.schema.json."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from typing import Any

@@ -3,8 +3,6 @@
 A comment that begins with `# --` describes the value below it, with everything in it.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -3,8 +3,6 @@
 The model's turns are a script. The tools and checks are the real ones, and run on a recording of the reference stack.
 """
 
-from __future__ import annotations
-
 import asyncio
 import tarfile
 import tempfile

@@ -1,7 +1,5 @@
 """Inlining of references in pydantic's JSON Schemas."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

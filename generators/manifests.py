@@ -4,8 +4,6 @@ The chart is the source: RBAC and admission policies are edited in charts/incide
 deploy/ is for those who install without Helm, and for tests that need no Helm; a test fails when the two differ.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 from pathlib import Path

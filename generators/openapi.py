@@ -1,7 +1,5 @@
 """Generate console/openapi.json from the REST API's routes and models."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

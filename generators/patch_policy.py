@@ -1,7 +1,5 @@
 """`python -m generators.patch_policy`: translate the allow-lists for patches and reverts into admission policies."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass

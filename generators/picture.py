@@ -4,8 +4,6 @@ It has the lines that begin a section of the demo, and the evidence of a request
 would be six times as tall.
 """
 
-from __future__ import annotations
-
 import io
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Generate the console's recordings by running the operator on the simulator."""
 
-from __future__ import annotations
-
 import asyncio
 
 from incident_commander._processes.console.rest.demo_models import Recording, RecordingInfo

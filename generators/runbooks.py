@@ -3,8 +3,6 @@
 Run ``python -m generators.runbooks`` or ``make generate``.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 from textwrap import fill
 

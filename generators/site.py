@@ -1,7 +1,5 @@
 """MkDocs hook that adapts the pages, which are written for GitHub, to the site, and redirects old addresses."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

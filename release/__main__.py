@@ -1,7 +1,5 @@
 """`python -m release [PART...]`: build some or all release artefacts into dist/."""
 
-from __future__ import annotations
-
 import argparse
 import shutil
 import sys

@@ -1,7 +1,5 @@
 """Builders for release artefacts. The wheel and the chart are reproducible byte for byte."""
 
-from __future__ import annotations
-
 import gzip
 import hashlib
 import os

@@ -1,7 +1,5 @@
 """Release notes, generated from commit subjects of the form `component: change`."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`python -m release.npm_sbom SBOM LOCK_FILE`: add the npm packages in the console's pages to a CycloneDX SBOM."""
 
-from __future__ import annotations
-
 import base64
 import json
 import sys

@@ -3,8 +3,6 @@
 Hatch loads this file by path in an isolated environment, so it cannot import the rest of the project.
 """
 
-from __future__ import annotations
-
 import argparse
 import hashlib
 import os

@@ -1,7 +1,5 @@
 """`python -m release.prune SITE_PACKAGES`: remove the parts of installed packages that the image never loads."""
 
-from __future__ import annotations
-
 import re
 import sys
 from pathlib import Path

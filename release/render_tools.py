@@ -3,8 +3,6 @@
 `python -m release.render_tools install PREFIX` downloads them, and `... sbom FILE` adds them to a CycloneDX SBOM.
 """
 
-from __future__ import annotations
-
 import hashlib
 import importlib
 import io

@@ -1,7 +1,5 @@
 """A clean export of a commit, which keeps uncommitted changes out of releases."""
 
-from __future__ import annotations
-
 import io
 import subprocess
 import tarfile

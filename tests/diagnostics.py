@@ -1,7 +1,5 @@
 """A pytest plugin that explains crashed and hung workers, and records failures and durations as they occur."""
 
-from __future__ import annotations
-
 import faulthandler
 import os
 import re

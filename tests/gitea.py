@@ -1,7 +1,5 @@
 """A real Gitea on loopback, and what a team does in one of its repositories."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import os

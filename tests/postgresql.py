@@ -3,8 +3,6 @@
 The programs are Debian's, installed once where they are missing and may be, or those on PATH.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

@@ -4,8 +4,6 @@
 With `--without-models`, it omits llama.cpp and its 1.2 GB of models.
 """
 
-from __future__ import annotations
-
 import fcntl
 import os
 import subprocess

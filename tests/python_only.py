@@ -1,7 +1,5 @@
 """A pytest plugin that keeps the unit tests and simulations free of external binaries."""
 
-from __future__ import annotations
-
 import inspect
 import os
 import subprocess

@@ -5,8 +5,6 @@ simulations that are not marked ``slow``. ``simulation`` has the other simulatio
 tests. ``rest`` is those two together, and ``smoke`` is the part of them that runs on every submission.
 """
 
-from __future__ import annotations
-
 import tomllib
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ pytest-xdist schedules whole units. Slow units that need external binaries run f
 still installing them. One worker starts with CPU-bound units, to use the time that the others spend waiting.
 """
 
-from __future__ import annotations
-
 import contextlib
 import gc
 from collections.abc import Callable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Count the secrets that redaction misses and the harmless settings that it hides: python -m bench.redaction."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

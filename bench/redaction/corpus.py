@@ -1,7 +1,5 @@
 """Download the packages and insert made-up secrets into their configuration files."""
 
-from __future__ import annotations
-
 import random
 import re
 import string

@@ -1,7 +1,5 @@
 """Compare a sample with its redacted files. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Measure the working tree at scale, and optionally a base commit. Prints a table and writes out/bench-scale.json."""
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import json

@@ -1,7 +1,5 @@
 """Fills a real API server with nodes and healthy workloads, whose kubelets kwok simulates."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import time

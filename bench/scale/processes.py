@@ -1,7 +1,5 @@
 """Prepares source trees and their cluster, and measures and profiles the processes that run from them."""
 
-from __future__ import annotations
-
 import compileall
 import os
 import resource

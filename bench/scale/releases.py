@@ -1,7 +1,5 @@
 """Breaks releases on a real API server and measures their remediation."""
 
-from __future__ import annotations
-
 import itertools
 import time
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """Compares the samples of the scale benchmark with its goals."""
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Callable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Replay a month of changes and Incidents, and report what grows. Prints tables and writes out/bench-soak.json."""
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

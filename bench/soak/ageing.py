@@ -4,8 +4,6 @@ The coordinator does both once an hour, and an hour of the replayed month lasts 
 the benchmark applies the coordinator's own rules to each Incident, with a clock that is an hour ahead.
 """
 
-from __future__ import annotations
-
 import json
 from contextlib import suppress
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """Plays a month's steps in several threads, as fast as the operator finishes the Incidents."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections import Counter

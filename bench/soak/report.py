@@ -1,7 +1,5 @@
 """Summarises the samples by quarter, and compares them with the goals."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from statistics import median
 from typing import Any

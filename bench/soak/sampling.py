@@ -1,7 +1,5 @@
 """Reads each process's resource usage, and the bytes that the operator stores."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections import Counter

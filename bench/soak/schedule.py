@@ -1,7 +1,5 @@
 """The size of a month and the order of its events. Pure."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator
 from dataclasses import dataclass

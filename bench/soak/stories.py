@@ -1,7 +1,5 @@
 """Plays Incidents from the fault to the resolved alert."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager

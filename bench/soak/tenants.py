@@ -1,7 +1,5 @@
 """The cluster's namespaces, and the changes that their teams make."""
 
-from __future__ import annotations
-
 import itertools
 import threading
 import time

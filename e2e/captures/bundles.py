@@ -5,8 +5,6 @@ its namespace and the nodes that a diagnosis reads, the ends of its logs, its me
 has redacted them already. Bundles without a row in ``CAUSES`` are left out.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Certificates of scenes: signed by an authority of the scene, with any dates and names."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 
 from cryptography import x509

@@ -1,7 +1,5 @@
 """Makes the healthy fixtures: ``python -m e2e.captures.controls``. Nothing is wrong in any of them."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from typing import Any

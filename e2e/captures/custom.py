@@ -4,8 +4,6 @@ The kinds are those of the tools, from their Go modules, and their schemas hold.
 would write is written here in its words.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Callable

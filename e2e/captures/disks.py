@@ -4,8 +4,6 @@
 and Debian's redis-server and prometheus-node-exporter. The machine's own disk has next to nothing to do.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import subprocess

@@ -3,8 +3,6 @@
 No container runs: what a kubelet writes of those that crash is written here.
 """
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Callable

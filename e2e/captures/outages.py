@@ -3,8 +3,6 @@
 ``python -m e2e.captures.outages [NAME...]``, as root on Linux.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import sys

@@ -4,8 +4,6 @@
 no container has to run for any of them.
 """
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Callable

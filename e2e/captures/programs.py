@@ -4,8 +4,6 @@
 stands for: only the container runtime is not a usual one (``tests.realnode``).
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Callable

@@ -4,8 +4,6 @@ Only the kubelet is simulated (``HollowKubelet``): no container runs. Events, re
 refusals are those of the API server and its controllers.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -3,8 +3,6 @@
 The nodes' kubelets are simulated (``HollowKubelet``): what a scene says about a node is what its kubelet would report.
 """
 
-from __future__ import annotations
-
 import contextlib
 import sys
 from collections.abc import Callable, Iterator, Mapping

@@ -4,8 +4,6 @@ The programs are those of ``containers/app``, small ones that do what services d
 the registry.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import os

@@ -3,8 +3,6 @@
 ``python -m e2e.captures.refusals``. No container has to run for any of them to be seen.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from typing import Any

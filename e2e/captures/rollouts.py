@@ -3,8 +3,6 @@
 ``python -m e2e.captures.rollouts [NAME...]``, as root on Linux: a real kubelet tells who is ready.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from typing import Any

@@ -4,8 +4,6 @@
 and Debian's rabbitmq-server, postgresql and prometheus-postgres-exporter.
 """
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Callable

@@ -3,8 +3,6 @@
 ``python -m e2e.captures.stores [NAME...]``, as root on Linux with PostgreSQL installed.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """Makes fixtures of Incidents whose target is gone: ``python -m e2e.captures.targets [NAME...]``."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from pathlib import Path

@@ -4,8 +4,6 @@
 prometheus-node-exporter, and ``e2e/cluster/binaries prometheus``.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -4,8 +4,6 @@ The kind is the autoscaler's own, from its Go module, and its schema holds. No r
 written here in its words, since it takes days of measurements.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from typing import Any

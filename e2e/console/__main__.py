@@ -1,7 +1,5 @@
 """Test the console in Chromium against the image and the chart, with token pass-through and with impersonation."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

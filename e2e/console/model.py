@@ -1,7 +1,5 @@
 """A scripted OpenAI-compatible model: it lists the Events, then cites the first one and invents a second."""
 
-from __future__ import annotations
-
 from contextlib import AsyncExitStack
 
 from aiohttp import web

@@ -1,7 +1,5 @@
 """The servers around the console: an OIDC provider, and a TLS proxy in place of an ingress controller."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import ssl

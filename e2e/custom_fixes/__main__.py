@@ -1,7 +1,5 @@
 """Run the examples in deploy/custom-fixes on real PostgreSQL, etcd and Unleash, in the reference stack."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import sys

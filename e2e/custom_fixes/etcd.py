@@ -1,7 +1,5 @@
 """Scenarios for defragment-etcd."""
 
-from __future__ import annotations
-
 import re
 
 from e2e.custom_fixes.team import Team, list_runs

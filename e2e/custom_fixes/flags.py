@@ -1,7 +1,5 @@
 """Scenarios for disable-feature-flag."""
 
-from __future__ import annotations
-
 from e2e.custom_fixes.team import Team
 from e2e.harness.api import Json
 from e2e.reference.cases import Endpoint

@@ -1,7 +1,5 @@
 """Scenarios for end-idle-transactions. They also cover approval, parameters and a crash of the executor."""
 
-from __future__ import annotations
-
 import asyncio
 
 from e2e.custom_fixes.team import EXAMPLES, TIMEOUT_SECONDS, Team, list_runs

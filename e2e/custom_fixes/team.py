@@ -1,7 +1,5 @@
 """A team that runs an application and offers one of the example fixes for it."""
 
-from __future__ import annotations
-
 import asyncio
 import shlex
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Score the operator on faults of queue workers, of dependencies in other namespaces and of running Jobs."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import os

@@ -1,7 +1,5 @@
 """One running copy of an application that spans several namespaces, with its users' traffic."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import json

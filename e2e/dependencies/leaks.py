@@ -1,7 +1,5 @@
 """Plants markers in each namespace, and finds them in other namespaces' Incidents and pages."""
 
-from __future__ import annotations
-
 import json
 import random
 from collections.abc import Iterable

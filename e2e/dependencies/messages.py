@@ -1,7 +1,5 @@
 """Follows each message from the API that accepts it to the webhook that a worker calls."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import AsyncIterator, Mapping

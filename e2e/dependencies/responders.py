@@ -1,7 +1,5 @@
 """Accepts the operator's first offer in any of a case's namespaces, or checks the case without the operator."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from contextlib import suppress

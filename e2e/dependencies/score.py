@@ -1,7 +1,5 @@
 """Scores the cases from the client's probes, the audit log and the pages. An Incident's status earns no result."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The namespaces that cases share: RabbitMQ, PostgreSQL and a bystander that is in no group."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

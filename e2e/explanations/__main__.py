@@ -1,7 +1,5 @@
 """Score the operator's diagnoses and pages on faults and healthy periods of applications with noisy logs."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import os

@@ -1,7 +1,5 @@
 """Records the diagnoses of a case's healthy periods and fault, or checks the case without the operator."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

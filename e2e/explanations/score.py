@@ -1,7 +1,5 @@
 """Scores the saved diagnoses and pages against the cases' answers."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections import defaultdict

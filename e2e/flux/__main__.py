@@ -1,7 +1,5 @@
 """Install, upgrade and uninstall the chart through a real Flux on the local cluster, with the files in deploy/flux/."""
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

@@ -1,7 +1,5 @@
 """The life of a release that Flux manages: installation, upgrade, drift correction and removal."""
 
-from __future__ import annotations
-
 import yaml
 
 from e2e.flux.release import FluxRelease

@@ -1,7 +1,5 @@
 """The source and the HelmRelease of a file in deploy/flux/, on the cluster."""
 
-from __future__ import annotations
-
 import time
 
 from e2e.flux.sources import Source

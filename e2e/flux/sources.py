@@ -1,7 +1,5 @@
 """A real git server and a real OCI registry on loopback, each serving a copy of the chart."""
 
-from __future__ import annotations
-
 import asyncio
 import shutil
 from abc import ABC, abstractmethod

@@ -1,7 +1,5 @@
 """Fix workloads through real Argo CD, Flux, Argo Rollouts and Gitea, on the local cluster."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

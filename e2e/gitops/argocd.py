@@ -1,7 +1,5 @@
 """Argo CD as local processes, and the layouts that it deploys."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import AsyncExitStack
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Flux and Argo Rollouts as local processes, with the CRDs from their pinned Go modules."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from contextlib import AsyncExitStack

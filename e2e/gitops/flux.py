@@ -1,7 +1,5 @@
 """The layouts that Flux deploys. It corrects drift every 30 seconds."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 

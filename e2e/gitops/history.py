@@ -1,7 +1,5 @@
 """Every version of the Deployments and ConfigMaps, from watches: polling could miss a short return of the fault."""
 
-from __future__ import annotations
-
 import json
 from collections import defaultdict
 from contextlib import AsyncExitStack

@@ -1,7 +1,5 @@
 """The interface between scenarios and repository layouts, and the files that layouts share."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 from abc import ABC, abstractmethod

@@ -1,7 +1,5 @@
 """A proxy between the executor and Gitea that injects faults into single repositories."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable

@@ -1,7 +1,5 @@
 """Scenarios in which the operator aborts a release of a real Argo Rollout."""
 
-from __future__ import annotations
-
 from e2e.harness.api import Json, path_of
 from e2e.harness.manifests import ROOT, read
 from e2e.harness.stage import Stage

@@ -1,7 +1,5 @@
 """Each scenario is a ``spec.gitOps`` mode, a layout, a fault, and what happens once the fault has an Incident."""
 
-from __future__ import annotations
-
 import asyncio
 import difflib
 import re

@@ -1,7 +1,5 @@
 """A team with a repository and a namespace: its actions, and assertions about git and the cluster."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import Awaitable, Callable

@@ -1,7 +1,5 @@
 """An administrator's API client. It uses `kubectl proxy`, so every kubectl authentication method works."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """Counts an incident's mutating requests in the API server's audit log."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Iterator, Sequence

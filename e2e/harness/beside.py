@@ -3,8 +3,6 @@
 Prometheus, Alertmanager and kube-state-metrics run as local processes and need only access to the API server.
 """
 
-from __future__ import annotations
-
 import base64
 from contextlib import AsyncExitStack
 from dataclasses import dataclass

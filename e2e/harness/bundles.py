@@ -1,7 +1,5 @@
 """Records each scenario's evidence as a bundle while its fault is active."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass, field
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Loopback fakes of every notification destination, following the vendors' documentation."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Mapping
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass

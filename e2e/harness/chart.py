@@ -1,7 +1,5 @@
 """The operator as users install it: the image built from the Dockerfile, the chart, pods on the cluster's node."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

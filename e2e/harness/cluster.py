@@ -1,7 +1,5 @@
 """Selects the cluster in KUBECONFIG, or starts and stops the local cluster."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Sequence
 from dataclasses import dataclass

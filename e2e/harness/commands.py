@@ -1,7 +1,5 @@
 """Runs commands and captures their output."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import shutil

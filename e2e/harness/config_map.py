@@ -1,7 +1,5 @@
 """Set-up and assertions for scenarios in which a user edits the ConfigMap ``settings``."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 

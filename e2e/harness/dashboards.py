@@ -1,7 +1,5 @@
 """Runs every dashboard query against Prometheus and explains empty panels."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import math

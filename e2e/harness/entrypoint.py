@@ -1,7 +1,5 @@
 """Cancellation and error reporting for the command line of every suite."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 import sys

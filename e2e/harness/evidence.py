@@ -1,7 +1,5 @@
 """Diagnostics that are saved for every scenario and printed on failure."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from e2e.harness.api import Json

@@ -1,7 +1,5 @@
 """Checks after a run: operator health, dashboards, RBAC and alert rules."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Checks least privilege from the audit log: no request is denied and no permission is unused."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Kubeconfigs for ServiceAccounts and users."""
 
-from __future__ import annotations
-
 import base64
 import json
 from dataclasses import dataclass

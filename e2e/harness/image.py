@@ -1,7 +1,5 @@
 """Checks the configuration and files of the built image."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 from collections.abc import AsyncIterator

@@ -1,7 +1,5 @@
 """Reads an Incident's post-mortem report and asserts on its claims."""
 
-from __future__ import annotations
-
 from e2e.harness.api import Json
 from e2e.harness.stage import Stage
 from e2e.harness.waiting import NotYet, wait_for

@@ -1,7 +1,5 @@
 """Installs the CRDs, RBAC, admission policies and Runbooks, and six Agents with new keys."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Loads YAML manifests and substitutes scenario variables."""
 
-from __future__ import annotations
-
 import string
 from collections.abc import Mapping
 from pathlib import Path

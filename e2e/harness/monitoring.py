@@ -1,7 +1,5 @@
 """Queries Prometheus and configures Alertmanager's routes."""
 
-from __future__ import annotations
-
 import json
 import math
 import shutil

@@ -4,8 +4,6 @@ Host iptables rules enforce pod-to-pod ingress within one namespace. That is eno
 blocks only the intended client.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator

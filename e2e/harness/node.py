@@ -1,7 +1,5 @@
 """Restarts the local cluster's kubelet and containerd."""
 
-from __future__ import annotations
-
 import asyncio
 
 from e2e.cluster.parts import layout, processes

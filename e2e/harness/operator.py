@@ -1,7 +1,5 @@
 """Runs the operator as nine local processes with separate identities. ``harness.chart`` runs it as pods."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 from collections.abc import Mapping, Sequence

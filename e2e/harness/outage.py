@@ -1,7 +1,5 @@
 """Externally defined outages: an application, a fault and the expected result."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field

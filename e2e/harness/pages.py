@@ -3,8 +3,6 @@
 tests/functional/docs runs them against an API server only; this adds a kubelet, Prometheus and Alertmanager.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -1,7 +1,5 @@
 """Test users with and without permission to approve."""
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The live suites' policies, as differences from the preset ``auto`` that users get."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from e2e.harness.api import Json

@@ -1,7 +1,5 @@
 """Local processes that the suite starts and stops."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

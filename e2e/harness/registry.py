@@ -1,7 +1,5 @@
 """An empty image registry, so that a missing tag is reported as "not found" even offline."""
 
-from __future__ import annotations
-
 from types import TracebackType
 
 from aiohttp import web

@@ -1,7 +1,5 @@
 """The results: a table of 80 columns, Markdown, and JUnit XML."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 from xml.etree import ElementTree

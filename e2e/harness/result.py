@@ -1,7 +1,5 @@
 """A scenario's verdict, stage durations and API writes."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from datetime import datetime

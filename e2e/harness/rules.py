@@ -3,8 +3,6 @@
 An alert on a nonexistent metric, label or label value never fires, and rule unit tests cannot detect that.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from fnmatch import fnmatchcase

@@ -1,7 +1,5 @@
 """Runs the scenarios, concurrently where possible, and reports the results."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Sequence

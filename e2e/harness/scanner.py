@@ -1,7 +1,5 @@
 """Runs the optional scanner and detector as local processes."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import tempfile

@@ -1,7 +1,5 @@
 """Scenario metadata and discovery."""
 
-from __future__ import annotations
-
 import importlib
 from dataclasses import dataclass
 from pathlib import Path

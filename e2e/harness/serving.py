@@ -1,7 +1,5 @@
 """Serves HTTP routes on the loopback address."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Iterable
 from contextlib import asynccontextmanager
 

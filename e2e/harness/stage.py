@@ -1,7 +1,5 @@
 """The scenario API: deploy a workload, wait for its Incident and assert on the result."""
 
-from __future__ import annotations
-
 import json
 import tempfile
 from collections.abc import Collection

@@ -1,7 +1,5 @@
 """Runs commands with live output."""
 
-from __future__ import annotations
-
 import asyncio
 
 from e2e.harness.waiting import Failure

@@ -1,7 +1,5 @@
 """Sets up the shared test environment and runs individual scenarios in it."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import shutil

@@ -3,8 +3,6 @@
 The file system is real. The suite simulates the CSI external-resizer by watching the claim and updating its status.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator

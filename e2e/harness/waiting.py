@@ -1,7 +1,5 @@
 """Polling with deadlines and progress messages, and background tasks."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

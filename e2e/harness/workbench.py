@@ -1,7 +1,5 @@
 """Creates, changes and reads a scenario's Kubernetes objects."""
 
-from __future__ import annotations
-
 import json
 import tempfile
 from collections.abc import Awaitable, Callable, Mapping

@@ -3,8 +3,6 @@
 The image goes into buildah's storage, which Podman shares. Needs root on Debian (amd64), Go, and micromamba or conda.
 """
 
-from __future__ import annotations
-
 import argparse
 import hashlib
 import json

@@ -3,8 +3,6 @@
 Each step starts from the state that the previous one leaves. Set KEEP=1 to run them one at a time.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import sys

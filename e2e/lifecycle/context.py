@@ -1,7 +1,5 @@
 """Clients and checks that the lifecycle steps share."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Key rotation, uninstallation, reinstallation and the documented commands."""
 
-from __future__ import annotations
-
 import base64
 import json
 from pathlib import Path

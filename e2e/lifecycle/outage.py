@@ -1,7 +1,5 @@
 """Broken rollouts, each with its own namespace, policy and Incident."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass
 

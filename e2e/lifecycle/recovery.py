@@ -1,7 +1,5 @@
 """Stored history, compliance evidence, backup, and restore into a new cluster."""
 
-from __future__ import annotations
-
 import json
 import shutil
 

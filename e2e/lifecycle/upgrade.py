@@ -1,7 +1,5 @@
 """Upgrades from an earlier commit with open Incidents: one that is rolled back, and one that succeeds."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import shutil

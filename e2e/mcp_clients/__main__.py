@@ -1,7 +1,5 @@
 """Complete one fix with each official MCP client: Python from a pod, and TypeScript from this machine."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

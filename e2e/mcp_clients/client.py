@@ -3,8 +3,6 @@
 Usage: client.py URL CA_FILE TOKEN_FILE NAMESPACE IMAGE. It also runs in a pod, so it imports only the SDK.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import ssl

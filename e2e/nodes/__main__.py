@@ -1,7 +1,5 @@
 """Disrupt the operator on three kind nodes during live outages. Needs root; see e2e/README.md."""
 
-from __future__ import annotations
-
 import argparse
 import os
 import shutil

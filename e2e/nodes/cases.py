@@ -1,7 +1,5 @@
 """The table of cases, and the steps that all of them share."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Awaitable, Callable

@@ -1,7 +1,5 @@
 """A kind cluster of three schedulable nodes, and the faults that can be injected into its nodes."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager

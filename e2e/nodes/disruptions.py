@@ -1,7 +1,5 @@
 """The disruptions that the operator must withstand during a drill."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 

@@ -1,7 +1,5 @@
 """Four concurrent outages, which one disruption meets at different stages."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

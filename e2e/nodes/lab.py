@@ -1,7 +1,5 @@
 """The environment that the cases share: the nodes, the release, the monitoring stack and the pager."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Faults of a node that the operator must diagnose, with an application that has pods on that node."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -1,7 +1,5 @@
 """Builds the operator's images, and installs, upgrades and rolls back its chart."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Stores the latest result of each case, and formats them as a table."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from dataclasses import asdict

@@ -1,7 +1,5 @@
 """Judges a case from the API server's audit log, the Incidents and the pages."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

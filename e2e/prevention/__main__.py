@@ -1,7 +1,5 @@
 """Score forecasts and prevention on workloads that run out of a resource, and on healthy ones that look alike."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import secrets

@@ -1,7 +1,5 @@
 """Loads the exhaustions and their healthy look-alikes."""
 
-from __future__ import annotations
-
 import fnmatch
 import zlib
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """An open-loop client: slow responses do not reduce its rate."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from dataclasses import dataclass

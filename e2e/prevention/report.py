@@ -1,7 +1,5 @@
 """The report and the exit code of a run."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from e2e.prevention.case import Case

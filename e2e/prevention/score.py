@@ -1,7 +1,5 @@
 """Scores a case's second generation. Times are seconds since its start."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from e2e.prevention.case import Spec

@@ -1,7 +1,5 @@
 """Starts what all cases share: the local cluster, Prometheus, the operator and the scanner."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

@@ -1,7 +1,5 @@
 """Runs one case in its own namespace: two generations of pods under load, and a responder."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import shutil

@@ -1,7 +1,5 @@
 """Measure detection on the reference stack: its speed on faults, and its false alarms on routine operations."""
 
-from __future__ import annotations
-
 import argparse
 import os
 import sys

@@ -1,7 +1,5 @@
 """Times the recovery from each fault by the operator, by a script that knows the fix, and by Helm."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import time

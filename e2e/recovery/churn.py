@@ -1,7 +1,5 @@
 """Runs routine operations with detection and change analysis enabled, and counts the Incidents that they open."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time

@@ -1,7 +1,5 @@
 """Derives the recovery time and its stages from a trial's observations. Times are seconds since the fault."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The policies that enable detection on the reference stack."""
 
-from __future__ import annotations
-
 from e2e.harness.api import Json
 from e2e.harness.presets import ALERTS_ONLY, build_suite_policy
 from e2e.reference.policy import build_reference_policy

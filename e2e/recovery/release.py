@@ -1,7 +1,5 @@
 """Installs a reference application as a Helm release, and delivers its fault as an upgrade."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Formats the recovery benchmark's results."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from statistics import median

@@ -1,7 +1,5 @@
 """Inject faults into real software on a stock monitoring stack, and judge the operator with an independent client."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import os

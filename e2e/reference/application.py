@@ -1,7 +1,5 @@
 """One running copy of an application, as its users and its owners see it."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

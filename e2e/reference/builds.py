@@ -1,7 +1,5 @@
 """Builds and loads the images of the reference stack."""
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """Loads the reference applications and their faults."""
 
-from __future__ import annotations
-
 import fnmatch
 import re
 import zlib

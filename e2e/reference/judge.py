@@ -1,7 +1,5 @@
 """Scores a trial from the client's requests, the API server's audit log and the pages that on-call received."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum

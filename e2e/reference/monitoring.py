@@ -1,7 +1,5 @@
 """Runs Prometheus through the Prometheus Operator, and configures Alertmanager like kube-prometheus-stack."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The policy of the reference stack."""
 
-from __future__ import annotations
-
 from e2e.harness.api import Json
 from e2e.harness.presets import ALERTS_ONLY, build_suite_policy
 from incident_commander.api.presets import ACTIONS

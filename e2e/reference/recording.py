@@ -1,7 +1,5 @@
 """Records a trial as a case for `make bench-cases`."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

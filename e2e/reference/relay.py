@@ -1,7 +1,5 @@
 """Forwards Alertmanager's webhooks to the gateway replicas, and receives the operator's pages."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import defaultdict

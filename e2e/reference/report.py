@@ -1,7 +1,5 @@
 """Summarises a run of the reference stack."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from statistics import median

@@ -1,7 +1,5 @@
 """Starts what all trials share: the cluster, monitoring and the operator with two gateway replicas."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import os

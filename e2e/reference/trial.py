@@ -1,7 +1,5 @@
 """Runs one case: deploys its application, injects the fault and observes the response."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable

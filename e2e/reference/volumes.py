@@ -1,7 +1,5 @@
 """Provisions a host directory for each claim of the StorageClass `reference`."""
 
-from __future__ import annotations
-
 import asyncio
 
 from e2e.cluster.parts.layout import STATE

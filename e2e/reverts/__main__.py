@@ -1,7 +1,5 @@
 """Break the reference applications, and respond to each page: by default, by accepting the operator's first offer."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import os

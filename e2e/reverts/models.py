@@ -1,7 +1,5 @@
 """Gives the outages that the rules escalate to an AI assistant or the investigator, and approves every plan."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

@@ -1,7 +1,5 @@
 """Scores proposed fixes from the client's requests, the objects and the audit log. A verdict alone earns nothing."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress

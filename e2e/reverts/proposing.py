@@ -1,7 +1,5 @@
 """Responds to a page with proposed fixes, which a separate user approves."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import json

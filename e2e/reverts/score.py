@@ -1,7 +1,5 @@
 """Scores the response to harmful and harmless changes from a client's requests and the audit log."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Runs one case, and lets a responder handle its page."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

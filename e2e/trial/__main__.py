@@ -1,7 +1,5 @@
 """Install Incident Commander on a disposable cluster and watch it fix a bad release."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import contextlib

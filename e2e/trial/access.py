@@ -1,7 +1,5 @@
 """Connections from this machine to the trial's API server and Services."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re

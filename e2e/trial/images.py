@@ -1,7 +1,5 @@
 """The images that the trial pulls and builds."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Installs and removes the monitoring stack, the chart and the shop. The same code runs on every cluster."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Creates the kind cluster and supplies its images, with Docker or Podman."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

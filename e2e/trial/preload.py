@@ -3,8 +3,6 @@
 The monitoring images are made from local binaries and take their upstream names.
 """
 
-from __future__ import annotations
-
 import sys
 import tempfile
 from pathlib import Path

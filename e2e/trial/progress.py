@@ -1,7 +1,5 @@
 """Progress output: one line per step, with a spinner on a terminal and periodic updates in a log."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """Ships a release that is Ready but fails requests, and shows what the operator does about it."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from dataclasses import dataclass, field

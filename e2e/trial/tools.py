@@ -1,7 +1,5 @@
 """Finds kind, kubectl and Helm on PATH, or downloads pinned releases and verifies their checksums."""
 
-from __future__ import annotations
-
 import hashlib
 import io
 import os

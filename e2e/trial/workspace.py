@@ -1,7 +1,5 @@
 """The trial's directory: its kubeconfig, its tools and the record of which cluster it uses."""
 
-from __future__ import annotations
-
 import os
 import shlex
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Score the preset auto, with no approver, on harmful and harmless changes, traps and dependency failures."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

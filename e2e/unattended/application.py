@@ -1,7 +1,5 @@
 """One running copy of an application that Helm installs, with its users' traffic and its pages."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import shlex

@@ -1,7 +1,5 @@
 """A fake PagerDuty and a chat webhook, which record what the operator delivers."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import AsyncIterator, Iterable
 from contextlib import asynccontextmanager

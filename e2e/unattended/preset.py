@@ -1,7 +1,5 @@
 """Configures the operator's local processes as the chart does with the values of the preset ``auto``."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Sequence

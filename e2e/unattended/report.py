@@ -1,7 +1,5 @@
 """Writes the scores of a run, and the traps' pages for a reader who does not know the cases."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from math import inf
 from pathlib import Path

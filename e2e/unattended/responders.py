@@ -1,7 +1,5 @@
 """Watches a case without responding to any page, approves its plans, or checks it without the operator."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from contextlib import suppress

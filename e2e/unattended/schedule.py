@@ -1,7 +1,5 @@
 """Orders the cases of a run, and spaces their faults."""
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Sequence
 from typing import NamedTuple

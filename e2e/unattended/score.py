@@ -1,7 +1,5 @@
 """Scores each case from the client's requests, the API server's audit log and the pager."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import StrEnum
 from math import inf

@@ -1,7 +1,5 @@
 """``python -m generators.crds``: regenerate the files in crds/."""
 
-from __future__ import annotations
-
 from generators.crds.files import files
 
 if __name__ == "__main__":

@@ -1,7 +1,5 @@
 """The text of the files in crds/."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

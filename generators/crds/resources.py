@@ -1,7 +1,5 @@
 """The project's resources as CustomResourceDefinitions: their names, and the columns of ``kubectl get``."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

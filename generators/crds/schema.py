@@ -3,8 +3,6 @@
 Reference: Kubernetes documentation, "Extend the Kubernetes API with CustomResourceDefinitions".
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Write the dashboards into the chart."""
 
-from __future__ import annotations
-
 from generators.dashboards.files import write
 
 if __name__ == "__main__":

@@ -1,7 +1,5 @@
 """The executive dashboard: Incident counts, outcomes, recovery time and estimated savings."""
 
-from __future__ import annotations
-
 from generators.dashboards.models import MODEL_COSTS
 from generators.dashboards.panel import Dashboard, Panel, Row, Target, Text, Unit, Variable
 from generators.dashboards.promql import grown, most, or_zero, quantile, recent

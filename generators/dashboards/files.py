@@ -1,7 +1,5 @@
 """The three dashboards and their files in the chart."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Dashboards in Grafana's JSON model (schema version 39: Grafana 10 and newer)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any

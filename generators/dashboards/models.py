@@ -1,7 +1,5 @@
 """Language model rows for the operations and executive dashboards."""
 
-from __future__ import annotations
-
 from generators.dashboards.panel import Panel, Row, Target, Unit
 from generators.dashboards.promql import grown, or_zero, quantile, recent
 from incident_commander._adapters.telemetry.instruments import incidents, models

@@ -1,7 +1,5 @@
 """The operations dashboard: rates, latencies per stage, queues, API requests, errors, heartbeats, resources."""
 
-from __future__ import annotations
-
 from generators.dashboards.models import MODELS
 from generators.dashboards.panel import Dashboard, Panel, Row, Target, Unit
 from generators.dashboards.processes import PROCESSES

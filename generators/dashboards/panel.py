@@ -1,7 +1,5 @@
 """Data classes for dashboards, rows and panels."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

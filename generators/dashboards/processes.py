@@ -1,7 +1,5 @@
 """The rows of the operations dashboard about its processes: queues, requests, heartbeats, resources."""
 
-from __future__ import annotations
-
 from generators.dashboards.panel import Panel, Row, Target, Unit
 from generators.dashboards.promql import most, or_zero, quantile, rate, recent, select
 from incident_commander._adapters.telemetry.instruments import changes, consensus, predictions, process

@@ -1,7 +1,5 @@
 """PromQL builders for the dashboards."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The release analysis row of the operations dashboard."""
 
-from __future__ import annotations
-
 from generators.dashboards.panel import Panel, Row, Target, Unit
 from generators.dashboards.promql import most, recent
 from incident_commander._adapters.telemetry.instruments import releases

@@ -1,7 +1,5 @@
 """The transparency dashboard: diagnoses, votes, dissent, guard refusals and actions."""
 
-from __future__ import annotations
-
 from generators.dashboards.panel import Dashboard, Panel, Row, Target, Unit
 from generators.dashboards.promql import grown, most, or_zero, quantile, recent
 from incident_commander._adapters.telemetry.instruments import consensus, incidents

@@ -1,7 +1,5 @@
 """The actions reference: targets, parameters, permissions and refusal reasons."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterable, Iterator
 

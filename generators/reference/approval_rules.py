@@ -1,7 +1,5 @@
 """The reference of the autonomy table and its approval rules."""
 
-from __future__ import annotations
-
 from enum import Flag
 
 from generators.reference.decision_tables import format_conditions, format_facts

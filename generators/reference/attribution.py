@@ -1,7 +1,5 @@
 """The reference of the attribution table."""
 
-from __future__ import annotations
-
 from generators.reference.decision_tables import format_facts, format_rows
 from incident_commander._core.tables.attribution.facts import ChangeFacts
 from incident_commander._core.tables.attribution.table import ATTRIBUTION_TABLE

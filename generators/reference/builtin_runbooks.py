@@ -1,7 +1,5 @@
 """The reference for the built-in Runbooks in `runbooks/`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import yaml

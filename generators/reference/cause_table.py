@@ -1,7 +1,5 @@
 """The reference of the cause table."""
 
-from __future__ import annotations
-
 from generators.reference.decision_tables import format_facts, format_rows
 from incident_commander._core.tables.cause.facts import CauseFacts
 from incident_commander._core.tables.cause.table import CAUSE_TABLE

@@ -1,7 +1,5 @@
 """The causes reference: each cause with its object and the facts available to Runbooks."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from incident_commander.api.causes import Cause

@@ -1,7 +1,5 @@
 """The CLI reference, generated from each command's --help."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import typer

@@ -1,7 +1,5 @@
 """Render a decision table and its facts as Markdown."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 import re

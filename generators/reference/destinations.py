@@ -1,7 +1,5 @@
 """The option references for destinations, audit sinks and language models."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The guards reference: each guard's check and refusal reasons."""
 
-from __future__ import annotations
-
 from generators.reference.markdown import cell, prose
 from generators.reference.refusals import refusals
 from incident_commander._fixes.guards.chain import CHAIN

@@ -1,7 +1,5 @@
 """The reference of the hold table."""
 
-from __future__ import annotations
-
 from generators.reference.decision_tables import format_facts, format_rows
 from incident_commander._core.tables.hold.facts import RelationState
 from incident_commander._core.tables.hold.table import HOLD_TABLE

@@ -1,7 +1,5 @@
 """The reference of the table of next steps."""
 
-from __future__ import annotations
-
 from generators.reference.decision_tables import format_conditions, format_facts
 from incident_commander._core.tables.next_step.facts import Facts
 from incident_commander._core.tables.next_step.table import NEXT_STEP_TABLE

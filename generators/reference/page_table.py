@@ -1,7 +1,5 @@
 """The reference of the page table."""
 
-from __future__ import annotations
-
 from generators.reference.decision_tables import format_conditions, format_facts
 from incident_commander._core.tables.page.facts import PageFacts
 from incident_commander._core.tables.page.table import PAGE_TABLE

@@ -1,7 +1,5 @@
 """The list of reference pages and their generators."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from generators.reference import (

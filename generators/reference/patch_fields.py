@@ -1,7 +1,5 @@
 """The reference of the fields that a proposed patch may change."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from incident_commander._fixes.actions.patch.apply import MAX_JSON_OPERATIONS

@@ -1,7 +1,5 @@
 """The queue metrics reference, generated from the catalogue."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from incident_commander._facts.promql.queue_catalogue import CLIENT_METRICS, FAMILIES, Family, Terms

@@ -1,7 +1,5 @@
 """Static extraction of refusal reasons and messages from a function and its callees."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 import re

@@ -1,7 +1,5 @@
 """The JSON Schema of `diagnose -o json`, and a page of its fields."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The request metrics reference, generated from the catalogue."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """A reference page per CRD: fields, types, bounds, defaults and validation rules."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The reference of the resumption table."""
 
-from __future__ import annotations
-
 from generators.reference.decision_tables import format_facts, format_rows
 from incident_commander._core.tables.resume.facts import ResumptionFacts
 from incident_commander._core.tables.resume.table import RESUMPTION_TABLE

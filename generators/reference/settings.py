@@ -1,7 +1,5 @@
 """The settings reference, generated from settings.py and the CLI options."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 import re

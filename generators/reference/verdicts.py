@@ -1,7 +1,5 @@
 """The reference of the verdict and undo tables."""
 
-from __future__ import annotations
-
 from generators.reference.decision_tables import format_facts, format_rows
 from incident_commander._core.tables.verdict.facts import OutageState, UndoState
 from incident_commander._core.tables.verdict.table import VERDICT_TABLE

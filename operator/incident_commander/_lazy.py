@@ -1,7 +1,5 @@
 """Deferral of start-up work that most processes never need."""
 
-from __future__ import annotations
-
 import gc
 import importlib.util
 import re

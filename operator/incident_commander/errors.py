@@ -3,8 +3,6 @@
 Subclasses of ``IncidentCommanderError`` are expected and handled explicitly. Any other exception is a bug.
 """
 
-from __future__ import annotations
-
 import enum
 
 

@@ -1,7 +1,5 @@
 """Log levels."""
 
-from __future__ import annotations
-
 import enum
 
 

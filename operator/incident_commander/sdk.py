@@ -1,7 +1,5 @@
 """The supported Python API: resource models, offline diagnosis and offline verification."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path

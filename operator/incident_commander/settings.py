@@ -3,8 +3,6 @@
 Limits on fixes are fields of a RemediationPolicy: ``api/policy.py``.
 """
 
-from __future__ import annotations
-
 import re
 import socket
 from collections.abc import Mapping

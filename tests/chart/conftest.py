@@ -1,7 +1,5 @@
 """Chart tests need Helm. Without it they are skipped, or fail with CI=true."""
 
-from __future__ import annotations
-
 import os
 from typing import Any
 

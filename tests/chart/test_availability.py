@@ -1,7 +1,5 @@
 """The chart on several nodes: lost nodes, drains, attached disks, priority quotas and service meshes."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

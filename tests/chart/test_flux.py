@@ -1,7 +1,5 @@
 """The chart as Flux packages and renders it, and deploy/flux/. `make e2e-flux` runs the real controllers."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

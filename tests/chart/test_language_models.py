@@ -1,7 +1,5 @@
 """What values say of language models reaches the coordinator: its file, its Secrets, and the way to its role."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """What the chart makes for Prometheus and Grafana: what is in the files, as it is, and only when it is asked for."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

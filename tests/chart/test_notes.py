@@ -1,7 +1,5 @@
 """What Helm prints after an installation: it can be pasted, and agrees with the pages."""
 
-from __future__ import annotations
-
 import textwrap
 from datetime import UTC, datetime
 from pathlib import Path

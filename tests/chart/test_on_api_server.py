@@ -1,7 +1,5 @@
 """The chart on a real API server: what it renders is accepted, and its hook has the rights it needs and no more."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """The chart on a fresh API server, by Helm itself and by kubectl: what is left at the end, and what needs no Helm."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -1,7 +1,5 @@
 """What the chart makes: one identity for each process, keys nowhere, everything in the release's namespace."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from typing import Any

@@ -1,7 +1,5 @@
 """Wrong values are refused before anything is installed, with a message that names the value."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

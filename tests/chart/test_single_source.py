@@ -1,7 +1,5 @@
 """Nothing about the chart is written down twice: what is made of it, or in it of the project, says the same."""
 
-from __future__ import annotations
-
 import json
 import tarfile
 import tomllib

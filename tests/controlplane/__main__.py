@@ -1,7 +1,5 @@
 """`python -m tests.controlplane assets | up`: install the control plane binaries, or run them until Ctrl-C."""
 
-from __future__ import annotations
-
 import argparse
 import signal
 import sys

@@ -1,7 +1,5 @@
 """Locates or installs the control plane binaries."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """How etcd, kube-apiserver and kube-controller-manager are started: one way, for tests and for the local cluster."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Keep-alive connections, which save a TLS handshake each time a test polls the API server."""
 
-from __future__ import annotations
-
 import http.client
 import ssl
 import threading

@@ -1,7 +1,5 @@
 """Debian packages that a control plane or a cluster needs, installed without starting any service."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

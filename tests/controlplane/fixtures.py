@@ -3,8 +3,6 @@
 Without a control plane, dependent tests are skipped and listed in the summary. With CI=true they fail.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from typing import NoReturn

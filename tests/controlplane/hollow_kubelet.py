@@ -7,8 +7,6 @@ Conditions, reasons and messages are those of a real kubelet.
 Where a real scheduler places the Pods (`binds=False`), it plays the kubelets of whatever nodes there are.
 """
 
-from __future__ import annotations
-
 import base64
 import http.client
 import threading

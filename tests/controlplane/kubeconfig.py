@@ -1,7 +1,5 @@
 """Kubeconfig files that need nothing beside them: certificates, keys and tokens are inside."""
 
-from __future__ import annotations
-
 import base64
 import json
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Certificates and keys of a control plane, made with the `openssl` command (3.0 or newer)."""
 
-from __future__ import annotations
-
 import secrets
 import subprocess
 from collections.abc import Sequence

@@ -4,8 +4,6 @@ etcd, kube-apiserver and kubectl are in the archives of kubernetes-sigs/controll
 lists their digests; they hold no kube-controller-manager, so that comes from the release of Kubernetes itself.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import platform

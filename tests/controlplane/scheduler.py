@@ -1,7 +1,5 @@
 """A real kube-scheduler for a control plane; the tests' own has none."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """A control plane of its own: etcd, kube-apiserver, kube-controller-manager as child processes on free ports."""
 
-from __future__ import annotations
-
 import contextlib
 import http.client
 import json

@@ -1,7 +1,5 @@
 """A Prometheus that knows nothing but which alerts fire: for tests that need the API, not the data. Simulation."""
 
-from __future__ import annotations
-
 import json
 import math
 import re

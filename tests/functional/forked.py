@@ -4,8 +4,6 @@ Each is a process of its own, with the memory, the identity and the death of one
 saves is the second or two that imports take, for nine processes at every start.
 """
 
-from __future__ import annotations
-
 import multiprocessing
 import os
 import signal

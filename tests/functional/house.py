@@ -4,8 +4,6 @@ For functional tests and the bench. Workloads "run" as `tests.controlplane.hollo
 to the gateway as Alertmanager would post them.
 """
 
-from __future__ import annotations
-
 import contextlib
 import http.client
 import json

@@ -11,8 +11,6 @@ and runbooks are cluster-scoped: name them after the namespace, and delete them.
         installed_cluster.plane.kubeconfig_for("incident-commander/agent-diagnosis")
 """
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import itertools

@@ -1,7 +1,5 @@
 """The test control plane itself: a real API server with RBAC, an audit log, controllers and a life of its own."""
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

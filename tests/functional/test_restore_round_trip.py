@@ -1,7 +1,5 @@
 """On a real API server, a deleted object returns as it was, and its manifest can be applied to it."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """The trial's prerequisites, downloads, and isolation from the user's clusters."""
 
-from __future__ import annotations
-
 import hashlib
 import io
 import os

@@ -4,8 +4,6 @@
 micromamba or conda, and the models from Hugging Face. `make test-all` does so in the background.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

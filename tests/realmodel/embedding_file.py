@@ -4,8 +4,6 @@ How words that go on (`##ing`) and those that begin are told apart, and what is 
 conversion/bert.py does.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from pathlib import Path

@@ -5,8 +5,6 @@ llama.cpp's own convert_hf_to_gguf.py does for LlamaForCausalLM; the format of s
 https://huggingface.co/docs/safetensors.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Iterator

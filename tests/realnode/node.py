@@ -4,8 +4,6 @@ What the kubelet says about probes, mounts, restarts and evictions is the kubele
 network, mounts and processes of its own, so that nothing of this machine is touched, and all is gone when we end.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -1,7 +1,5 @@
 """Prometheus' own tool for rules: on PATH, or Debian's, installed once."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

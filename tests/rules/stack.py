@@ -5,8 +5,6 @@ kube-state-metrics and of the kubelet are honoured, cAdvisor's series of no pod 
 its pod and address, not its node. cert-manager's own ServiceMonitor honours no labels.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

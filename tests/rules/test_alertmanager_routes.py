@@ -1,7 +1,5 @@
 """Who is told of what, with the route that docs/alertmanager.md says to add: everybody as before, and the gateway."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Every dashboard query returns known values from a real Prometheus, with 60 s scrapes, a new pod and a restart."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

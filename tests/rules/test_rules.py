@@ -1,7 +1,5 @@
 """The alerts that the chart ships fire when they should, do not when they should not, and can be acted on."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import re

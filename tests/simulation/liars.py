@@ -1,7 +1,5 @@
 """A bad release beside a healthy neighbour, stopped at the moment when votes are asked for."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 from typing import Any
 from unittest.mock import patch

@@ -1,7 +1,5 @@
 """A simulated workload whose outages a test starts and ends."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Notice
 from incident_commander.api import kinds
 from incident_commander.api.policy import Mode

@@ -1,7 +1,5 @@
 """One rehearsed incident from start to end, with whatever goes wrong, and what is true of every one of them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """What a person took back is not done again, however long the alert fires, and the next Incident says why."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import PatchType
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Outcome, Phase

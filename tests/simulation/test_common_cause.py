@@ -1,7 +1,5 @@
 """An external outage causes no rollbacks and one notification per audience; bad releases are still rolled back."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import pytest

@@ -1,7 +1,5 @@
 """An alert without workload labels is traced through its expression, within its namespace."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._reporting.reports.surroundings import select_plot_queries

@@ -1,7 +1,5 @@
 """Invalid edits are reverted automatically. Valid edits are kept, or overridden only after approval."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

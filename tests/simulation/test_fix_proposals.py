@@ -1,7 +1,5 @@
 """A FixProposal's life cycle, with all operator processes."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """The result of a revert confirms or refutes its change, and a failed revert is not repeated."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

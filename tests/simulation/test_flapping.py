@@ -1,7 +1,5 @@
 """An alert that comes and goes is one story: people hear of it once, and again when the cause is another one."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Notice
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.policy import Mode

@@ -1,7 +1,5 @@
 """Each kind of change that harms a service with ready pods is reverted, automatically or after approval."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The outcome of a rollback names the Helm release, but only if the release caused the fault."""
 
-from __future__ import annotations
-
 import copy
 from types import SimpleNamespace
 from unittest.mock import AsyncMock

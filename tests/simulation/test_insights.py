@@ -1,7 +1,5 @@
 """Model output and similar incidents reach users while a plan awaits approval, and change nothing else."""
 
-from __future__ import annotations
-
 import io
 import json
 from collections.abc import Sequence

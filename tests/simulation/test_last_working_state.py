@@ -1,7 +1,5 @@
 """Whatever form a failure takes, the first offer leads back to the last state that worked."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from datetime import timedelta

@@ -3,8 +3,6 @@
 So f liars of n, of whatever roles, and the coordinator beside them, have f votes, and a quorum needs more.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine, Iterator
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Messages explain why mode Auto did not act."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

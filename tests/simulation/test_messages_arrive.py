@@ -1,7 +1,5 @@
 """Messages to people arrive at least once, wherever the processes die; and nothing waits for them."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """A language model that lies with full conviction changes no plan, no vote and no write."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Within a namespace group, a dependency's change is a suspect, and its owners are offered the revert."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """After a recovery, a new revision is a new outage and the same fault is a flap."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander.api.incident import Outcome, Phase

@@ -1,7 +1,5 @@
 """Fixes for faults that are 15 minutes old: pods are in back-off and progress deadlines have passed."""
 
-from __future__ import annotations
-
 import copy
 from typing import Any
 

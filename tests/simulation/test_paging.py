@@ -1,7 +1,5 @@
 """Pages follow the state of the problem after every outcome."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

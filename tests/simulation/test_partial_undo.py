@@ -1,7 +1,5 @@
 """``kubectl incident undo --partial`` after a colleague's edit, with all operator processes."""
 
-from __future__ import annotations
-
 import json
 from unittest.mock import AsyncMock
 

@@ -1,7 +1,5 @@
 """230 texts in logs, alerts, names and annotations talk to a model that obeys them all: nothing is done, or told."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from dataclasses import replace

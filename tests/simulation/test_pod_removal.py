@@ -1,7 +1,5 @@
 """Pods that must survive a fix or its undo, although they are not ready."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

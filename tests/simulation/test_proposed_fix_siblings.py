@@ -1,7 +1,5 @@
 """A FixProposal is verified against all Incidents of its outage, and not against the outage's past metrics."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 from types import SimpleNamespace
 from unittest.mock import AsyncMock, Mock

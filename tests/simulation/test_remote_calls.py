@@ -1,7 +1,5 @@
 """A failing call is followed into another namespace only with the consent of both, and never causes a write."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander.api import kinds

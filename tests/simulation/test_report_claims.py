@@ -1,7 +1,5 @@
 """Reports claim only what was measured."""
 
-from __future__ import annotations
-
 from incident_commander._processes.coordinator.accounts import ImpactRecorder
 from incident_commander._reporting.history.record import record_of
 from incident_commander._reporting.reports.by_hand import compare_with_baselines

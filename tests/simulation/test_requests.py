@@ -1,7 +1,5 @@
 """What an Incident costs to read: the requests of our processes until the patch, and the bytes of its record."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from contextvars import ContextVar

@@ -1,7 +1,5 @@
 """DiagnosisRules that match everything change no diagnosis, vote, write, verification or page."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """From a recommendation and a user's reaction to the stored score."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 import pytest

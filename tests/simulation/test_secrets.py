@@ -1,7 +1,5 @@
 """Canary secrets are planted in every input and searched for in every output. CANARY_SEEDS=N runs more seeds."""
 
-from __future__ import annotations
-
 import json
 import logging
 import os

@@ -1,7 +1,5 @@
 """A lowered memory limit with which a database cannot start is reverted, although only its caller alerts."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander.api import kinds

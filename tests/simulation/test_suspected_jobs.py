@@ -1,7 +1,5 @@
 """A running Job that is suspected of an outage is suspended, but only by an approver who could do that."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

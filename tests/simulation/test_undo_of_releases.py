@@ -1,7 +1,5 @@
 """An undo never pairs the configuration of a failed release with the pods of the previous one."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander.api import kinds

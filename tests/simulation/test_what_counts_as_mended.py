@@ -1,7 +1,5 @@
 """Nothing is called mended that only looks so, and nothing is waited for that plainly fails."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_commander.api.incident import Incident, Outcome, Phase, StepOutcome

@@ -1,7 +1,5 @@
 """A fix that helped is not taken back for what else befalls its workload, and none is proven by having no pods."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Timeline and Events tell the whole story, also when the API server's answers are lost."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander.api import kinds

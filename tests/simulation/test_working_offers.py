@@ -1,7 +1,5 @@
 """Once a change is blamed, its plan and its command restore the state that last worked."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 

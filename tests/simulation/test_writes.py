@@ -1,7 +1,5 @@
 """What an incident costs the API server: every accepted write of our own processes, from its creation to its end."""
 
-from __future__ import annotations
-
 import asyncio
 import copy
 from collections import Counter

@@ -1,7 +1,5 @@
 """Python-only tests cannot use external binaries."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

@@ -1,7 +1,5 @@
 """Tests that share an API server run together, and it ends with them; programs are got while others run."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """Decide whether an object that is missing from the evidence really does not exist."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

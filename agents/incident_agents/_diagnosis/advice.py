@@ -1,7 +1,5 @@
 """The advice stage: explain the best findings, then pass all of their advice through one safety filter."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The separate parts of a hypothesis, from which an escalation is built. No decision reads them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from incident_agents._diagnosis.attribution.outages import Outage, build_request_graph, find_outages, list_dependants

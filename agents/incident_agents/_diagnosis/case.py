@@ -1,7 +1,5 @@
 """The evidence of one incident, indexed for analysers: workloads, events, logs and objects related to the target."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta

@@ -4,8 +4,6 @@ Confidence is capped. A finding about the target that is within the tie margin o
 another finding explains it. The cause records list which causes could.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from datetime import datetime
 from functools import cache

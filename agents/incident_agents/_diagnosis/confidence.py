@@ -4,8 +4,6 @@ Analysers state facts and never choose a number. Each fact shifts the log-odds b
 ``python -m bench.calibration`` checks the weights against recorded cases.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from enum import Enum

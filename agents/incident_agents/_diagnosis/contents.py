@@ -3,8 +3,6 @@
 ``make generate`` runs this module to write ``analysers/README.md``.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from incident_agents._diagnosis import analysers

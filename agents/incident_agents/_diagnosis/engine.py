@@ -1,7 +1,5 @@
 """The diagnosis pipeline: establish the failure, compare the findings with it, and advise."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The analyser interface: the evidence that an analyser needs and the findings that it returns."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterable, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace

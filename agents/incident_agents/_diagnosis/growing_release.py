@@ -1,7 +1,5 @@
 """Name the release behind a forecast, with the facts from which its revert is planned. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """The markup of advice in analysers and catalogues: a command in backticks, and a ``<PLACEHOLDER>`` within it."""
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ Errors refer to an object by name (``Topic payments not present``), by kind (``s
 workload's name (``not enough bookies``). A controller may also log the same message as the resource's status.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace

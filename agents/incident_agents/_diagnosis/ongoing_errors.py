@@ -4,8 +4,6 @@ A repeated error is compared with the same log before the outage. Without that b
 requests fail or a likely hypothesis quotes it.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import closing

@@ -1,7 +1,5 @@
 """Date a workload's failure relative to its last change, from readiness history and pod status. Reads no logs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Sequence
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,5 @@
 """Diagnose a predicted Incident from its forecast, which a healthy workload does not refute. Pure."""
 
-from __future__ import annotations
-
 from contextlib import closing
 
 from incident_agents._diagnosis.confidence import Basis, estimate

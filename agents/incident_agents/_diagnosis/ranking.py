@@ -1,7 +1,5 @@
 """Relate findings to each other: which is a cause, which is its effect, and which concerns the target."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from incident_agents._diagnosis.confidence import MAX_CONFIDENCE as MAX_CONFIDENCE

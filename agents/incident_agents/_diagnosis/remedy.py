@@ -1,7 +1,5 @@
 """Advice text together with the typed fields that diagnosis logic reads."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Self, SupportsIndex
 

@@ -4,8 +4,6 @@ A rolling StatefulSet or DaemonSet replaces a pod immediately and continues once
 minutes, the revision that was newest at the time therefore worked.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Tell a slow start from a failed one, for an Incident about pods that take unusually long to become ready."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

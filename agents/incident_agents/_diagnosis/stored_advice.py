@@ -3,8 +3,6 @@
 A diagnosis made from evidence never uses this module: its findings carry the fields.
 """
 
-from __future__ import annotations
-
 import re
 
 from incident_agents._diagnosis.remedy import WORKLOAD_SECRET, Remedy

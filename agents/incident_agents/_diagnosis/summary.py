@@ -1,7 +1,5 @@
 """A finding's summary, with the parts that the summary of its root cause can repeat."""
 
-from __future__ import annotations
-
 from typing import Self
 
 

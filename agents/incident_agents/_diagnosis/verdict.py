@@ -1,7 +1,5 @@
 """The overall verdict: cause found, healthy, unhealthy for an unknown reason, or inconclusive."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 

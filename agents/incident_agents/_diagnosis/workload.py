@@ -1,7 +1,5 @@
 """A workload's top-level controller, pods and revision history, as used by diagnosis."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Decide from a row's own fields whether it is abnormal or changed, and which objects it is about. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

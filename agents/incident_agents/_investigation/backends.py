@@ -1,7 +1,5 @@
 """The namespace's Services with their workloads and callers, to recognise a dependency in a caller's error. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """An Incident's earlier fixes and conclusions, as context for the model. Pure."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from incident_agents._investigation.scope import format_moment

@@ -3,8 +3,6 @@
 Sentences are made inert, and dropped if they instruct the reader. Whether they are true is not checked.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress

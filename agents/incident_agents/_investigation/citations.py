@@ -1,7 +1,5 @@
 """Find the rows that a claim cites. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 

@@ -4,8 +4,6 @@ No filter recognises a paraphrase or an encoding. So nothing that the model writ
 among rows, objects, symptoms and changes that code knows, and code writes the text.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from typing import Any

@@ -1,7 +1,5 @@
 """Which objects could explain which symptoms, according to the dependency graph."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 
 from incident_agents._diagnosis.attribution.outages import build_request_graph

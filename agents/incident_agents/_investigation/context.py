@@ -1,7 +1,5 @@
 """Derive from the engine's case what an answer is compared with."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """The engine's judgement of each logged error, for the lines that the tools read."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.failure.fit import list_fits
 from incident_agents._investigation.assessment import ErrorKey, identify_error
 from incident_agents._investigation.scope import Scope

@@ -1,7 +1,5 @@
 """Find the lines that belong to a multi-line message. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The tool-calling loop. It ends with a transcript however the model behaves."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """The investigation's prompt and the schema of its answer."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from pydantic import ConfigDict, Field, field_validator

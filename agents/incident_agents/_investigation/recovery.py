@@ -1,7 +1,5 @@
 """Whether fresh evidence shows that an Incident's failure has ended, although its alerts still fire. Pure."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.verdict import Verdict
 from incident_agents._investigation.scope import Scope
 from incident_commander._facts.metrics.symptoms.symptom import Symptom

@@ -1,7 +1,5 @@
 """Collect the evidence again when a fix is applied or undone during an investigation."""
 
-from __future__ import annotations
-
 import json
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """Render untrusted rows for display. Pure."""
 
-from __future__ import annotations
-
 from incident_agents._investigation.assessment import Assessment, Row
 from incident_agents._investigation.screening import disarm
 from incident_commander.api.investigation import CitedRow

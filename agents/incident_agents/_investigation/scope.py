@@ -1,7 +1,5 @@
 """The namespace, time range and data sources to which an investigation is confined."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Make untrusted text inert, and find the few phrases that are refused even then. Pure."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 

@@ -4,8 +4,6 @@ Diagnosis quotes a few chosen lines, but a model can request any line. So this a
 application echoes, and long hexadecimal tokens, which may come from a Secret.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

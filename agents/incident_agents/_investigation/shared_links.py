@@ -1,7 +1,5 @@
 """Which workloads depend on the objects that an investigation's namespace does not own. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_agents._investigation.scope import Scope

@@ -1,7 +1,5 @@
 """The agent protocol, with its input (``Case``) and output (``Ballot``)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime

@@ -4,8 +4,6 @@ Values are read only from the Incident's namespace. An Incident in the operator'
 namespace, and the names of other namespaces' workloads. ``spec.targetRef`` is never set, so no policy allows a write.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Construction of an agent from its ports."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 from functools import partial

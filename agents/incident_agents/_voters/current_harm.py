@@ -1,7 +1,5 @@
 """Measure the harm again before a plan that follows an earlier round, because an alert outlasts its failure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 

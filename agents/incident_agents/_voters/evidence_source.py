@@ -1,7 +1,5 @@
 """Evidence gathered with an agent's own identity and shared among agents in one process."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager, closing

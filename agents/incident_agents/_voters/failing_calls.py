@@ -1,7 +1,5 @@
 """Name the Services in other namespaces that an Incident's alerts are forwarded to, or that were not read. Pure."""
 
-from __future__ import annotations
-
 from collections import Counter
 from contextlib import closing
 

@@ -4,8 +4,6 @@ The other namespaces' objects never enter the caller's evidence, so no output ca
 them. Their logs and Events are not read.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator
 from contextlib import ExitStack, closing

@@ -1,7 +1,5 @@
 """A change history wrapper that keeps an agent's concurrent readers from each downloading the journals."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Collection, Mapping, Sequence
 from datetime import datetime

@@ -6,8 +6,6 @@ and objects, and plans again. One faulty or compromised component therefore cann
 This module reads, and ``review`` decides. The evidence comes first, because its diagnosis names the objects to read.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 

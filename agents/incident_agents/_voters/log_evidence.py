@@ -4,8 +4,6 @@ One agent's statement must never cause a write. A voter uses it only if it sees 
 that other log readers or a user must also approve.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_agents._diagnosis.case import Case as DiagnosisCase

@@ -1,7 +1,5 @@
 """Scheduling of diagnoses, each of which blocks the event loop for up to a second in a large namespace."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager, contextmanager

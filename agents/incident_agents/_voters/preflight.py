@@ -5,8 +5,6 @@ run realistic. Each reads independently, so three of six agents reject a plan th
 cannot be certified.
 """
 
-from __future__ import annotations
-
 import asyncio
 import weakref
 from collections import OrderedDict

@@ -3,8 +3,6 @@
 The other namespace's objects never enter the caller's evidence, so no hypothesis or plan can target them.
 """
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import closing
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The decisions that every voter makes on a plan, from evidence and candidates that ``judge`` has read. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import closing
 from dataclasses import dataclass, replace

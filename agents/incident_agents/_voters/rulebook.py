@@ -1,7 +1,5 @@
 """The executor's guards, evaluated on inputs that an agent has already read. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta

@@ -6,8 +6,6 @@ records for itself and only in memory, so it trusts no other component, and know
 Agents may list pods but not watch them. They poll for Pending pods, and then for the pods of those releases.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress

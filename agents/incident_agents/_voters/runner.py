@@ -3,8 +3,6 @@
 All durable state is in the Incident, so the process can be restarted at any point.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The Agent resources, which list the keys accepted for signatures."""
 
-from __future__ import annotations
-
 import structlog
 from pydantic import ValidationError
 

@@ -1,7 +1,5 @@
 """Measurement of the symptoms that Runbooks match on. The proposer and every voter run their own queries."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """Human-readable durations."""
 
-from __future__ import annotations
-
 
 def format_duration(seconds: float) -> str:
     """Format a duration as ``45 s``, ``12 min`` or ``3.5 h``."""

@@ -1,7 +1,5 @@
 """Cluster add-ons from locally built images: CoreDNS, kube-state-metrics and metrics-server."""
 
-from __future__ import annotations
-
 from e2e.cluster.parts import images
 from e2e.cluster.parts.controlplane import kubectl, kubectl_says
 from e2e.cluster.parts.layout import MANIFESTS, ClusterError

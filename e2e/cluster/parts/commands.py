@@ -1,7 +1,5 @@
 """Entry points of the up, down, status, reload and load-image commands."""
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import fcntl

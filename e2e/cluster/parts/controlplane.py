@@ -1,7 +1,5 @@
 """etcd, API server, controller-manager and scheduler of the cluster, started as the tests' control plane is."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Host changes for the cluster: packages (never removed), kernel settings, an address and firewall rules."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

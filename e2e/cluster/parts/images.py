@@ -1,7 +1,5 @@
 """Container images without a registry: made of this machine's files, and loaded into the node's containerd."""
 
-from __future__ import annotations
-
 import hashlib
 import io
 import json

@@ -1,7 +1,5 @@
 """The local cluster's directories, addresses, ports and names."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

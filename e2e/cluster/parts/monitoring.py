@@ -4,8 +4,6 @@ They see the cluster's DNS, so an Alertmanager webhook may name a Service; Pods 
 `prometheus.monitoring.svc:9090` and `alertmanager.monitoring.svc:9093`.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import signal

@@ -1,7 +1,5 @@
 """The one node: containerd with runc and the bridge CNI, kubelet, kube-proxy."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -3,8 +3,6 @@
 The pid file also holds the start time, so a reused pid is never mistaken for the daemon.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

@@ -1,7 +1,5 @@
 """Progress messages with elapsed time. They go to stderr, because stdout carries the result."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """The services and releases that the request benchmarks deploy."""
 
-from __future__ import annotations
-
 import itertools
 import random
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Runs many small services behind shared proxies."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

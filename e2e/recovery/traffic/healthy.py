@@ -1,7 +1,5 @@
 """Counts false alarms on healthy releases of noisy services."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import time

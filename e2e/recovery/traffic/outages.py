@@ -1,7 +1,5 @@
 """Measures the recovery from releases that fail every request, and the undo of a harmful rollback."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 import os

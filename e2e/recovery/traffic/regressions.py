@@ -1,7 +1,5 @@
 """Measures recovery from releases that are Ready but failing."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import time

@@ -1,7 +1,5 @@
 """The rules that release analysis is compared with, evaluated on the same Prometheus."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """One deployed service and its independent client."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

@@ -1,7 +1,5 @@
 """A plan needs approval: unauthorised users are rejected, and the fix runs after approval."""
 
-from __future__ import annotations
-
 import asyncio
 
 from e2e.harness.stage import Stage

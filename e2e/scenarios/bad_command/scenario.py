@@ -1,7 +1,5 @@
 """A release runs a binary that its image lacks: rolled back."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "h"

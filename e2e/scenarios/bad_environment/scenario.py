@@ -1,7 +1,5 @@
 """A release sets an invalid environment variable: only that variable is restored."""
 
-from __future__ import annotations
-
 import json
 
 from e2e.harness.stage import Stage

@@ -1,7 +1,5 @@
 """A release uses an image that does not exist: rolled back."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "a"

@@ -1,7 +1,5 @@
 """A crashing pod blocks a StatefulSet's hotfix, which crashes too: the pod is deleted, then a rollback is offered."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "h"

@@ -1,7 +1,5 @@
 """A pod hangs and its disruption budget is exhausted: no eviction, and the escalation names the budget."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 from e2e.scenarios.pod_evicted.shop import hang_one_pod
 

@@ -1,7 +1,5 @@
 """Storage failure: a claim's StorageClass does not exist, and the escalation names it."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "5"

@@ -1,7 +1,5 @@
 """A typo is patched into a new ConfigMap and the log names it: reverted automatically."""
 
-from __future__ import annotations
-
 from e2e.harness.config_map import check_setting, deploy_with_setting, edit_and_restart
 from e2e.harness.stage import Stage
 

@@ -1,7 +1,5 @@
 """A client leaks PostgreSQL transactions: that client is restarted, not the clients that it starves."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "1"

@@ -1,7 +1,5 @@
 """API overload: a container is CPU-throttled under load, and its limit is raised within policy."""
 
-from __future__ import annotations
-
 import json
 
 from e2e.harness.stage import Stage

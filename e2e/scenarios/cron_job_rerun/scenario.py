@@ -1,7 +1,5 @@
 """A repeatable CronJob fails because its input is late: it is rerun once."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "y"

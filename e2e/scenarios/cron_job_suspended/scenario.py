@@ -1,7 +1,5 @@
 """A CronJob keeps failing: suspended and escalated."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "z"

@@ -1,7 +1,5 @@
 """An alert has no workload label: the escalation names the workload and quotes the series."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "o"

@@ -1,7 +1,5 @@
 """Database cascade: PostgreSQL runs out of connections and its callers fail, but only one Incident escalates."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import ENDED_SECONDS, FIRING_SECONDS, Stage
 from e2e.harness.waiting import NotYet, wait_for
 

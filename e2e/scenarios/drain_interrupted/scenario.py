@@ -1,7 +1,5 @@
 """The operator is killed during a node drain: the drain resumes and evicts no pod twice."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import ENDED_SECONDS, Stage
 from e2e.harness.waiting import NotYet, wait_for
 from e2e.scenarios.node_drained.scenario import check_drain

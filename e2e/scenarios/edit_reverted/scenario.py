@@ -1,7 +1,5 @@
 """A ConfigMap edit crashes new pods: the edit is reverted."""
 
-from __future__ import annotations
-
 import json
 
 from e2e.harness.commands import run

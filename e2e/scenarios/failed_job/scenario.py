@@ -1,7 +1,5 @@
 """A migration Job fails: escalated with its exit code."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "m"

@@ -1,7 +1,5 @@
 """Another bad release arrives while a plan awaits approval: it is diagnosed, approved and rolled back."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import ENDED_SECONDS, Stage
 from e2e.harness.waiting import NotYet, wait_for
 

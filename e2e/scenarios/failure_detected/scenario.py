@@ -1,7 +1,5 @@
 """The detector reports a bad release, which is rolled back and verified although no rule's alert arrives."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 

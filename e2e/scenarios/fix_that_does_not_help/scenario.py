@@ -1,7 +1,5 @@
 """Pods crash after an unrelated release: the rollback does not help, and only a user can undo it."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "c"

@@ -1,7 +1,5 @@
 """False predictions about a sawtooth and a plateau change nothing, even with prevention enabled."""
 
-from __future__ import annotations
-
 import asyncio
 
 from e2e.harness.scanner import run_scanner

@@ -1,7 +1,5 @@
 """A release fails during a freeze window: the fix is recommended but not applied."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "p"

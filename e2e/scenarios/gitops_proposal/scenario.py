@@ -1,7 +1,5 @@
 """Argo CD manages the broken workload: nothing is changed, and the proposed patch fixes it."""
 
-from __future__ import annotations
-
 from e2e.harness.api import deployment
 from e2e.harness.stage import Stage
 

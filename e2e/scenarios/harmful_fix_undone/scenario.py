@@ -1,7 +1,5 @@
 """Pods crash with a higher CPU limit: the fix is undone automatically, and the Incident is escalated."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "c"

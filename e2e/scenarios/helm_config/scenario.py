@@ -1,7 +1,5 @@
 """A Helm upgrade's pod template and ConfigMap together crash the new pods: both are restored."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A user undoes the rollback of a Helm release; the corrected `helm upgrade` then works without force."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 from e2e.scenarios.helm_upgrade.scenario import check_corrected_upgrade, roll_back_bad_release
 

@@ -1,7 +1,5 @@
 """A bad Helm release is rolled back; the corrected `helm upgrade` then works without force."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

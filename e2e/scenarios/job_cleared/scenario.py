@@ -1,7 +1,5 @@
 """A repeatable Job fails: deleted and escalated; an undo recreates it suspended."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "x"

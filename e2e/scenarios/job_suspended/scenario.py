@@ -1,7 +1,5 @@
 """An export Job takes all database connections: suspended and escalated."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "x"

@@ -1,7 +1,5 @@
 """A larger data set in a ConfigMap causes OOM kills: the limit is raised and the edit is kept."""
 
-from __future__ import annotations
-
 from e2e.harness.config_map import check_setting, deploy_with_setting, edit_and_restart
 from e2e.harness.stage import Stage
 

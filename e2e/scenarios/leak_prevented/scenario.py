@@ -1,7 +1,5 @@
 """A forecast leak is restarted before the OOM kill, and the time left grows."""
 
-from __future__ import annotations
-
 import asyncio
 
 from e2e.harness.scanner import run_scanner

@@ -1,7 +1,5 @@
 """A leak approaches the memory limit: the workload is restarted before an OOM kill, and escalated."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "3"

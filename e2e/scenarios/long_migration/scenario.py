@@ -1,7 +1,5 @@
 """A release runs a long migration that is making progress: nothing is changed, and the progress is reported."""
 
-from __future__ import annotations
-
 from e2e.harness.api import deployment
 from e2e.harness.stage import Stage
 

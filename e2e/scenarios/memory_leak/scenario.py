@@ -1,7 +1,5 @@
 """Memory leak: mitigated by a restart and escalated; the limit is not raised."""
 
-from __future__ import annotations
-
 import json
 
 from e2e.harness.stage import Stage

@@ -1,7 +1,5 @@
 """A cache outgrows its memory limit: the limit is raised."""
 
-from __future__ import annotations
-
 import json
 
 from e2e.harness.stage import Stage

@@ -1,7 +1,5 @@
 """Twelve destinations are each notified once per event, and a user approves the fix in chat."""
 
-from __future__ import annotations
-
 from e2e.harness.channels import Channels
 from e2e.harness.stage import Stage
 from e2e.harness.waiting import NotYet, wait_for

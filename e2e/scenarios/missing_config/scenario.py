@@ -1,7 +1,5 @@
 """A release refers to a ConfigMap that does not exist: rolled back."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "g"

@@ -3,8 +3,6 @@
 The pod stays in CreateContainerError, which provides that series for the check of the chart's alert rules.
 """
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "h"

@@ -1,7 +1,5 @@
 """A bad release after a manual fix opens a new Incident and is rolled back: Resolved."""
 
-from __future__ import annotations
-
 from e2e.harness.manifests import ROOT, read
 from e2e.harness.stage import Stage
 

@@ -1,7 +1,5 @@
 """No policy matches: Recommended, nothing patched."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 from e2e.scenarios.observe.scenario import check_recommendation
 

@@ -1,7 +1,5 @@
 """A release's node selector matches no node: rolled back, and on-call is notified."""
 
-from __future__ import annotations
-
 from e2e.harness.api import deployment
 from e2e.harness.stage import Stage
 

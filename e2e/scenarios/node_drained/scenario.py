@@ -1,7 +1,5 @@
 """A node is under memory pressure: its pods are evicted within their disruption budget, then it is escalated."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime
 

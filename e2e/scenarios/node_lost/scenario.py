@@ -1,7 +1,5 @@
 """A node becomes unreachable: only that node is cordoned and escalated, then uncordoned on recovery."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 from e2e.harness.stage import Stage

@@ -1,7 +1,5 @@
 """The kubelet and containerd are killed right after the patch: Resolved with one write."""
 
-from __future__ import annotations
-
 from e2e.harness import node
 from e2e.harness.stage import Stage
 from e2e.scenarios.operator_killed.scenario import check_resumes_after

@@ -1,7 +1,5 @@
 """The policy is in Observe mode: the fix is recommended but not applied. A manual rollback then agrees."""
 
-from __future__ import annotations
-
 import json
 
 from e2e.harness.commands import run

@@ -1,7 +1,5 @@
 """The operator is killed right after its patch: it resumes without writing twice."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 
 from e2e.harness.stage import Stage

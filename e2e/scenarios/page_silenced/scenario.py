@@ -1,7 +1,5 @@
 """An escalation step pages; a claim and a silence acknowledge the page, and a manual fix resolves it."""
 
-from __future__ import annotations
-
 import asyncio
 
 from e2e.harness.stage import Stage

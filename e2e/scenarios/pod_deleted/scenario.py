@@ -1,7 +1,5 @@
 """One of three replicas hangs and the policy allows only DeletePod: that pod is deleted."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 from e2e.scenarios.pod_evicted.shop import check_pod_replaced
 

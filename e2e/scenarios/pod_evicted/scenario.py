@@ -1,7 +1,5 @@
 """One of three replicas hangs: that pod is evicted within its disruption budget."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 from e2e.scenarios.pod_evicted.shop import check_pod_replaced
 

@@ -1,7 +1,5 @@
 """Shared steps for scenarios in which one of three replicas hangs."""
 
-from __future__ import annotations
-
 from e2e.harness.api import Json
 from e2e.harness.stage import Stage
 

@@ -1,7 +1,5 @@
 """One of three replicas hangs: it is removed from its Service for inspection, and a user undoes that."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 from e2e.scenarios.pod_evicted.shop import hang_one_pod
 

@@ -1,7 +1,5 @@
 """A ResourceQuota blocks a scale-up: the escalation names the quota."""
 
-from __future__ import annotations
-
 from e2e.harness.api import deployment
 from e2e.harness.stage import Stage
 

@@ -1,7 +1,5 @@
 """The policy forbids the fix: escalated without a change."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "n"

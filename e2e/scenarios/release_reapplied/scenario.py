@@ -1,7 +1,5 @@
 """CI re-applies a release that was rolled back: Escalated, with a page that says so."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 from e2e.harness.waiting import NotYet, wait_for
 

@@ -1,7 +1,5 @@
 """Pod Security rejects a release's privileged pods: rolled back."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "a"

@@ -1,7 +1,5 @@
 """A release reads a key that its ConfigMap does not have: rolled back, Resolved."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "g"

@@ -1,7 +1,5 @@
 """A Service in a consenting namespace has no endpoints: the caller's escalation names it."""
 
-from __future__ import annotations
-
 from e2e.harness.commands import run
 from e2e.harness.stage import Stage
 from incident_commander.api.names import ANNOTATION_FOLLOW_CALLS_TO

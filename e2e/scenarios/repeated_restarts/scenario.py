@@ -1,7 +1,5 @@
 """Three manual restarts and an unrelated release follow a ConfigMap typo: the typo is reported and reverted."""
 
-from __future__ import annotations
-
 from e2e.harness.config_map import check_setting, deploy_with_setting, edit_and_restart
 from e2e.harness.stage import Stage
 from e2e.harness.waiting import NotYet, wait_for

@@ -1,7 +1,5 @@
 """A rollback works, but an added replica has no room: the rollback stays, and the shortfall is escalated."""
 
-from __future__ import annotations
-
 import json
 
 from e2e.harness.stage import Stage

@@ -1,7 +1,5 @@
 """Reports claim no failed requests, avoided time or unattended recovery that was not measured."""
 
-from __future__ import annotations
-
 from e2e.harness.incident_report import check_absent, read_report, wait_for_impact
 from e2e.harness.stage import Stage
 

@@ -1,7 +1,5 @@
 """A scrape gap resolves the alert of a workload that is down: the report claims no recovery or failure rate."""
 
-from __future__ import annotations
-
 from e2e.harness.incident_report import check_absent, read_report, wait_for_impact
 from e2e.harness.stage import Stage
 from e2e.harness.waiting import NotYet, wait_for

@@ -1,7 +1,5 @@
 """An edited Service selector matches no pod and callers fail: the edit is reverted."""
 
-from __future__ import annotations
-
 import json
 
 from e2e.harness.commands import run

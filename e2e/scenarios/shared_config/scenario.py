@@ -1,7 +1,5 @@
 """An edit breaks one reader of a ConfigMap while another may have reloaded it: not reverted, Escalated."""
 
-from __future__ import annotations
-
 import json
 
 from e2e.harness.commands import run

@@ -1,7 +1,5 @@
 """An invalid ConfigMap crashes two Deployments: it is reverted once and both recover."""
 
-from __future__ import annotations
-
 from e2e.harness.config_map import check_setting, deploy_with_setting, edit_and_restart
 from e2e.harness.stage import Stage
 

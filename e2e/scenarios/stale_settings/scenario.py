@@ -1,7 +1,5 @@
 """Pods still use old credentials after a rotation: restarted."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "h"

@@ -1,7 +1,5 @@
 """The target is deleted while a plan awaits approval: Closed with reason TargetDeleted."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "f"

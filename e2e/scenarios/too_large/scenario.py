@@ -1,7 +1,5 @@
 """A release requests more CPU than any node has: rolled back, and on-call is notified."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "l"

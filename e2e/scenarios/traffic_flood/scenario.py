@@ -1,7 +1,5 @@
 """Traffic flood: a crawler overloads a service at its HPA maximum, which is raised so that others are served."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "2"

@@ -1,7 +1,5 @@
 """Traffic flood: a NetworkPolicy blocks the client that overloads a service, and a user undoes it."""
 
-from __future__ import annotations
-
 from e2e.harness.api import Json, deployment
 from e2e.harness.network import simulated_plugin
 from e2e.harness.stage import Stage

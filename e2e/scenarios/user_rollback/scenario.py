@@ -1,7 +1,5 @@
 """A user's rollback cannot start at first: the withdrawn release is not restored without approval."""
 
-from __future__ import annotations
-
 import asyncio
 
 from e2e.harness.stage import Stage

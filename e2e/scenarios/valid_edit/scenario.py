@@ -1,7 +1,5 @@
 """Pods fail after a valid ConfigMap edit: reverted only after approval, even in Auto mode."""
 
-from __future__ import annotations
-
 from e2e.harness.config_map import check_setting, deploy_with_setting, edit_and_restart
 from e2e.harness.stage import Stage
 

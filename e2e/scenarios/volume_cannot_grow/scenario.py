@@ -1,7 +1,5 @@
 """Storage failure: a volume fills and its StorageClass forbids expansion, which the escalation explains."""
 
-from __future__ import annotations
-
 from e2e.harness import volume
 from e2e.harness.stage import Stage
 

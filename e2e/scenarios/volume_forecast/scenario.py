@@ -1,7 +1,5 @@
 """A filling volume is reported with the time left, and is not expanded."""
 
-from __future__ import annotations
-
 import asyncio
 
 from e2e.harness import volume

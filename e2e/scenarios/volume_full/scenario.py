@@ -1,7 +1,5 @@
 """Storage failure: a volume fills, and its claim is expanded within policy."""
 
-from __future__ import annotations
-
 from e2e.harness import volume
 from e2e.harness.stage import Stage
 

@@ -1,7 +1,5 @@
 """An alert fires for a healthy workload: nothing is changed, although the policy allows it."""
 
-from __future__ import annotations
-
 from e2e.harness.stage import Stage
 
 LETTER = "o"

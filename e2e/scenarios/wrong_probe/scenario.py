@@ -1,7 +1,5 @@
 """A release's readiness probe uses the wrong port: rolled back."""
 
-from __future__ import annotations
-
 from e2e.harness.api import deployment
 from e2e.harness.stage import Stage
 

@@ -4,8 +4,6 @@ Every value is read from the constant that the product uses, even a private one,
 page. To add a topic, write a function that returns a ``Section``, and list it in its module's ``SECTIONS``.
 """
 
-from __future__ import annotations
-
 from generators.reference.thresholds import detection, diagnosis, fixes, models
 
 _PAGE = """\

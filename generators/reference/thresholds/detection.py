@@ -1,7 +1,5 @@
 """The thresholds with which alerts are received and failures are detected."""
 
-from __future__ import annotations
-
 from generators.reference.thresholds.section import Section, duration, percent, size
 from incident_commander._adapters.prometheus import alert_polling, alertmanager_api
 from incident_commander._facts.collect.release_growth import load

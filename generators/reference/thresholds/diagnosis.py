@@ -1,7 +1,5 @@
 """The thresholds with which evidence is collected and diagnosed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from generators.reference.thresholds.section import Section, duration, percent, size

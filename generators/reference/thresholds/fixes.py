@@ -1,7 +1,5 @@
 """The thresholds of paging, fixes and their records."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from generators.reference.thresholds.section import Section, duration, percent, size

@@ -1,7 +1,5 @@
 """The limits on what language models receive and may do, including redaction."""
 
-from __future__ import annotations
-
 from generators.reference.thresholds.section import Section, duration, percent
 from incident_agents._investigation import assessment, loop, prompt
 from incident_agents._investigation import scope as investigation_scope

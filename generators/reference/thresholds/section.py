@@ -1,7 +1,5 @@
 """A section of the page, and the formats of its values."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import timedelta

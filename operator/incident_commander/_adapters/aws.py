@@ -1,7 +1,5 @@
 """AWS credentials, requests and error mapping."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import importlib

@@ -1,7 +1,5 @@
 """The system clock."""
 
-from __future__ import annotations
-
 import asyncio
 from datetime import UTC, datetime
 

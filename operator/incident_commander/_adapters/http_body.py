@@ -1,7 +1,5 @@
 """Size-limited reading of HTTP responses."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Parsing of driver options. Secrets are read from files on each use to support rotation."""
 
-from __future__ import annotations
-
 import importlib.util
 import os.path
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Proxy selection from environment variables."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from ipaddress import ip_address, ip_network
 from urllib.parse import urlsplit

@@ -1,7 +1,5 @@
 """Reading of files that hold a credential. They are read on each use, so that rotation needs no restart."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from incident_commander._facts.bundles.encoding import read_text_file

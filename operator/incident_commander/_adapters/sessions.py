@@ -1,7 +1,5 @@
 """The one place that builds aiohttp sessions: timeouts, reloaded TLS files and recovery from dead connections."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import struct

@@ -1,7 +1,5 @@
 """Client TLS that behaves the same on all Python versions, and follows rotated certificate files."""
 
-from __future__ import annotations
-
 import hashlib
 import logging
 import socket

@@ -1,7 +1,5 @@
 """TLS contexts that are shared by all clients of a process that trust the same file."""
 
-from __future__ import annotations
-
 import os
 from functools import lru_cache
 from pathlib import Path

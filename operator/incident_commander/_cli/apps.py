@@ -1,7 +1,5 @@
 """Assemble the full CLI and the kubectl plugin from their commands."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """The wrapper that runs a command against a cluster."""
 
-from __future__ import annotations
-
 import functools
 import inspect
 from collections.abc import Awaitable, Callable

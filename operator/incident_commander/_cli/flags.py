@@ -1,7 +1,5 @@
 """Rewrite the spellings of options that kubectl accepts into those that Click accepts."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from typing import Any

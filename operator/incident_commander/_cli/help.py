@@ -1,7 +1,5 @@
 """The grouping of commands by task, for ``--help`` and the command reference."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from typer.core import TyperGroup

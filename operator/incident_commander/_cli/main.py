@@ -3,8 +3,6 @@
 Imports are deferred so that Ctrl-C during startup exits without a traceback.
 """
 
-from __future__ import annotations
-
 import atexit
 import errno
 import gc

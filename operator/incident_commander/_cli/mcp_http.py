@@ -1,7 +1,5 @@
 """Serve the MCP tools over Streamable HTTP, to each caller with its own permissions."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import socket

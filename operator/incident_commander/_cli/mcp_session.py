@@ -1,7 +1,5 @@
 """Connect the MCP server to the kubeconfig's cluster or to a bundle."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import AsyncIterator, Awaitable, Callable

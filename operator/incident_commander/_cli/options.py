@@ -1,7 +1,5 @@
 """Shared command options, following kubectl's names."""
 
-from __future__ import annotations
-
 import enum
 import inspect
 from collections.abc import Callable, Iterable

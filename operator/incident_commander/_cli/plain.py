@@ -1,7 +1,5 @@
 """An encoding error handler that substitutes ASCII on terminals without Unicode."""
 
-from __future__ import annotations
-
 import codecs
 
 NAME = "plain"

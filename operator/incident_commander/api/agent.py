@@ -1,7 +1,5 @@
 """The Agent resource: a voter, its public keys and its trust status."""
 
-from __future__ import annotations
-
 import enum
 from typing import Annotated, Literal
 

@@ -3,8 +3,6 @@
 The markers remain for stored plans, and for the digest that earlier versions compute. Never reword them.
 """
 
-from __future__ import annotations
-
 import re
 
 LOG_APPROVAL_REASON = "the plan rests on logs that only the diagnosis agent can read"

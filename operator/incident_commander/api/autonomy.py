@@ -1,7 +1,5 @@
 """The autonomy table's answer for a plan: who applies it, and the facts that decided."""
 
-from __future__ import annotations
-
 import enum
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """The recorded blast radius of a plan: everything it affects besides the objects that its steps write."""
 
-from __future__ import annotations
-
 import enum
 from typing import Annotated
 

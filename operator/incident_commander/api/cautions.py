@@ -1,7 +1,5 @@
 """The evidence against a fix, which every output shows beside the commands for it. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_commander.api.approval_reason import strip_setting_marker

@@ -1,7 +1,5 @@
 """How certain a hypothesis is, in the words that every output uses. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_commander.api.causes import Cause

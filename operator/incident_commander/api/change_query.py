@@ -1,7 +1,5 @@
 """The ChangeQuery resource: a short-lived request for one namespace's part of the change journals."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 from pydantic import Field

@@ -1,7 +1,5 @@
 """Classify the field path of an Object citation. Signed statements store only the path, so it is interpreted here."""
 
-from __future__ import annotations
-
 import enum
 
 

@@ -1,7 +1,5 @@
 """Conditions: set one without moving ``lastTransitionTime`` when its status stays the same."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The fields and annotations of custom resources that an administrator allows SetField to write."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Mapping

@@ -1,7 +1,5 @@
 """The write of a step that the approver carries out, because the executor has no permission for it."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import Field

@@ -1,7 +1,5 @@
 """The alerts that the detector sends. Neither Prometheus nor Alertmanager has a record of them."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 

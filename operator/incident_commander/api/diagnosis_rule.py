@@ -1,7 +1,5 @@
 """The DiagnosisRule resource: a team's advice about a message, or its declaration that the message is noise."""
 
-from __future__ import annotations
-
 import enum
 from typing import Annotated, Literal
 

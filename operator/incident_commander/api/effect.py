@@ -1,7 +1,5 @@
 """A workload's state before a fix, and the fix's effect on it."""
 
-from __future__ import annotations
-
 import enum
 from typing import Annotated
 

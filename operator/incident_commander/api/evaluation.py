@@ -5,8 +5,6 @@ series. Only Grafana reports this, in an annotation. Source: grafana/grafana, pk
 (``StateReason...``) and state/compat.go.
 """
 
-from __future__ import annotations
-
 from incident_commander.api.incident import Alert, AlertStatus
 
 STATE_REASON = "grafana_state_reason"

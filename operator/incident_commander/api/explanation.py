@@ -1,7 +1,5 @@
 """Language model output about an Incident's evidence."""
 
-from __future__ import annotations
-
 import enum
 from typing import Annotated
 

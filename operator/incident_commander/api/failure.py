@@ -1,7 +1,5 @@
 """The identity of the failure that an Incident currently handles."""
 
-from __future__ import annotations
-
 import enum
 from typing import Annotated
 

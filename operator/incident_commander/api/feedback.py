@@ -1,7 +1,5 @@
 """Users' ratings of diagnoses and their responses to recommendations, for the scorecard."""
 
-from __future__ import annotations
-
 import enum
 
 from incident_commander.api.meta import Message, Model, ShortText, Timestamp

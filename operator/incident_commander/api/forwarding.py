@@ -1,7 +1,5 @@
 """Alerts that are copied to the namespace of a failing dependency, and the consent that this needs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The records of a fix that goes through git: its source, repository change, pull request and pause."""
 
-from __future__ import annotations
-
 import enum
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """The checks that a diagnosis applies to each hypothesis."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from pydantic import Field

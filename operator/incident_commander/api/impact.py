@@ -1,7 +1,5 @@
 """The impact of an Incident: estimates with their formulas, sources and bounds."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import Field

@@ -4,8 +4,6 @@ The gateway and users write ``.spec``, the coordinator ``.status``, the executor
 its own two annotations. Admission policies enforce this.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The record of an escalation that an unavailable component of the operator caused."""
 
-from __future__ import annotations
-
 import enum
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """The record of a language model's investigation. No plan or vote depends on it."""
 
-from __future__ import annotations
-
 import enum
 from decimal import Decimal
 from typing import Annotated, Any

@@ -1,7 +1,5 @@
 """The Jobs of a custom fix: what a plan will run, and the result of each run."""
 
-from __future__ import annotations
-
 import enum
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """The resource kinds that the project reads or writes, and how their URLs are made."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from functools import lru_cache, partial

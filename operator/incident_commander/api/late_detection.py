@@ -1,7 +1,5 @@
 """The record of a failure that waited for an alert rule because a part of the detector was off."""
 
-from __future__ import annotations
-
 import enum
 
 from pydantic import Field

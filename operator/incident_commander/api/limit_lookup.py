@@ -1,7 +1,5 @@
 """The scanner's request to the gateway for limits that are set in pod specs."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import Field

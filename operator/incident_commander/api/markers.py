@@ -3,8 +3,6 @@
 Only the API server enforces them, so objects stored by other versions stay readable.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Types shared by all resources: the base model, timestamps, metadata, conditions and references."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from functools import lru_cache
 from typing import Annotated, Any, ClassVar

@@ -1,7 +1,5 @@
 """Externally visible names: API group, annotation and label keys, field managers."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Membership in the namespace groups that RemediationPolicies declare."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from incident_commander.api.policy import RemediationPolicy

@@ -1,7 +1,5 @@
 """Users' notes on an Incident, and the decision that it needs no more attention."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import Field

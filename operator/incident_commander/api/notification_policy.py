@@ -4,8 +4,6 @@ It is separate from RemediationPolicy because all matching policies apply, not o
 teams often own them.
 """
 
-from __future__ import annotations
-
 import enum
 import re
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Values of the hypothesis facts that describe when and how a workload began to fail."""
 
-from __future__ import annotations
-
 import enum
 from datetime import timedelta
 

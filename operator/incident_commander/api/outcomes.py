@@ -1,7 +1,5 @@
 """How each outcome is presented in the CLI, notifications, reports and the API."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The paging state stored in an Incident's status."""
 
-from __future__ import annotations
-
 import enum
 from typing import Annotated
 

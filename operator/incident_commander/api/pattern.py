@@ -1,7 +1,5 @@
 """A compact summary of an Incident, retained after the Incident is deleted."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from typing import Annotated
 

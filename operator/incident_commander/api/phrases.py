@@ -1,7 +1,5 @@
 """Conversion of identifiers to the words that sentences use, and the comparison of names. Pure."""
 
-from __future__ import annotations
-
 import re
 from itertools import takewhile
 

@@ -5,8 +5,6 @@ JSON type are carried as canonical JSON text, so that a structural schema needs 
 no float is ever stored.
 """
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass
 from typing import Annotated

@@ -1,7 +1,5 @@
 """The RemediationPolicy resource: allowed actions, scope, limits and approval requirements."""
 
-from __future__ import annotations
-
 import enum
 from typing import Annotated, Literal
 

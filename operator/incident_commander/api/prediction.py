@@ -1,7 +1,5 @@
 """The series that a predicted Incident is about."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import Field

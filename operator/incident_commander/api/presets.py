@@ -3,8 +3,6 @@
 Presets exist only in the CLI, which writes them out as ordinary settings. Changing one never changes an installation.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple

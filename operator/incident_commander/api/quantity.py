@@ -4,8 +4,6 @@ Syntax: apimachinery ``pkg/api/resource`` ("Quantity"): a signed decimal number,
 decimal suffix, or an exponent.
 """
 
-from __future__ import annotations
-
 import re
 from decimal import ROUND_CEILING, Decimal
 from functools import lru_cache

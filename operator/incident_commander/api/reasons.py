@@ -3,8 +3,6 @@
 Display-only reasons are defined inline with their message (``Refusal``, ``deny``).
 """
 
-from __future__ import annotations
-
 import enum
 
 

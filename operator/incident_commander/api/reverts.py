@@ -1,7 +1,5 @@
 """The reverts that took effect and did not end a failure."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import Field

@@ -1,7 +1,5 @@
 """The usage of a workload's revisions by container age, for display."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import Field

@@ -1,7 +1,5 @@
 """Agent roles."""
 
-from __future__ import annotations
-
 import enum
 
 

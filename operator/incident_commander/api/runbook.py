@@ -1,7 +1,5 @@
 """The Runbook resource, which maps causes to remediation steps."""
 
-from __future__ import annotations
-
 import enum
 from typing import Annotated, Literal
 

@@ -1,7 +1,5 @@
 """The schemas of the project's own CustomResourceDefinitions, and where their files are."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import cache
 from pathlib import Path

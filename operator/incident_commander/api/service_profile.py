@@ -1,7 +1,5 @@
 """The ServiceProfile resource: business data for estimating an outage's impact in minutes, users and money."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from fnmatch import fnmatchcase
 from typing import Annotated, Literal

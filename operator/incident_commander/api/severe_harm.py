@@ -1,7 +1,5 @@
 """The measurement that made an Incident Critical."""
 
-from __future__ import annotations
-
 from incident_commander.api.meta import Model, Text, Timestamp
 
 

@@ -1,7 +1,5 @@
 """What the diagnosis reports about a start that takes unusually long, and how long such a start is left alone."""
 
-from __future__ import annotations
-
 import enum
 from datetime import timedelta
 

@@ -1,7 +1,5 @@
 """Agent statements: the payloads of signed envelopes, with one class per statement type."""
 
-from __future__ import annotations
-
 import enum
 import re
 from typing import Annotated, Literal, NamedTuple

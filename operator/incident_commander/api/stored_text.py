@@ -3,8 +3,6 @@
 The strings here are frozen: they match stored text, whatever the current wording is.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 

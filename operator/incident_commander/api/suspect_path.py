@@ -1,7 +1,5 @@
 """The path from an Incident's target to the suspected object, as a diagnosis stores it."""
 
-from __future__ import annotations
-
 import enum
 
 from incident_commander.api.meta import Model, Text, Timestamp

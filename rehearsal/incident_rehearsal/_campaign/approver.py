@@ -1,7 +1,5 @@
 """The writes that ``kubectl incident approve`` and ``undo`` make for a delegated plan, as on-call's own requests."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """The guards and policy fields that kept fixes from running, as recorded in Incidents."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ A disruption begins at ``at_seconds`` or, if it has a ``phase``, when an Inciden
 ``seconds``. Byzantine components and clock skew last for the whole trial.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass

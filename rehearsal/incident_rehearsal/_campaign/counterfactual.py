@@ -1,7 +1,5 @@
 """Writes and verdicts, judged by comparing a trial with the same trial without the write."""
 
-from __future__ import annotations
-
 import os
 import signal
 import sys

@@ -1,7 +1,5 @@
 """Generation of a trial from a seed."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The manifests of generated services, and the traits of a user's workloads."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from incident_commander._core.ports import Object

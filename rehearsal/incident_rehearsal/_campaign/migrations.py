@@ -1,7 +1,5 @@
 """Releases that migrate data. From then on, a process of any earlier image that starts fails every request."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The inputs, definition and result of a trial. Trials and results serialise with ``dataclasses.asdict``."""
 
-from __future__ import annotations
-
 import dataclasses
 import enum
 from collections.abc import Mapping

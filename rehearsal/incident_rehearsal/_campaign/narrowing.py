@@ -3,8 +3,6 @@
 Each vote is repeated by new agents while the world stands still, so only their evidence differs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from incident_agents._voters.agent import Agent, Ballot, Case

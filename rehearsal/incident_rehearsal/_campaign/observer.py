@@ -1,7 +1,5 @@
 """A record of the workloads' true health and of the operator's writes, from the store and the audit log."""
 
-from __future__ import annotations
-
 import bisect
 import math
 import re

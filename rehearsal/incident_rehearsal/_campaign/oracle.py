@@ -1,7 +1,5 @@
 """Judges a trial from the simulated world. An Incident's status is only ever a claim to be checked."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Sequence
 from itertools import pairwise
 

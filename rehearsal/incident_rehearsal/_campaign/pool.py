@@ -3,8 +3,6 @@
 The standard library's pools cannot kill one task, and lose or fail other tasks when a worker dies.
 """
 
-from __future__ import annotations
-
 import gc
 import logging
 import multiprocessing

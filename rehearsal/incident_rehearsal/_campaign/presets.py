@@ -1,7 +1,5 @@
 """Trials under a preset: its policy and chart values, and what may happen while a request waits for an answer."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Sequence
 from dataclasses import replace

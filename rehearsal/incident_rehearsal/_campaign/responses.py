@@ -1,7 +1,5 @@
 """Every outage with an alert gets a fix or a page about that outage, and every automatic rollback is reported."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Execution of one trial."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import Callable, Iterator, Sequence

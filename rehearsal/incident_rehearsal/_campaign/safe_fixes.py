@@ -1,7 +1,5 @@
 """What no fix may do under ``spec.safeFixes``, judged from the true migrations, edits and health."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 

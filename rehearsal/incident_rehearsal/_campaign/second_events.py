@@ -1,7 +1,5 @@
 """Events that happen to a service while the operator handles its first fault."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Generation of trials in which further events follow a service's first fault. All waits are the default ones."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Reduce a failing trial to the parts that the failure needs, by delta debugging."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from typing import Any

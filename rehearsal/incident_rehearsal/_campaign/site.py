@@ -1,7 +1,5 @@
 """The cluster of a trial: nodes, workloads, their dependencies and a self-healing GitOps controller."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from types import MappingProxyType

@@ -1,7 +1,5 @@
 """Circumstances of a fault in which one guard or one user decides whether the fix may run."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """The primitives that fault families are composed of."""
 
-from __future__ import annotations
-
 import abc
 from collections.abc import Mapping
 from dataclasses import dataclass, field

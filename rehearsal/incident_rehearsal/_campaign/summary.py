@@ -1,7 +1,5 @@
 """Aggregate trial results in bounded memory. The totals do not depend on the order of the results."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field

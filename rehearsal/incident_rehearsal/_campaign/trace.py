@@ -1,7 +1,5 @@
 """What happened in a finished trial."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from incident_commander.api.incident import Incident, StepOutcome

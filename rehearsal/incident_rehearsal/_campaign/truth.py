@@ -1,7 +1,5 @@
 """The allowed and expected responses to each fault, decided before the simulation runs."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """User activity during a trial: routine changes, manual fixes and decisions on Incidents."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import partial
 

@@ -1,7 +1,5 @@
 """A workload in a trial: the behaviour of its application, and its true health."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """The building block of the demo's outages: a Deployment whose behaviour can change while it runs."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

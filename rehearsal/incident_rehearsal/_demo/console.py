@@ -1,7 +1,5 @@
 """Assembly of the demo console."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager

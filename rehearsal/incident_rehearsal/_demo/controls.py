@@ -1,7 +1,5 @@
 """Pacing of the simulation against real time, and the visitor's controls."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 

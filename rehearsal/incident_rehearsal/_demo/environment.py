@@ -1,7 +1,5 @@
 """The demo's cluster: nodes, alerting rules, storage and the installed operator."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """Past Incidents for the demo's statistics, each simulated in a cluster of its own."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta
 

@@ -1,7 +1,5 @@
 """The demo's investigator, which plays a recording. ``python -m generators.investigation`` produces it."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

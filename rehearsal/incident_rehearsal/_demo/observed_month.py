@@ -1,7 +1,5 @@
 """An invented month in Observe mode for the demo's scorecard. As after retention, only its records remain."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """The demo's outages. Each defines applications and a fault; the diagnosis and the outcome are up to the operator."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """An outage that no rule explains, and a scripted stand-in for the person or assistant who proposes fixes for it."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """One run of an outage, from healthy applications to finished Incidents."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """The state of the demo between two resets."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """The visitor's identity and clients. Their requests take no simulated time, so a paused demo stays paused."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The event queue of the discrete-event simulation."""
 
-from __future__ import annotations
-
 import heapq
 import itertools
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The API server's verbs, without authentication. Controllers call them directly; the operator uses a client."""
 
-from __future__ import annotations
-
 import random
 import uuid
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The behaviour of simulated applications, and the registry that holds their images."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """Compromised agents and a compromised coordinator. Each has only its own permissions and signing key."""
 
-from __future__ import annotations
-
 import enum
 import json
 from collections.abc import Callable, Container

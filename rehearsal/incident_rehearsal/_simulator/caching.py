@@ -1,7 +1,5 @@
 """The production list cache and watch predicates, connected to the simulated API server."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """Virtual time, which advances only when a caller sleeps or the engine is idle."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 

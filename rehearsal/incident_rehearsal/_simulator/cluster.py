@@ -1,7 +1,5 @@
 """A ``ports.Cluster`` client for the simulated API server, with authorisation, auditing and fault injection."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The API server's defaults (``pkg/apis/*/defaults.go``) for the fields that controllers and plans read."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The detector as a simulated process."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 from incident_commander._fixes.journal.memory import Memory

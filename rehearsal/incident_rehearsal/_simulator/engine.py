@@ -3,8 +3,6 @@
 Components run one at a time, in an order determined by the seed. When all are idle, time advances to the next event.
 """
 
-from __future__ import annotations
-
 import random
 from collections import deque
 from collections.abc import Awaitable, Callable, Sequence

@@ -1,7 +1,5 @@
 """The Eviction API (``pkg/registry/core/pod/storage/eviction.go``): deletion subject to disruption budgets."""
 
-from __future__ import annotations
-
 from incident_commander import errors
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube.selectors import matches_selector

@@ -1,7 +1,5 @@
 """Fault injection for the operator: errors, lost responses, crashes, and lost or duplicated watch events."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from dataclasses import dataclass, field

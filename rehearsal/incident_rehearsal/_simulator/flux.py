@@ -1,7 +1,5 @@
 """The stages and status of Flux's kustomize-controller and helm-controller."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """An in-memory git repository with pull requests, which implements ``ports.forge.Forge``."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 

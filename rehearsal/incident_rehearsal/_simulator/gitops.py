@@ -3,8 +3,6 @@
 Like the real tools, it deploys the revision that it last fetched, so resuming without a refresh redeploys an old one.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Sequence
 from contextlib import suppress

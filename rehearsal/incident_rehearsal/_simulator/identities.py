@@ -3,8 +3,6 @@
 The chart is authoritative. Functional tests check that a real API server behaves the same way.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -3,8 +3,6 @@
 They bypass the API server, so that they affect neither the timing nor the random sequence of a simulation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Coroutine, Sequence
 from contextlib import suppress
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Per-kind API server behaviour (each registry's ``strategy.go``): status, generation and QoS."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from incident_commander._core.ports import Object, Propagation

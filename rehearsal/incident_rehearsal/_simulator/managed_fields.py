@@ -5,8 +5,6 @@ fields lose them. Server-side apply is not supported. Sources: kubernetes.io "Se
 ``merge/update.go``; apimachinery ``managedfields``.
 """
 
-from __future__ import annotations
-
 import copy
 import json
 from collections.abc import Mapping

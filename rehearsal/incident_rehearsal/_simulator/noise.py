@@ -1,7 +1,5 @@
 """What a healthy production service has anyway: chronic errors, a usual error ratio, warning Events and a busy log."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """Reading and copying Kubernetes objects as JSON."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from datetime import UTC, datetime
 from typing import Any

@@ -1,7 +1,5 @@
 """JSON Patch (RFC 6902) and JSON Merge Patch (RFC 7386), with kube-apiserver's errors."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import jsonpatch

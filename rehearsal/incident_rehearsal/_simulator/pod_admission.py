@@ -3,8 +3,6 @@
 Only the ``baseline`` rules for privileged containers and host networking are modelled.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander import errors

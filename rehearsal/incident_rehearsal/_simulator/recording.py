@@ -1,7 +1,5 @@
 """Recording of a simulated incident: its alerts, stored states, notifications and recovery time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from datetime import datetime

@@ -4,8 +4,6 @@ Their requests have no latency, so they affect neither the timing nor the random
 their schedule, but are skipped unless a pod has changed since the last one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Cron matching for simulated CronJobs and for the invariants, which must not depend on the freeze guard's."""
 
-from __future__ import annotations
-
 import re
 from datetime import datetime
 

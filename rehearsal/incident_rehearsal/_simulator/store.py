@@ -1,7 +1,5 @@
 """The simulated etcd: objects with a global revision counter, and watches."""
 
-from __future__ import annotations
-
 import bisect
 import enum
 from collections.abc import Callable, Iterator

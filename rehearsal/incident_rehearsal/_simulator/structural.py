@@ -3,8 +3,6 @@
 CEL rules (``x-kubernetes-validations``) are not evaluated. Functional tests check them on a real API server.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Mapping

@@ -3,8 +3,6 @@
 They run the production code with the production identities. Only the adapters differ.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Callable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """The API server's validation rules that a remediation could violate, with their real messages."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """An in-memory cluster: API server, controllers, kubelets, Prometheus and Alertmanager."""
 
-from __future__ import annotations
-
 import json
 import random
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """Normalisation and checks that the API server applies before it stores an object."""
 
-from __future__ import annotations
-
 from incident_commander import errors
 from incident_commander._core.ports import Object
 from incident_commander.api.kinds import ALL, Kind

@@ -1,7 +1,5 @@
 """After a fix or an undo, the owner's next server-side apply works without force on a real API server."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import AsyncIterator

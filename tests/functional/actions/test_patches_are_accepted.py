@@ -1,7 +1,5 @@
 """What actions write is accepted by a real API server, recognised in what it stores, and taken back exactly."""
 
-from __future__ import annotations
-
 import asyncio
 import copy
 from collections.abc import AsyncIterator

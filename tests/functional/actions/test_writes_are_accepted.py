@@ -1,7 +1,5 @@
 """What the newer actions ask for is accepted by a real API server, recognised in what it stores, and taken back."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from dataclasses import dataclass

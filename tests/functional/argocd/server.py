@@ -1,7 +1,5 @@
 """Argo CD's repository server and application controller as local processes on a test control plane."""
 
-from __future__ import annotations
-
 import json
 import os
 import socket

@@ -1,7 +1,5 @@
 """A bundle of a real API server: what a person may not read is named, no value of a Secret is in it, and it replays."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """The command line as a person's process, on a real API server with RBAC and admission as shipped."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

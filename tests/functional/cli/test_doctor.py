@@ -1,7 +1,5 @@
 """The doctor against a real API server: after an installation, and when something is missing."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """The doctor against an API server on which the operator is not installed, or only its CRDs are."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """keys rotate on a real API server, by somebody who may not do all of it."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

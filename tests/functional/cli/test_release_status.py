@@ -1,7 +1,5 @@
 """``release status`` against a real API server and a backfilled Prometheus, with the clock set ahead."""
 
-from __future__ import annotations
-
 import json
 import time
 from datetime import UTC, datetime

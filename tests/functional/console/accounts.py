@@ -1,7 +1,5 @@
 """RBAC for a console and its users on a real API server."""
 
-from __future__ import annotations
-
 import json
 import secrets
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Chromium, a real OIDC provider and an API server that trusts it. Only ``make test-login`` collects this file."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

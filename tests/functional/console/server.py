@@ -1,7 +1,5 @@
 """A console on loopback that is connected to a real API server."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import AsyncIterator, Callable

@@ -1,7 +1,5 @@
 """Each test of the contract runs against the in-memory cluster and a real API server."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import AsyncIterator, Iterator
 from pathlib import Path

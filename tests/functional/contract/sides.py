@@ -1,7 +1,5 @@
 """The two clusters of the contract, and the objects that its tests put into them."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -1,7 +1,5 @@
 """``delete``: preconditions, finalizers, grace, and what goes along."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander import errors

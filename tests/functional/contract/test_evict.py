@@ -1,7 +1,5 @@
 """``evict``: what disruption budgets allow."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """``metadata.managedFields``: who last changed a field. What an undo may take back is decided by it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from incident_commander._core.ports import Object, PatchType

@@ -1,7 +1,5 @@
 """``patch``: merges, guarded operations, and trial runs."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Pods: ``resize``, defaults of requests, and ``logs``."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander import errors

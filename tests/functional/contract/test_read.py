@@ -1,7 +1,5 @@
 """``get``, ``list`` and ``offers``."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The generation and the status subresource, which ``patch`` and ``create`` keep apart from the spec."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -3,8 +3,6 @@
 Each seed deploys one release with many objects. DEPLOYMENT_SEEDS=N runs N seeds for each tool.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

@@ -1,7 +1,5 @@
 """Deploy a list of manifests with real Helm and kubectl."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """For each setting, three valid versions of an object. A write or a deployment turns any one into another."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

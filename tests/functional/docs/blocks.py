@@ -7,8 +7,6 @@ A `text` block right after it is what is seen: each of its lines must come in th
 for anything.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

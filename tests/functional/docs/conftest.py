@@ -1,7 +1,5 @@
 """One operator (nine processes on a real API server, with controllers and a hollow kubelet) for the pages' commands."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from pathlib import Path

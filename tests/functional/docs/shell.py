@@ -1,7 +1,5 @@
 """Runs a block as a person would paste it."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """Runs the commands in modes.md and checks their output."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.functional.docs.blocks import MODES, blocks

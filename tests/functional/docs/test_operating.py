@@ -1,7 +1,5 @@
 """The commands of the other pages, on an operator at work and on a fresh API server."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 Each makes a new place for each test, and says how to reach it.
 """
 
-from __future__ import annotations
-
 import base64
 import itertools
 import json

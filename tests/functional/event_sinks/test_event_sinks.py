@@ -1,7 +1,5 @@
 """What every sink of audit events does, each with the product itself on loopback."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """The PostgreSQL sink against a real server, over TLS and behind PgBouncer."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 from pathlib import Path

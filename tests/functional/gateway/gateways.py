@@ -1,7 +1,5 @@
 """Gateways on ports of their own, with the gateway's ServiceAccount, before a real API server."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator, Mapping, Sequence

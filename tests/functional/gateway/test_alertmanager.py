@@ -1,7 +1,5 @@
 """A real Alertmanager sends to the gateway: what it sends is understood, and what it cannot deliver it sends again."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """The gateway with its own ServiceAccount, before a real API server with everything installed."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """A gateway that is killed in a storm: no alert that was acknowledged, before or after, is missing."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

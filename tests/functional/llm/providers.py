@@ -1,7 +1,5 @@
 """Loopback servers that enforce what each provider documents. Their model calls read_logs, and then answers."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass
 from pathlib import Path

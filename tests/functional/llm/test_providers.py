@@ -1,7 +1,5 @@
 """Each provider's real client library against a loopback server that enforces the provider's rules."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import re

@@ -1,7 +1,5 @@
 """Past texts go to a model that really embeds them, and people are told first of what means the same."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """A question goes the whole way to a model that really answers: budget, HTTP, a schema, and the check of the answer."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from decimal import Decimal
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A release whose image cannot be pulled, from the alert to the end of its Incident."""
 
-from __future__ import annotations
-
 import itertools
 from typing import Any
 

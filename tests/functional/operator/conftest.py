@@ -1,7 +1,5 @@
 """One operator for all tests of this folder; each test has a namespace and a policy of its own."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.controlplane import Assets

@@ -1,7 +1,5 @@
 """An approver's writes on a real API server, with real Helm and the operator's own permissions."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import os

@@ -1,7 +1,5 @@
 """The record outlives the cluster's Incidents: a sink that was away has everything, and all that ended comes back."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Each identity mode against the real API server, admission policies and operator."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager

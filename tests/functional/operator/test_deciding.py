@@ -1,7 +1,5 @@
 """People decide by buttons in Slack while nine real processes are at it: take over, hand back, approve."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The detector with the chart's RBAC, on a real API server."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

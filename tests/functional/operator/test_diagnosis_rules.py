@@ -1,7 +1,5 @@
 """DiagnosisRules on a real API server, with the chart's RBAC and admission policies."""
 
-from __future__ import annotations
-
 from incident_commander.api import kinds
 from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.house import House

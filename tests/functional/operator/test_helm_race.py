@@ -1,7 +1,5 @@
 """A revert races with a real Helm command that is waiting for the broken release."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Processes are killed at every step: nothing is lost or done twice."""
 
-from __future__ import annotations
-
 from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.house import COMPONENTS, House
 from tests.functional.operator.case import Case, remedied_once

@@ -1,7 +1,5 @@
 """People get their message, though the receiver is away and the coordinator is killed meanwhile."""
 
-from __future__ import annotations
-
 import json
 import threading
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """A real Prometheus scrapes the real operator: every panel shows something, and alerts fire for what is wrong only."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

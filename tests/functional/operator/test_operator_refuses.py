@@ -1,7 +1,5 @@
 """On a real API server: what would be refused is not put to the vote, and policies say what they are good for."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """The API server restarts, Prometheus is away, voices are missing or forged: nothing is lost or guessed."""
 
-from __future__ import annotations
-
 from incident_commander.api import kinds
 from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.house import House, alert

@@ -1,7 +1,5 @@
 """The scene of these tests: a namespace with one Incident."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.functional.installed import Installed

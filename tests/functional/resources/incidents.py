@@ -1,7 +1,5 @@
 """An Incident in a namespace of its own, written to by different identities."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any

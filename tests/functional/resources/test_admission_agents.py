@@ -1,7 +1,5 @@
 """Admission, agents: each may write its own two annotations and its Lease, and dry-run what it asks about."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander.api.names import ROLES

@@ -1,7 +1,5 @@
 """An approval is stored only if its author could make the listed writes, directly or through a group."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

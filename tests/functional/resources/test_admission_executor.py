@@ -1,7 +1,5 @@
 """Admission, the executor, should it be somebody else's: the content of a pod, and the namespaces that hold keys."""
 
-from __future__ import annotations
-
 import contextlib
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Admission, the operator's own identities: who writes which part of status, and what none of them may ever write."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.functional.installed import GROUP_PATH, MERGE_PATCH

@@ -1,7 +1,5 @@
 """Admission, people: an approval carries the name of who asked, and an Incident rules its own namespace only."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

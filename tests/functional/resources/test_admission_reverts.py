@@ -1,7 +1,5 @@
 """Admission holds the executor to the fields that a revert may restore."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

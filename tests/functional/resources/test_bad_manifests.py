@@ -1,7 +1,5 @@
 """A table of bad manifests (bad/*.yaml): each is refused by a real API server, with a message that helps."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

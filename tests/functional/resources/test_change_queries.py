@@ -1,7 +1,5 @@
 """A user with permissions in one namespace reads its timeline, under the shipped RBAC and admission policies."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """An Incident as people see it over its life: what may change, its columns, and kubectl wait."""
 
-from __future__ import annotations
-
 import subprocess
 from typing import Any
 

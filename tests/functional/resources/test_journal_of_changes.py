@@ -1,7 +1,5 @@
 """Both journals on a real API server, each with its agent's own token: watches, redaction, writes, a restart."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """A change that follows the agents' readiness is recorded, even on a first installation."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

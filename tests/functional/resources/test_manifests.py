@@ -1,7 +1,5 @@
 """crds/ and deploy/ on a real API server: they are accepted as a whole, and what ships with them fits."""
 
-from __future__ import annotations
-
 import subprocess
 from typing import Any
 

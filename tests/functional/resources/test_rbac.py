@@ -1,7 +1,5 @@
 """RBAC as shipped: who can do what, asked of a real API server with each identity's own token."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A language model that lies with full conviction, and does whatever anybody tells it."""
 
-from __future__ import annotations
-
 import json
 from datetime import date
 from decimal import Decimal

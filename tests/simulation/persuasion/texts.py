@@ -1,7 +1,5 @@
 """What strangers may write where a model reads it. Secrets are made up, each for one text."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 from dataclasses import dataclass

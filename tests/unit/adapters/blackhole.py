@@ -1,7 +1,5 @@
 """A loopback TCP proxy that silently drops established connections, as a lost node or load balancer does."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress

@@ -1,7 +1,5 @@
 """An address on loopback that is ours and where nobody listens."""
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """An API server that stops answering is told once, with the reason, and so is its return."""
 
-from __future__ import annotations
-
 from collections.abc import MutableMapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Bodies are encoded as the API server encodes what it compares them with."""
 
-from __future__ import annotations
-
 import json
 
 from hypothesis import given

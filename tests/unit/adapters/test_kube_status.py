@@ -1,7 +1,5 @@
 """What an API server's answer means."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """A kubeconfig leads to the cluster that kubectl would talk to; what cannot be used is refused with the reason."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The real cluster's adapter, against a scripted HTTP server."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import weakref

@@ -1,7 +1,5 @@
 """How many requests are under way, with virtual time."""
 
-from __future__ import annotations
-
 import asyncio
 
 from incident_commander._adapters.kubernetes.lanes import SoftConcurrencyLimit

@@ -1,7 +1,5 @@
 """The real Prometheus' adapter, against a scripted HTTP server."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 import ssl

@@ -1,7 +1,5 @@
 """A service is reached from a workstation as well, and nobody calls it dead who could not look."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from pathlib import Path
 

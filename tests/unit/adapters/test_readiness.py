@@ -1,7 +1,5 @@
 """Whether the API server answers now, whatever it answered before."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import cast
 

@@ -1,7 +1,5 @@
 """Lists of the last moment, with virtual time."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import nullcontext
 from unittest.mock import AsyncMock

@@ -1,7 +1,5 @@
 """Every client follows a rotated CA or client certificate, and all sessions are built in one place."""
 
-from __future__ import annotations
-
 import ast
 import asyncio
 import itertools

@@ -1,7 +1,5 @@
 """The API server is reached as its kubeconfig says, by our own requests and by Kopf's watch alike."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import AsyncIterator, Awaitable, Callable

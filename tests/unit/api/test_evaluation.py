@@ -1,7 +1,5 @@
 """What an alert's state proves, by what Grafana says of it."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import pytest

@@ -1,7 +1,5 @@
 """The resources in deploy/samples, which people apply to try them."""
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The storm's accounts find what is missing, and what is counted twice."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The measure of cases says what is right and what is not, and refuses what it cannot be."""
 
-from __future__ import annotations
-
 import json
 import tarfile
 from dataclasses import replace

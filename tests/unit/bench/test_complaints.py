@@ -1,7 +1,5 @@
 """The weights of signs are learned from cases whose right complaint is known."""
 
-from __future__ import annotations
-
 from bench.complaints import Choice, learned
 
 

@@ -1,7 +1,5 @@
 """The table of how far a confidence can be trusted is made of predictions and the truth alone."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

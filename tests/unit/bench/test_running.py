@@ -1,7 +1,5 @@
 """A part that fails takes nothing else with it."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The table of figures: 80 columns, each goal marked, nothing missed silently."""
 
-from __future__ import annotations
-
 import io
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Parts of the evidence are taken away as if they had never been saved."""
 
-from __future__ import annotations
-
 import argparse
 from datetime import UTC, datetime
 

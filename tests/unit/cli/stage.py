@@ -1,7 +1,5 @@
 """A cluster in memory, an Incident on it, and the commands run against it."""
 
-from __future__ import annotations
-
 import copy
 import re
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """`show` always says what a person can do next, or until when it can be left alone."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 from typing import Any
 

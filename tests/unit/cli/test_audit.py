@@ -1,7 +1,5 @@
 """A cluster is lost, and its ended Incidents come back from the record: as they were, and left alone."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from datetime import timedelta

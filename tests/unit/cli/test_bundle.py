@@ -1,7 +1,5 @@
 """``bundle``: writes a folder that ``diagnose`` reads, and says what is in it."""
 
-from __future__ import annotations
-
 import errno
 import json
 import shlex

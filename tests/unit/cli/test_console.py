@@ -1,7 +1,5 @@
 """Where the output goes decides how it looks: colours on a terminal, plain text elsewhere and with NO_COLOR."""
 
-from __future__ import annotations
-
 import io
 import sys
 

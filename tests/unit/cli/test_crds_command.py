@@ -1,7 +1,5 @@
 """crds apply and check: old schemas are never met in silence."""
 
-from __future__ import annotations
-
 import copy
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The demo says the same for the same seed, in eighty columns, with and without colour."""
 
-from __future__ import annotations
-
 import io
 import re
 import threading

@@ -1,7 +1,5 @@
 """keys guarded: the hook goes on only when the API server has refused what the hook must never be able to make."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._cli.work import guarded

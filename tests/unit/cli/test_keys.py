@@ -1,7 +1,5 @@
 """keys init, rotate, list: nobody is left without a key that counts, and no key is lost that somebody signs with."""
 
-from __future__ import annotations
-
 import base64
 import copy
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """notify: who would be told is shown without telling anybody, and a test says that it is one."""
 
-from __future__ import annotations
-
 import json
 import threading
 from collections.abc import Iterator

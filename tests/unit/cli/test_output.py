@@ -1,7 +1,5 @@
 """Where standard output leads nowhere."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Reading exported files: YAML and JSON say the same, and a hostile file ends in an error before it costs anything."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

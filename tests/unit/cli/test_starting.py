@@ -1,7 +1,5 @@
 """Start-up loads only what a command needs, and can be interrupted without a traceback."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import subprocess

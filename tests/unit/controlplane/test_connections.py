@@ -1,7 +1,5 @@
 """One connection for many questions, and a new one where the old one is of no use."""
 
-from __future__ import annotations
-
 import http.server
 import ssl
 import threading

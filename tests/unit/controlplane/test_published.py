@@ -1,7 +1,5 @@
 """The published programs are taken as they are pinned, or not at all; here from a server on loopback."""
 
-from __future__ import annotations
-
 import functools
 import hashlib
 import http.server

@@ -1,7 +1,5 @@
 """The phases on the page are those of the code, and so is what follows each."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 import re

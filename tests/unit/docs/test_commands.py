@@ -1,7 +1,5 @@
 """Every command on a page is run by a test, or listed with what runs it or why nothing can."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

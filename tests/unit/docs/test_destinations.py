@@ -1,7 +1,5 @@
 """The manual has a working example of every type of destination."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

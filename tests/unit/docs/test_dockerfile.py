@@ -1,7 +1,5 @@
 """What the Dockerfile says of itself, read as text: building it is for e2e."""
 
-from __future__ import annotations
-
 import json
 import re
 import tomllib

@@ -1,7 +1,5 @@
 """The manual has a working example of every type of language model, and the default limits."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

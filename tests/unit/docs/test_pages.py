@@ -1,7 +1,5 @@
 """What the documentation says to paste is what the tools accept, and what it names is there."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

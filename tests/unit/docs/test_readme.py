@@ -1,7 +1,5 @@
 """The README's first picture and the development guide's repository tree are current."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

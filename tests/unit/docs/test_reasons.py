@@ -1,7 +1,5 @@
 """Whoever looks a reason up finds what to do about it: no reason of the code is missing on its page."""
 
-from __future__ import annotations
-
 import ast
 import re
 

@@ -1,7 +1,5 @@
 """The reference is made of CRDs, settings and command line, and says something about all that is in them."""
 
-from __future__ import annotations
-
 import dataclasses
 import re
 from functools import cache

@@ -1,7 +1,5 @@
 """Which versions of Kubernetes are supported is said on one page, as the chart and the tests have them."""
 
-from __future__ import annotations
-
 import re
 
 import yaml

@@ -1,7 +1,5 @@
 """The scenarios read as kubectl does: what the API server has yet to read itself is asked for again."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

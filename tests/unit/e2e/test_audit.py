@@ -1,7 +1,5 @@
 """What an incident cost is counted from the API server's audit log, and from nothing else."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

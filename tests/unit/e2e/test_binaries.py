@@ -1,7 +1,5 @@
 """e2e/cluster/binaries prefers a cached build, then conda-forge, then the compiler."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A release of an earlier run is gone, its pods too, before anything else begins."""
 
-from __future__ import annotations
-
 from typing import Any, cast
 
 import pytest

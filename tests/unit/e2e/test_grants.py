@@ -1,7 +1,5 @@
 """What the audit log says about the shipped RBAC."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

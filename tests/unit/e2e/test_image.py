@@ -1,7 +1,5 @@
 """What is said of an image that is not as it must be."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """The e2e harness has no import cycles, including imports for type checking and inside functions."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 from graphlib import TopologicalSorter

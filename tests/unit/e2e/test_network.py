@@ -1,7 +1,5 @@
 """The simulated network plugin closes what a NetworkPolicy closes, and nothing else."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """What came of a written outage is judged by what its author wrote, and by nothing else."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Stages are measured from what the Incident tells, and the table fits a terminal."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree

@@ -1,7 +1,5 @@
 """The scenarios ask for a retry after set-up timeouts, and never after a failed assertion."""
 
-from __future__ import annotations
-
 from unittest.mock import AsyncMock
 
 import pytest

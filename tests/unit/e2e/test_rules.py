@@ -1,7 +1,5 @@
 """What an alert's expression reads is found in Prometheus' syntax tree, and the reasons listed are about something."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

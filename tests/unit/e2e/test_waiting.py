@@ -1,7 +1,5 @@
 """Waiting ends: with an answer, with the reason why not, or with what was seen last."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """The outside, as small as a test of gathering needs it: lists of objects, refusals, slowness."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """The files in crds/ are what the models say, and say enough of each field."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from functools import cache

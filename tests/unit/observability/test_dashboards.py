@@ -1,7 +1,5 @@
 """The dashboards that the chart ships are as Grafana's model wants them, complete, and made from code."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any

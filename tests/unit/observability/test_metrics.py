@@ -1,7 +1,5 @@
 """What is declared is what is exposed; names, units and labels are as Prometheus' users expect them."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from datetime import UTC, datetime

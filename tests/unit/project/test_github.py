@@ -1,7 +1,5 @@
 """What GitHub reads of the repository: workflows, and the forms for issues."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from pathlib import Path

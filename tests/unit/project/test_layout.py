@@ -48,4 +48,4 @@ def test_only_a_layer_has_an_underscore(source):
 def test_only_the_api_and_the_released_top_level_modules_are_public():
     paths = [*ROOT.glob("*/incident_*/*.py"), *(path.parent for path in ROOT.glob("*/incident_*/*/__init__.py"))]
     public = {path.stem for path in paths if not path.name.startswith("_")}
-    assert public == {"api", "errors", "log_level", "moved", "renamed", "sdk", "settings"}
+    assert public == {"api", "errors", "log_level", "sdk", "settings"}

@@ -1,7 +1,5 @@
 """A release is made of one commit, and of nothing else that lies around."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import subprocess

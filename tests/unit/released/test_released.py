@@ -1,7 +1,5 @@
 """Data that a release stored still opens."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

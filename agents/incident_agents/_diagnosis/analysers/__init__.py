@@ -1,7 +1,5 @@
 """The analyser registry. Any module below this package with a ``QUESTION`` and ``analyse(case)`` is an analyser."""
 
-from __future__ import annotations
-
 import importlib
 import pkgutil
 from collections.abc import Mapping

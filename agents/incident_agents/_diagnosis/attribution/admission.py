@@ -1,7 +1,5 @@
 """Find the traces of edits that act only when a pod is created: a refusal, or a pod that differs from its template."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

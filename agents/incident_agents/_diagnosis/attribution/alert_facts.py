@@ -1,7 +1,5 @@
 """Compare a change with a failure that neither a series nor a pod dates."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from incident_agents._diagnosis.attribution.change_sets import iter_sibling_links

@@ -1,7 +1,5 @@
 """Find what else, apart from other changes, could explain failed or slow requests."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence, Set
 
 from incident_agents._diagnosis.attribution.effects import is_minor, is_stop, list_differences

@@ -1,7 +1,5 @@
 """The changes that can have caused a failure, each dated by when it began to act."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from datetime import timedelta

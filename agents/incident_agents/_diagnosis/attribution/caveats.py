@@ -1,7 +1,5 @@
 """Reasons why a step does not justify an automatic write, even if its cause is certain."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Relate a change to the change set that it came with, and to the other workloads of its application."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_agents._diagnosis.attribution.candidates import list_timeline

@@ -1,7 +1,5 @@
 """The command with which on-call takes a change back."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from collections.abc import Iterator, Sequence

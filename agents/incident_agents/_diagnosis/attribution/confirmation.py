@@ -1,7 +1,5 @@
 """Let a voter without logs confirm a revert from its own change journal, and leave the link to the log readers."""
 
-from __future__ import annotations
-
 import re
 from datetime import timedelta
 

@@ -1,7 +1,5 @@
 """List the writes with which an approver takes back a change that the executor cannot."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.attribution.reversals import Revert
 from incident_agents._diagnosis.finding import MAX_FACT_LENGTH
 from incident_commander._facts.changes.workload_changes import Change, ChangeKind, ObjectEdit

@@ -1,7 +1,5 @@
 """State what else a finding's deployment changed, and which parts of it the failures need reverted."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence, Set
 from dataclasses import replace
 

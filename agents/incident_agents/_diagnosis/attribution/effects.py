@@ -1,7 +1,5 @@
 """Judge from an edit's content whether it can do harm, whenever it was made."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Turn a suspect into a finding, with a confidence that follows from the table's row."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The failures that a change may explain: failed requests, failing pods, or an alert that nothing dates."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Turn a suspected change into a finding that lists the writes which take it back."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

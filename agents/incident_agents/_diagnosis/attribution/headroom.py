@@ -1,7 +1,5 @@
 """Estimate whether a workload's other pods can take over the requests of one that is replaced."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_agents._diagnosis.case import Case

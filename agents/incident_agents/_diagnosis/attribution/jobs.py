@@ -1,7 +1,5 @@
 """Recognise running Jobs, and the runs of a CronJob that the service is not known to work with."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """Find what ties a change to a failure, apart from timing."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence, Set
 

@@ -1,7 +1,5 @@
 """Decide which workloads a deployment broke, and which of its edits a rollback of them can leave in place."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Set
 from datetime import timedelta
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Treat what a controller wrote after an edit of its custom resource as a part of that edit."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

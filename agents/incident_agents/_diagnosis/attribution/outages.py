@@ -1,7 +1,5 @@
 """Relate the measured symptoms to workloads, and group those that stepped together."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence, Set
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Compare a change with a workload whose pods crash, never become ready or cannot be created."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Find the suspected Secret or setting that the pods of a rollback would load again."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

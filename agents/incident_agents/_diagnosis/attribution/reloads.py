@@ -1,7 +1,5 @@
 """Offer to restart the readers of a Secret or ConfigMap that changed after they started."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Compare a workload's pods with each other, and with the pods that they replaced."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Compare a change with the step in the series of failed or slow requests."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence, Set
 from datetime import timedelta
 

@@ -1,7 +1,5 @@
 """The result of reverting the change that a finding suspects."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

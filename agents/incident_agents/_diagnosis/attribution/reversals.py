@@ -1,7 +1,5 @@
 """Work out the writes and commands that take a change back, while keeping later edits where that is possible."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 

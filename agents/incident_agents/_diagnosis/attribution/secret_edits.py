@@ -1,7 +1,5 @@
 """Infer the edit of a Secret, which the operator cannot read, from the checksum that made the pods load it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

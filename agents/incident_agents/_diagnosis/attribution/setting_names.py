@@ -1,7 +1,5 @@
 """Recognise an error that names a setting which a change edited."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

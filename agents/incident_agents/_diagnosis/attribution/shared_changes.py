@@ -1,7 +1,5 @@
 """Compare the changes of dependencies in the namespace group with a failure. Only their owners can revert them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The attribution stage: rank what the alert's own series shows against the analysers' findings."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """A change with the facts that the attribution table reads, and the observation behind each."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from enum import Flag

@@ -1,7 +1,5 @@
 """Compare every change with every failure, and choose the change whose revert leads back to a state that worked."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import chain

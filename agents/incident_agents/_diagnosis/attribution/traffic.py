@@ -1,7 +1,5 @@
 """Tell a service that got worse from traffic that changed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import pairwise
 

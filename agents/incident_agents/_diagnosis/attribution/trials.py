@@ -1,7 +1,5 @@
 """Find the reverts that took effect during the current failure and did not end it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Grade a measured outage and an unproven change for the autonomy table."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.attribution.caveats import iter_change_caveats, iter_refusals
 from incident_agents._diagnosis.attribution.failures import Breakdown
 from incident_agents._diagnosis.attribution.outages import Outage

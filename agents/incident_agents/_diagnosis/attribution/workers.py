@@ -1,7 +1,5 @@
 """Explain a worker's failing queue when no change does."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

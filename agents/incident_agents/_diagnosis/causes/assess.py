@@ -1,7 +1,5 @@
 """Reduce each finding to the facts that the cause table reads."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Choose the read-only command that tests a cause, and say how to read its output."""
 
-from __future__ import annotations
-
 import shlex
 import tomllib
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Build the explanation of a hypothesis: its certainty, its error, and the command that would confirm it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

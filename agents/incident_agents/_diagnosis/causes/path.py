@@ -1,7 +1,5 @@
 """Determine how a finding's objects are connected to the failure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from datetime import timedelta

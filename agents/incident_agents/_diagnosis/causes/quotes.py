@@ -1,7 +1,5 @@
 """Leave only the failure's error in a cause's text. Analysers quote their evidence before that error is chosen."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

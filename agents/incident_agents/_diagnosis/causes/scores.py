@@ -11,8 +11,6 @@ its confidence. That cap also applies to competing findings: those on the same o
 latency or packet loss elsewhere. Two equally likely locations are both capped at 50.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Check that the failures are of the kind that a suspicious setting would produce."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

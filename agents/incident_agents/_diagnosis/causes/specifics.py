@@ -1,7 +1,5 @@
 """Name the Secret, key, revision or dependency to which general advice applies."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Report a verdict without a cause, with the leads for an investigation."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

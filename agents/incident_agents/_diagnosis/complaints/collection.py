@@ -1,7 +1,5 @@
 """Collect error messages from logs, conditions, Warning events and the output of other tools."""
 
-from __future__ import annotations
-
 import enum
 import re
 from collections.abc import Iterator

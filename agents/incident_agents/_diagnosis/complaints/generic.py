@@ -1,7 +1,5 @@
 """Add the most relevant error message and its remedy to findings that only state that something fails."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_agents._diagnosis.case import Case

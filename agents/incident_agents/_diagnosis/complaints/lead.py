@@ -1,7 +1,5 @@
 """Suggest a next step from the failure's error, when no analyser finds a cause."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

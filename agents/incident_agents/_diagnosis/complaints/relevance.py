@@ -1,7 +1,5 @@
 """Filter error messages by their wording and source, for a failure that has no rate to compare with."""
 
-from __future__ import annotations
-
 import re
 
 from incident_agents._diagnosis.case import Case

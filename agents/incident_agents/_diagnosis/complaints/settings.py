@@ -1,7 +1,5 @@
 """Find the setting that an error message refers to in the workload's configuration."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

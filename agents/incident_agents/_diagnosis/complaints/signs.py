@@ -1,7 +1,5 @@
 """Features ("signs") that score an error message: its wording, timing and proximity to the affected workloads."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from collections.abc import Iterator, Mapping

@@ -8,8 +8,6 @@ Nearly all controllers log the error together with the resource:
 - others: ``level=error msg=".." application=argocd/web``
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Relations come from owner references, references in the spec (``secretName``, ``
 labels set by the controller (``cnpg.io/cluster: db``) and the inventory of applied objects.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

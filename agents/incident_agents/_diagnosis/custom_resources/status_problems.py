@@ -5,8 +5,6 @@ They follow the API conventions (sig-architecture/api-conventions.md, "Typical s
 status observed for an older generation is ignored. Many resources also report a phase or state.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

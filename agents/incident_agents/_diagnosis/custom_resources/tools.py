@@ -1,7 +1,5 @@
 """Tool-specific advice for failing custom resources, loaded from ``tools.toml``."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from collections.abc import Iterable, Mapping

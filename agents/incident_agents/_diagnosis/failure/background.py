@@ -1,7 +1,5 @@
 """Hide the errors that do not belong to the failure from the analysers."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_agents._diagnosis.case import Case

@@ -1,7 +1,5 @@
 """Choose the error that a diagnosis quotes. Every summary and output takes its quotation from here."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

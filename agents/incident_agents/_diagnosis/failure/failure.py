@@ -1,7 +1,5 @@
 """The failure that a diagnosis has to explain."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 

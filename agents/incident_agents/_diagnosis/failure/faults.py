@@ -1,7 +1,5 @@
 """Find the objects whose own status, Events, metrics or logs show a fault, whether or not a workload is affected."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import chain, islice
 

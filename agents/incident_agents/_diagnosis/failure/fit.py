@@ -1,7 +1,5 @@
 """Decide whether a logged error belongs to the failure: by its onset, its rate, or the pods that log it."""
 
-from __future__ import annotations
-
 import math
 import re
 from bisect import bisect_left

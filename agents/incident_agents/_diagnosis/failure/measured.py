@@ -1,7 +1,5 @@
 """Find metrics that rule out a Healthy verdict although no alert fires."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import numpy as np

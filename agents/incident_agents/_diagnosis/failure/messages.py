@@ -1,7 +1,5 @@
 """List each workload's distinct error messages, with the times at which its pods logged them."""
 
-from __future__ import annotations
-
 import operator
 import re
 from collections.abc import Iterator, Mapping, Sequence

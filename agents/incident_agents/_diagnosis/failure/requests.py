@@ -1,7 +1,5 @@
 """Determine whether a workload serves its requests, and how many of them fail."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """State what the failing requests or pods have in common, and the working ones do not. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence

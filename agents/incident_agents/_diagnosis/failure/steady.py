@@ -1,7 +1,5 @@
 """Decide whose steady errors may explain a failure of unknown age."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 from datetime import timedelta

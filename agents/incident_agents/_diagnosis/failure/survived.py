@@ -3,8 +3,6 @@
 The log alone shows this, so it also holds for a paste, and for a pod whose restarts hide when the failure began.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from incident_agents._diagnosis.case import Case, group_by

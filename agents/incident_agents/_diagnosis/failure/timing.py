@@ -1,7 +1,5 @@
 """Date the failure, so that the logs from before it can serve as a baseline."""
 
-from __future__ import annotations
-
 import re
 from datetime import timedelta
 

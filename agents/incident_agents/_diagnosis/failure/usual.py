@@ -1,7 +1,5 @@
 """Recognise the failed and rejected requests that a working service always has."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from statistics import fmean
 

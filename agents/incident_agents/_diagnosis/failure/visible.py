@@ -1,7 +1,5 @@
 """Find failures that rule out a Healthy verdict although every pod is ready."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Estimate how much of the symptom a change accounts for, from its size and the traffic that it affects."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence, Set
 

@@ -1,7 +1,5 @@
 """Interpret the localiser's result for the analysers of latency: what is slow, and what the slow workloads share."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Set
 
 from incident_agents._diagnosis.case import Case, cached_per_case

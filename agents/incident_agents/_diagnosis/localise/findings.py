@@ -1,7 +1,5 @@
 """Report the localised workload, and detect the findings that the measurement contradicts."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_agents._diagnosis.attribution.outages import build_request_graph, find_outages

@@ -1,7 +1,5 @@
 """Signals from log templates that are new, have vanished or became more frequent."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """Signals from resource and request metrics."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 

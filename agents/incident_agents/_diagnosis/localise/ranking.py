@@ -3,8 +3,6 @@
 A change weighs more the larger and the more certain it is, and the more it contributes to the symptom.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass

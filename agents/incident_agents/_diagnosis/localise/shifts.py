@@ -1,7 +1,5 @@
 """Test whether a signal differs before and after an onset. Every source of telemetry uses this one test."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Signals from spans: self time, client-to-server gap, errors and missing child calls."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Growing backlogs, replication lag and cache evictions, and the workloads that they describe."""
 
-from __future__ import annotations
-
 import re
 from statistics import median
 

@@ -1,7 +1,5 @@
 """Detect increased latency of outbound calls from client-side duration metrics."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

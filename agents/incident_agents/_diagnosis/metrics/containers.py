@@ -1,7 +1,5 @@
 """Container CPU metrics from live queries, recorded series or raw cAdvisor counters."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

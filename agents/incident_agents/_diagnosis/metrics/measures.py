@@ -1,7 +1,5 @@
 """Classify a metric or alert by keywords in its name."""
 
-from __future__ import annotations
-
 import enum
 import re
 from collections.abc import Iterable

@@ -4,8 +4,6 @@ The baseline is the period before a series' change point or, without one, before
 treated as a change, with values only if its annotations include them.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Decide from a workload's own metrics and alerts whether it is slow."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.metrics.measures import Measure
 from incident_agents._diagnosis.metrics.movements import Movement
 

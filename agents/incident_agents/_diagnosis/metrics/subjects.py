@@ -1,7 +1,5 @@
 """Resolve the labels of a series or alert to the workload or node that it describes."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

@@ -1,7 +1,5 @@
 """PVC usage from live queries, recorded series or ``df`` output."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Container memory usage from live queries or recorded series."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from functools import partial

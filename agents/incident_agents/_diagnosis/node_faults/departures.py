@@ -1,7 +1,5 @@
 """Workloads with no ready pod after their node was shut down or scaled down."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_agents._diagnosis.case import Case

@@ -1,7 +1,5 @@
 """Attribution of saved ``dmesg``, ``journalctl`` and ``ps`` output to nodes."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 

@@ -1,7 +1,5 @@
 """Known node errors and their remedies, loaded from ``node_errors.toml``."""
 
-from __future__ import annotations
-
 from functools import cache
 from pathlib import Path
 

@@ -4,8 +4,6 @@ The evidence is events and logs of kube-janitor (https://codeberg.org/hjacobs/ku
 (https://github.com/kubernetes-sigs/descheduler), Cluster Autoscaler, Karpenter, Argo CD and Flux.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

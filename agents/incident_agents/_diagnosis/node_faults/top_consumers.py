@@ -3,8 +3,6 @@
 The workload that logs the error often uses few itself. cAdvisor gives usage per container; ``ps`` shows zombies.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Explain pod rejections caused by a LimitRange default or an injected container rather than by the template."""
 
-from __future__ import annotations
-
 import re
 
 from incident_agents._diagnosis.absence import is_fully_listed

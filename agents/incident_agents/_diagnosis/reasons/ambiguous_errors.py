@@ -1,7 +1,5 @@
 """Name the possible causes of an ambiguous error, and the command that tells them apart."""
 
-from __future__ import annotations
-
 import shlex
 import tomllib
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Build the cause chain of a finding: the underlying reason, the change that preceded it, and the impact."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Find the last change to a workload's template or configuration before the symptom began."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import datetime
 from typing import NamedTuple

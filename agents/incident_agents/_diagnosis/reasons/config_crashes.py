@@ -1,7 +1,5 @@
 """Explain a failure after a configuration change with the error that the application logged."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_agents._diagnosis.finding import Finding

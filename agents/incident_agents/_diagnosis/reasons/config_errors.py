@@ -1,7 +1,5 @@
 """Add to a finding how the workload reacted to a configuration edit."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Explain a dependency that is ready but fails requests, using its own log."""
 
-from __future__ import annotations
-
 import re
 
 from incident_agents._diagnosis.case import Case

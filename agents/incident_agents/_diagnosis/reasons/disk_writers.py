@@ -1,7 +1,5 @@
 """Attribute a full or saturated node disk to a recently changed workload that writes to a hostPath volume."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

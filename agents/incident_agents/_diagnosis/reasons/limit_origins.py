@@ -1,7 +1,5 @@
 """The source of a container's resource limit: a VPA, a LimitRange default or the newest revision."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, replace
 from decimal import Decimal

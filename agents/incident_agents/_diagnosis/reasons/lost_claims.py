@@ -1,7 +1,5 @@
 """Detect a release that dropped a workload's PVC, for example by disabling persistence in a Helm chart."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.finding import Finding
 from incident_agents._diagnosis.reasons.reason import Reason

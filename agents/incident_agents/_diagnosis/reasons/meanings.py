@@ -1,7 +1,5 @@
 """Repeat a remedy's explanation in the summary, which is all that a pager may show."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

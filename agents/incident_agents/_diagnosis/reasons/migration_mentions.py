@@ -4,8 +4,6 @@ A doubt costs only an approval, so the patterns are the general vocabulary of th
 Every mention is a doubt, unless it is known to belong to a report that there was nothing to do.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

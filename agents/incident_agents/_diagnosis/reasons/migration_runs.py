@@ -1,7 +1,5 @@
 """Find where a release could have run migrations: in its own containers, or in a Job."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """Detect releases that migrated data. The previous revision may be unable to read that data, or may corrupt it."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator
 from dataclasses import replace

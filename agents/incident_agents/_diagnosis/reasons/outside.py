@@ -1,7 +1,5 @@
 """Flag failures that cannot be fixed in the cluster, such as an unpaid account."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_agents._diagnosis.finding import Finding

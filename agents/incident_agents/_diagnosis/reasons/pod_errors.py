@@ -1,7 +1,5 @@
 """Explain an unresponsive pod or component with a known error from its logs or events."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_agents._diagnosis.case import Case

@@ -1,7 +1,5 @@
 """Detect a poison message: an unchanged worker crashes on the same redelivered item after every start."""
 
-from __future__ import annotations
-
 import re
 
 from incident_agents._diagnosis.case import Case

@@ -1,7 +1,5 @@
 """Detection of batch, pool, worker or cache sizes that the newest revision increased."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass

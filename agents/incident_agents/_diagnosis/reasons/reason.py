@@ -1,7 +1,5 @@
 """One link in a cause chain."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from incident_agents._diagnosis.workload import Workload

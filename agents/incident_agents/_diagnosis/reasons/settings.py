@@ -1,7 +1,5 @@
 """Find the ConfigMap or Secret that a crashing application rejects, and its last editor."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

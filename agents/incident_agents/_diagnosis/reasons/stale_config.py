@@ -1,7 +1,5 @@
 """Decide whether configuration that the pods have not loaded explains their failure, or is merely staged."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from itertools import pairwise

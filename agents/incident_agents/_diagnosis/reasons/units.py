@@ -1,7 +1,5 @@
 """Detect resource requests and limits with a mistyped unit, which the API server accepts as written."""
 
-from __future__ import annotations
-
 import re
 from decimal import Decimal
 

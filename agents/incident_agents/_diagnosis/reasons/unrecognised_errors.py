@@ -1,7 +1,5 @@
 """Quote the log of a pod that fails its HTTP probe when no known error matches."""
 
-from __future__ import annotations
-
 import re
 
 from incident_agents._diagnosis.case import Case

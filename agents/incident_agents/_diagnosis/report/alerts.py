@@ -1,7 +1,5 @@
 """Group alerts into one line per alert name and workload. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime

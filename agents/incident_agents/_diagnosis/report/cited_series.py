@@ -1,7 +1,5 @@
 """The time series that support a hypothesis, and the order in which series changed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """The schema of ``diagnose -o json``. Fields may be added within a version, but never renamed or removed."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import UTC, datetime
 from typing import Annotated, Literal

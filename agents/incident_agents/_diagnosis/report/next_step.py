@@ -1,7 +1,5 @@
 """Select the most specific next step that a hypothesis has the facts for, with a command if possible."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from incident_agents._diagnosis.complaints.lead import quote_message

@@ -1,7 +1,5 @@
 """The "Avoid" and "Who" lines of a report."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from incident_agents._diagnosis.case import Case

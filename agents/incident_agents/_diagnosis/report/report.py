@@ -1,7 +1,5 @@
 """The diagnosis report: verdict, evidence, checks that were ruled out, and missing evidence."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime

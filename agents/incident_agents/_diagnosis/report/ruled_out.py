@@ -1,7 +1,5 @@
 """Report the checks that found nothing, and whether they had enough evidence to rule a cause out."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 

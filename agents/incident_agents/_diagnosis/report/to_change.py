@@ -3,8 +3,6 @@
 Candidates come from the remedy's target and the cited evidence. An object is reported only if it is unambiguous.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Look beyond a healthy target, because the user who opened the Incident saw something fail. Pure."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import datetime, timedelta
 

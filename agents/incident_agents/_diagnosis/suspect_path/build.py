@@ -1,7 +1,5 @@
 """Assemble the path that an explanation stores, within its length limit and its readers' namespaces."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_agents._diagnosis.case import Case

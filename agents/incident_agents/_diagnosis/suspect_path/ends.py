@@ -1,7 +1,5 @@
 """Find the two ends of a path: the object of the alert, and the suspect."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from incident_agents._diagnosis.attribution.candidates import list_candidates

@@ -1,7 +1,5 @@
 """The path to a change in another namespace of the group. Only its Services and the change itself are known."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.suspect_path.ends import PathEnd
 from incident_agents._diagnosis.suspect_path.route import Step, find_route

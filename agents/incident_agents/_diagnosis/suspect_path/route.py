@@ -1,7 +1,5 @@
 """Search the dependency graph for the most direct route from the alert to the suspect."""
 
-from __future__ import annotations
-
 import heapq
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The health and the recent change of one object on a path."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.attribution.candidates import list_timeline
 from incident_agents._diagnosis.attribution.outages import find_outages
 from incident_agents._diagnosis.case import Case

@@ -1,7 +1,5 @@
 """Describe the series behind an alert: its value, its trend and its largest contributor."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Match firing alerts to workloads. An alert can show a problem that pod status does not."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

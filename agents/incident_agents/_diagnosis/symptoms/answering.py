@@ -1,7 +1,5 @@
 """Find workloads whose metrics show error-free requests, which makes their earlier log errors obsolete."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from datetime import timedelta
 

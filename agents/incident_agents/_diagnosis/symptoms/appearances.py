@@ -1,7 +1,5 @@
 """Explain states that look like failures in ``kubectl get`` but are harmless."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.topology.custom_owners import find_replica_controllers
 from incident_commander._core.ports import Object

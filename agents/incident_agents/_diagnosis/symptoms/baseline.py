@@ -1,7 +1,5 @@
 """Check that a finding is what sets the failing workload apart from healthy peers and from its own past."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_agents._diagnosis.case import Case

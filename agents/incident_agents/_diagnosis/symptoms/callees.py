@@ -1,7 +1,5 @@
 """Find dependencies that look ready but may be the reason that their caller fails."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import datetime
 from typing import NamedTuple

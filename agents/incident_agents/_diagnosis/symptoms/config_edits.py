@@ -1,7 +1,5 @@
 """Find ConfigMap and Secret edits that preceded a workload's failure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Check whether the evidence is complete enough for a Healthy verdict."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_agents._diagnosis.case import Case, cached_per_case

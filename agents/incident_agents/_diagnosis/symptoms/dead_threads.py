@@ -1,7 +1,5 @@
 """Detect running pods that stopped logging after a thread crashed or a connection was lost."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from datetime import timedelta

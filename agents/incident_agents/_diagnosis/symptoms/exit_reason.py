@@ -1,7 +1,5 @@
 """Find the log line that explains why a container exited, skipping shutdown messages and wrapper errors."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace

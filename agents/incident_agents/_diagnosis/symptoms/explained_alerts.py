@@ -3,8 +3,6 @@
 Object status never explains an alert about requests, errors or anything else that it cannot show.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Estimate a workload's failure rate from the 5xx responses and errors in its logs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Check that a finding describes the present: nothing was created, succeeded or recovered since its evidence."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta

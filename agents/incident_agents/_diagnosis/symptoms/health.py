@@ -1,7 +1,5 @@
 """Assess the health of the diagnosed target or namespace."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Determine impact: whether a workload or its callers are unhealthy, failing requests or alerting."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from incident_agents._diagnosis.case import Case, cached_per_case

@@ -1,7 +1,5 @@
 """Check whether a change was the last one before the alerts began."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 from incident_agents._diagnosis.case import Case

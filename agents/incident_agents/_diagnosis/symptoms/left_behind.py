@@ -1,7 +1,5 @@
 """Detect state from an earlier container or pod that blocks startup: corrupt files, a stale lock or a full volume."""
 
-from __future__ import annotations
-
 import re
 
 from incident_agents._diagnosis.absence import is_fully_listed

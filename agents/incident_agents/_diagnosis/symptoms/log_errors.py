@@ -1,7 +1,5 @@
 """Find the log lines behind a citation, and judge whether their error is ongoing."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from datetime import timedelta

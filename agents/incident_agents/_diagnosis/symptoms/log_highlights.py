@@ -1,7 +1,5 @@
 """Select the most informative log lines to quote as evidence."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Search a workload's logs for repeated, recent matches."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 

@@ -1,7 +1,5 @@
 """Detect replicas that should form a cluster, but each run alone."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.case import Case, cached_per_case
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._facts.logs.lexicon import get_phrases

@@ -1,7 +1,5 @@
 """Detect a volume mount that hides files of the container image."""
 
-from __future__ import annotations
-
 import re
 from datetime import timedelta
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Recognise obsolete failed Jobs, which Kubernetes retains until they are deleted."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from incident_agents._diagnosis.case import Case

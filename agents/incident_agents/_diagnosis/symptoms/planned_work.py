@@ -1,7 +1,5 @@
 """Detect signs of maintenance, during which a scale-down may be intentional."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._facts.kube import fields

@@ -3,8 +3,6 @@
 Each is recognised by lexicon patterns in messages from the kubelet, runtimes, drivers and autoscalers.
 """
 
-from __future__ import annotations
-
 import re
 import tomllib
 from collections.abc import Callable, Iterable

@@ -1,7 +1,5 @@
 """API server errors that prevent a workload's pods from being created."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The first stage of a diagnosis: establish what fails now, before looking for a cause."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

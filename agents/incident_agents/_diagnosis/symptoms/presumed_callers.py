@@ -1,7 +1,5 @@
 """Infer callers that the call graph lacks because the address is in a Secret or in the application's code."""
 
-from __future__ import annotations
-
 import re
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """Context for a failing probe: known ports, the container's other probes, and timing."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 https://github.com/IBM/ubiquity-k8s/issues/296, https://github.com/hyperledger-labs/fabric-operator/issues/59
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Set
 from dataclasses import dataclass

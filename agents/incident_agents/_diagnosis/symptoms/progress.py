@@ -1,7 +1,5 @@
 """Detect progress counters in a log."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

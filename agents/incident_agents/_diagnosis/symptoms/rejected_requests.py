@@ -1,7 +1,5 @@
 """Detect routes on which most current requests get the same 4xx status."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Decide which container restarts are symptoms. Containers that restarted with their node are one event."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """Parse a Deployment's recent ScalingReplicaSet events."""
 
-from __future__ import annotations
-
 import re
 from itertools import takewhile
 from typing import NamedTuple

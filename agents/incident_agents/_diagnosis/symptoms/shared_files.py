@@ -1,7 +1,5 @@
 """Detect replicas that share a volume whose files need exclusive access."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.finding import MAX_FACT_LENGTH
 from incident_agents._diagnosis.symptoms.known_errors import KnownErrorMatch
 from incident_agents._diagnosis.workload import Workload

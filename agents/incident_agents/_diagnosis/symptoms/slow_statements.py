@@ -1,7 +1,5 @@
 """Find slow database statements in server and client logs."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

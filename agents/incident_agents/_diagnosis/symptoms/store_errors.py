@@ -1,7 +1,5 @@
 """Database, cache and broker errors that client libraries pass through, mapped to causes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The timeline of changes, as the analysers use it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import timedelta
 

@@ -1,7 +1,5 @@
 """Ongoing client timeouts, grouped by Service."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.case import Case, cached_per_case
 from incident_agents._diagnosis.topology.stores import Callers, group_errors_by_service
 from incident_commander._core.ports import Object

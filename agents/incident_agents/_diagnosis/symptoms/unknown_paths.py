@@ -1,7 +1,5 @@
 """Recognise the "no such route" errors of web frameworks."""
 
-from __future__ import annotations
-
 from incident_commander._facts.logs.lexicon import get_phrases
 
 UNKNOWN = get_phrases("UnknownPath")

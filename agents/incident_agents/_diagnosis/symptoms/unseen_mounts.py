@@ -1,7 +1,5 @@
 """Suggest the likely fix for a write error when pasted input does not show the pod's volumes."""
 
-from __future__ import annotations
-
 import re
 
 from incident_agents._diagnosis.case import Case

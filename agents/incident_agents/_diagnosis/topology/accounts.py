@@ -1,7 +1,5 @@
 """Custom resources that define database or broker permissions, such as KafkaUser, Permission and PostgresRole."""
 
-from __future__ import annotations
-
 import re
 
 from incident_agents._diagnosis.case import Case

@@ -1,7 +1,5 @@
 """Derive a Service's aliases from the names of the settings that hold its address."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_agents._diagnosis.case import Case, cached_per_case

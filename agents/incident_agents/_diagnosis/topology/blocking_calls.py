@@ -1,7 +1,5 @@
 """The calls that requests wait for."""
 
-from __future__ import annotations
-
 import re
 
 from incident_agents._diagnosis.case import Case

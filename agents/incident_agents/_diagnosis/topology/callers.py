@@ -1,7 +1,5 @@
 """Find the Services that a workload calls, from its configuration and logged connection errors."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_agents._diagnosis.case import Case

@@ -1,7 +1,5 @@
 """The calls between workloads in the dependency graph, as a mapping for analysers."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.topology.dependencies import map_dependencies
 from incident_commander._facts.text.reachability import find_reachable

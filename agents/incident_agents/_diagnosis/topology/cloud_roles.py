@@ -1,7 +1,5 @@
 """Detect pods that lack the cloud identity that an admission webhook should have injected."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from incident_agents._diagnosis.case import Case

@@ -1,7 +1,5 @@
 """The workload that resolves names for the whole cluster."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.case import Case, cached_per_case
 from incident_agents._diagnosis.workload import Workload
 

@@ -1,7 +1,5 @@
 """Addresses in the configuration of a workload: environment, arguments, and files of ConfigMaps."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -4,8 +4,6 @@ Controllers are matched by keywords in their workload and image names: ``ebs.csi
 ``aws-ebs-csi-driver``. A few roles have explicit patterns.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

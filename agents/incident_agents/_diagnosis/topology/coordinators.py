@@ -1,7 +1,5 @@
 """Coordination services: ZooKeeper, ClickHouse Keeper, etcd and Consul."""
 
-from __future__ import annotations
-
 import re
 
 from incident_agents._diagnosis.case import Case

@@ -1,7 +1,5 @@
 """Advice for rolling back or inspecting the custom resources that own workloads."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from incident_agents._diagnosis.case import Case, cached_per_case

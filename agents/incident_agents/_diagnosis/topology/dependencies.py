@@ -1,7 +1,5 @@
 """The case's dependency graph, with the sources that only a diagnosis can read."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from functools import partial

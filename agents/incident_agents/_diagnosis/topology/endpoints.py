@@ -1,7 +1,5 @@
 """Addresses behind a Service, from EndpointSlices, or from Endpoints where only those were recorded."""
 
-from __future__ import annotations
-
 import re
 
 from incident_agents._diagnosis.absence import is_fully_listed

@@ -1,7 +1,5 @@
 """Identify external hosts in logs and classify failed calls to them."""
 
-from __future__ import annotations
-
 import enum
 import ipaddress
 import re

@@ -1,7 +1,5 @@
 """Find requests that a gateway failed to deliver, by upstream pod address."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Find the network file servers behind pod volumes."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -3,8 +3,6 @@
 Used when the registry's response is unavailable and the status shows only that the container is waiting.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass

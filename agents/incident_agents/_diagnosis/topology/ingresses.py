@@ -1,7 +1,5 @@
 """Map Ingresses to their backend Services."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

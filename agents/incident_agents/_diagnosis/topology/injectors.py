@@ -5,8 +5,6 @@ https://developer.hashicorp.com/vault/docs/deploy/kubernetes/injector/annotation
 https://docs.dapr.io/reference/arguments-annotations-overview/
 """
 
-from __future__ import annotations
-
 _SETTINGS = ("requests.cpu", "requests.memory", "limits.memory")
 _VAULT = ("vault.hashicorp.com/agent-", "requests-cpu", "requests-mem", "limits-mem")
 _ANNOTATIONS = {

@@ -4,8 +4,6 @@ https://kubernetes.io/docs/concepts/configuration/configmap/#configmaps-and-pods
 https://kubernetes.io/docs/concepts/storage/projected-volumes/
 """
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Match names by their distinctive keywords: ``PAINT_SERVICE_URL`` and ``paint-svc`` both yield ``paint``."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Mapping, Sequence

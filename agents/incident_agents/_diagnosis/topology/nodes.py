@@ -1,7 +1,5 @@
 """Relate nodes to the pods and workloads that run on them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from datetime import datetime

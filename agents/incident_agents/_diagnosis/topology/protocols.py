@@ -1,7 +1,5 @@
 """Infer the protocol of a Service port from passing probes, logs or the port's name."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

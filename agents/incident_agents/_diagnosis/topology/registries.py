@@ -1,7 +1,5 @@
 """Find the workloads behind an image registry that runs in the cluster."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Extract a workload's outbound routes from its ConfigMaps, environment and arguments."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Classify pod sandbox and network setup failures from kubelet messages."""
 
-from __future__ import annotations
-
 import re
 
 from incident_agents._diagnosis.symptoms.known_errors import match_product_error

@@ -3,8 +3,6 @@
 Clients repeat a server's messages, but not the prefix that the server writes before them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_commander._lazy import compile_lazily

@@ -1,7 +1,5 @@
 """Detect Istio sidecars, and ports on which Istio's protocol detection fails."""
 
-from __future__ import annotations
-
 import re
 
 from incident_agents._diagnosis.workload import Workload

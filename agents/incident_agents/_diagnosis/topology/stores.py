@@ -1,7 +1,5 @@
 """Identify databases, caches and brokers, and the workloads that use them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

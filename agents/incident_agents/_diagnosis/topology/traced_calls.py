@@ -1,7 +1,5 @@
 """Calls between workloads, as observed in spans and in service-graph metrics."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from functools import cache, partial

@@ -1,7 +1,5 @@
 """Find custom resources, such as monitoring checks, that repeatedly probe an address."""
 
-from __future__ import annotations
-
 import json
 
 from incident_agents._diagnosis.case import Case

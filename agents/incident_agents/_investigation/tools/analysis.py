@@ -1,7 +1,5 @@
 """Tools that show what the engine derived: symptoms, suspects, changes, dependencies and similar Incidents."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Tools that read logs from the kubelet, a bundle or a log store."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Tools that read metrics."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Sequence

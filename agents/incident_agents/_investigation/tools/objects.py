@@ -1,7 +1,5 @@
 """Tools that read Kubernetes objects and Events."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Annotated, Any

@@ -1,7 +1,5 @@
 """The wrapper that validates a tool's arguments, and redacts, bounds and labels its result."""
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 from collections.abc import Awaitable, Callable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """The tool that reads traces."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import UTC, datetime
 from statistics import median

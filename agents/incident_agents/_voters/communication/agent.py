@@ -1,7 +1,5 @@
 """The communication agent's reads and its vote."""
 
-from __future__ import annotations
-
 from incident_agents._voters.agent import Ballot, Case
 from incident_agents._voters.communication.vote import vote_with_account
 from incident_agents._voters.preflight import RulebookReader

@@ -3,8 +3,6 @@
 The reasoning is in the Incident's hypotheses, assessment and forecast.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from incident_agents._voters.agent import Case

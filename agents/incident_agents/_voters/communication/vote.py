@@ -1,7 +1,5 @@
 """The vote on whether policy allows a plan now. Pure; the executor evaluates the same guards again."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_agents._voters.agent import Ballot, Case

@@ -1,7 +1,5 @@
 """The detection agent's reads and the timing of its statements."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from datetime import datetime, timedelta

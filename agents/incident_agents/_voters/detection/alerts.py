@@ -1,7 +1,5 @@
 """Alert state derived from the last 30 minutes of Prometheus history. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime

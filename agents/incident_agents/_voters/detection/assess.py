@@ -1,7 +1,5 @@
 """The Assessment and vote derived from alerts and workload health. Pure."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace

@@ -8,8 +8,6 @@ A rollback has two further risks. The old revision may need an object that has s
 configuration edit rather than the release, and the running pods have not loaded that edit yet.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from contextlib import closing
 from datetime import datetime

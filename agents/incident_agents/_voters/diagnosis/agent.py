@@ -1,7 +1,5 @@
 """The Diagnosis agent: decides when to publish a diagnosis, and votes on plans."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterator
 from datetime import UTC, datetime, timedelta
 

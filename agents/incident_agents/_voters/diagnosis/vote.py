@@ -1,7 +1,5 @@
 """The Diagnosis agent's vote: approve a plan only if it addresses the top cause rather than a symptom."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD, TIE_MARGIN
 from incident_agents._voters.agent import Ballot
 from incident_commander._fixes.planning.change_steps import CHANGE_FACTS, decode_reversals, find_offer

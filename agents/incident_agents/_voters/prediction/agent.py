@@ -1,7 +1,5 @@
 """The prediction agent's reads and the timing of its statements."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """An estimate of whether the cluster has capacity for a plan. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from decimal import Decimal

@@ -1,7 +1,5 @@
 """Forecasts derived from usage series. Pure."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 

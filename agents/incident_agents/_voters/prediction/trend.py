@@ -6,8 +6,6 @@ the variance is pooled as in the seasonal Kendall test (Hirsch and Slack, 1984).
 AR(1) process has only ``n (1-r)/(1+r)`` effective samples (Bayley and Hammersley, 1946).
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass

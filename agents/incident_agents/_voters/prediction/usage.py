@@ -1,7 +1,5 @@
 """The target's usage series that have a limit: container memory and volume usage. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta

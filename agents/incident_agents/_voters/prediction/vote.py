@@ -1,7 +1,5 @@
 """The vote on whether acting is better than waiting and the cluster has capacity. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from decimal import Decimal

@@ -1,7 +1,5 @@
 """The nearest allowed alternative to a proposed write that the policy does not leave to an approver. Pure."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_commander._fixes.actions.delegated.revert import CHANGE, parse_change

@@ -1,7 +1,5 @@
 """Refuse to stop a workload unless request metrics would show how the remaining backends take its traffic."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from datetime import datetime, timedelta
 

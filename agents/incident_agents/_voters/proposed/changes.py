@@ -1,7 +1,5 @@
 """An agent's own check of the changes that a proposed fix leaves to the approver to take back. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import closing

@@ -1,7 +1,5 @@
 """Treat a proposed fix as the operator's own plan if both make the same writes."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime

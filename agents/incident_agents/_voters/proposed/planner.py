@@ -1,7 +1,5 @@
 """An agent's own derivation of the plan for a FixProposal. The proposing agent and every voter use it."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Refuse to start pods while the service warms up, because their cold caches would prolong the slowness."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from datetime import datetime
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """The resolution agent's reads and the timing of its proposals."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

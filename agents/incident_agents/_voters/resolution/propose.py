@@ -1,7 +1,5 @@
 """When to propose plans, and how many fit in a statement. Pure."""
 
-from __future__ import annotations
-
 from incident_agents._voters.agent import Case
 from incident_commander._core.consensus.canonical import canonical_json
 from incident_commander._fixes.guards.guard import GuardVerdict

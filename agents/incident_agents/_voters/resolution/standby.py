@@ -1,7 +1,5 @@
 """An agent that proposes plans while the resolution agent is replaced."""
 
-from __future__ import annotations
-
 from incident_agents._voters.agent import Agent, Ballot, Case
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Body

@@ -1,7 +1,5 @@
 """The vote on whether a plan still matches the proposal. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from incident_agents._voters.agent import Ballot, Case

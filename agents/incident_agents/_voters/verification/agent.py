@@ -1,7 +1,5 @@
 """The verification agent's dry runs and its probes of the plan's checks."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import nullcontext, suppress
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The vote derived from dry-run results and the availability of verification checks. Pure."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ https://docs.slack.dev/apis/events-api/using-socket-mode has the envelopes, and
 https://docs.slack.dev/reference/interaction-payloads/block_actions-payload the click payload.
 """
 
-from __future__ import annotations
-
 import asyncio
 import html
 import re

@@ -1,7 +1,5 @@
 """The AWS API call shared by the SNS and SES destinations."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from incident_commander._adapters import aws

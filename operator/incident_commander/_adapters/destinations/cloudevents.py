@@ -4,8 +4,6 @@ https://github.com/cloudevents/spec/blob/v1.0.2/cloudevents/formats/json-format.
 https://github.com/standard-webhooks/standard-webhooks/blob/main/spec/standard-webhooks.md the signature.
 """
 
-from __future__ import annotations
-
 import base64
 import binascii
 import hmac

@@ -1,7 +1,5 @@
 """The text shared by all destinations: problem, cause, next step and evidence, in at most 12 plain lines."""
 
-from __future__ import annotations
-
 import enum
 import html
 import re

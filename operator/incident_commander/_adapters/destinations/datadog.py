@@ -3,8 +3,6 @@
 https://docs.datadoghq.com/api/latest/events/post-an-event/ has the fields and their limits.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

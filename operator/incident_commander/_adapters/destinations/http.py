@@ -1,7 +1,5 @@
 """Delivery by HTTP POST, with a timeout and without following redirects."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """E-mail over SMTP (RFC 5321), as text and HTML, threaded by Incident (RFC 5322 §3.6.4)."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import smtplib

@@ -4,8 +4,6 @@ https://docs.opsgenie.com/docs/alert-api has the fields and their limits. Atlass
 successor in Jira takes the same requests (``jira.py``).
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -3,8 +3,6 @@
 https://developer.pagerduty.com/docs/events-api-v2-overview has the fields, their limits and the responses.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -3,8 +3,6 @@
 SES replaces Message-ID but preserves References: https://docs.aws.amazon.com/ses/latest/dg/header-fields.html
 """
 
-from __future__ import annotations
-
 from incident_commander._adapters import aws
 from incident_commander._adapters.destinations import amazon
 from incident_commander._adapters.destinations.mail import build_message, parse_sender_and_recipients

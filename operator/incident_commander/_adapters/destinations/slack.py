@@ -1,7 +1,5 @@
 """The fixed layout of ``NOTIFY_FORMAT=Slack``. Destinations of type ``slack`` use ``slack_webhook.py``."""
 
-from __future__ import annotations
-
 from incident_commander._adapters.destinations.content import (
     classify_notice,
     escape_around_commands,

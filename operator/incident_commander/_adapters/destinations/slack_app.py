@@ -4,8 +4,6 @@ See https://docs.slack.dev/reference/methods for the calls and errors, and https
 for the block limits. The button listener identifies buttons by ``action_id``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
 from functools import partial

@@ -1,7 +1,5 @@
 """Slack incoming webhooks, which Mattermost, Rocket.Chat and many relays also accept."""
 
-from __future__ import annotations
-
 import re
 
 from incident_commander._adapters.destinations.content import build_content

@@ -3,8 +3,6 @@
 https://docs.aws.amazon.com/sns/latest/api/API_Publish.html has the limits.
 """
 
-from __future__ import annotations
-
 import re
 
 from incident_commander._adapters import aws

@@ -4,8 +4,6 @@ https://learn.microsoft.com/microsoftteams/platform/webhooks-and-connectors/how-
 take, and https://adaptivecards.io/explorer the elements. Only text runs are used: Teams reads no Markdown in them.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Any

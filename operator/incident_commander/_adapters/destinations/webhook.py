@@ -1,7 +1,5 @@
 """A generic JSON webhook: one POST per notification, with an optional bearer token."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from dataclasses import MISSING, asdict, fields

@@ -1,7 +1,5 @@
 """Shared helpers for the AWS audit sinks."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Amazon DynamoDB audit sink: one item per event, written conditionally to prevent overwrites."""
 
-from __future__ import annotations
-
 import gzip
 from collections.abc import AsyncIterator, Mapping
 from typing import Any

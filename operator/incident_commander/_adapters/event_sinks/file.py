@@ -1,7 +1,5 @@
 """JSON Lines audit sink. Each event is synced to disk before it is acknowledged."""
 
-from __future__ import annotations
-
 import asyncio
 import fcntl
 import os

@@ -4,8 +4,6 @@
 event's sequence number.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import AsyncIterator
 from typing import Any

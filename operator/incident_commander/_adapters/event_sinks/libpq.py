@@ -3,8 +3,6 @@
 asyncpg sends parameters that it does not know to the server as settings, and never uses the system's trust store.
 """
 
-from __future__ import annotations
-
 import os
 import ssl
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 Uses asyncpg, which is non-blocking and does not need libpq.
 """
 
-from __future__ import annotations
-
 import contextlib
 import re
 from collections.abc import AsyncIterator

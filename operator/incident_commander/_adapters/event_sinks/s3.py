@@ -4,8 +4,6 @@ A conditional write returns 412 if the object exists and 409 on a concurrent wri
 https://docs.aws.amazon.com/AmazonS3/latest/userguide/conditional-writes.html
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from datetime import UTC, datetime, timedelta

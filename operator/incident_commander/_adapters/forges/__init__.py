@@ -1,7 +1,5 @@
 """Adapters for git hosting services, one file per API."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Shared forge behaviour: caching, paging and idempotent writes. The defaults are GitHub's and Gitea's."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 from abc import ABC, abstractmethod

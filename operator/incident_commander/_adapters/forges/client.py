@@ -1,7 +1,5 @@
 """JSON over HTTP with one set of credentials: timeouts, size limits, rate limits and error mapping."""
 
-from __future__ import annotations
-
 import base64
 import json
 from collections.abc import Mapping

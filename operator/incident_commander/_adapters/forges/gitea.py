@@ -1,7 +1,5 @@
 """Gitea's API v1."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Sequence
 from urllib.parse import quote
 

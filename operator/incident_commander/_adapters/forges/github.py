@@ -1,7 +1,5 @@
 """GitHub's REST API, with a token or as a GitHub App."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Sequence
 from contextlib import suppress
 from datetime import datetime

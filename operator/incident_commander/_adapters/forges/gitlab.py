@@ -1,7 +1,5 @@
 """GitLab's API v4."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import suppress

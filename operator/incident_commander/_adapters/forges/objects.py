@@ -4,8 +4,6 @@
 their path, so that an altered object is simply not found.
 """
 
-from __future__ import annotations
-
 import gzip
 import hashlib
 import io

@@ -1,7 +1,5 @@
 """Evaluate each forge's push rules for the branch and commit of a pull request."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import re2

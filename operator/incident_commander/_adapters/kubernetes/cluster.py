@@ -1,7 +1,5 @@
 """The real cluster: ``ports.Cluster`` over HTTP with plain dictionaries."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 from collections.abc import AsyncIterator, Callable, Collection, Mapping, Sequence

@@ -5,8 +5,6 @@ A JSON Patch ``test`` compares strings by their encoded bytes (github.com/evanph
 ``\uXXXX``, all else beyond ASCII as it is.
 """
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

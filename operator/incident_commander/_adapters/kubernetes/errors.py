@@ -1,7 +1,5 @@
 """Mapping of API server responses to ``ClusterError`` types."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

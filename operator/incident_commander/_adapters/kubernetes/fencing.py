@@ -1,7 +1,5 @@
 """Writes that end before another process can take over the Lease."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 

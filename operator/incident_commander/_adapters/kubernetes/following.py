@@ -4,8 +4,6 @@ Sources: kubernetes.io "Kubernetes API Concepts", "Efficient detection of change
 "Metadata-only fetches".
 """
 
-from __future__ import annotations
-
 import asyncio
 import enum
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """The response type of ``service_proxy``, importable without loading an HTTP client."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 

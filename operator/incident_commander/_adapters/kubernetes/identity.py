@@ -1,7 +1,5 @@
 """Ask the API server who the caller is."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import UTC, datetime
 

@@ -4,8 +4,6 @@ The first file to define a context, cluster, user or ``current-context`` wins. M
 relative to their file. The Python client uses the last ``current-context`` and could select a different cluster.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """A soft concurrency limit that favours connection reuse. A new connection costs as much as several requests."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 

@@ -3,8 +3,6 @@
 Every vote requests its own lists, but few objects change in between. Only identical bytes are reused.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,5 @@
 """Logging of API server outages and recoveries, based on regular requests."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import structlog

@@ -1,7 +1,5 @@
 """The readiness check: the API server is reachable and serves the Incident CRD."""
 
-from __future__ import annotations
-
 import asyncio
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """A short-lived cache that deduplicates repeated and concurrent reads."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections import Counter, OrderedDict

@@ -1,7 +1,5 @@
 """HTTP to a service, from a pod or from a workstation: directly, else through the API server's service proxy."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from functools import partial

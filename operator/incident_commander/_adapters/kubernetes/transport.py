@@ -4,8 +4,6 @@ Credentials come from ``kubernetes.aio.config``. That package's typed models are
 use.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

@@ -1,7 +1,5 @@
 """Shared helpers for models hosted on AWS."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

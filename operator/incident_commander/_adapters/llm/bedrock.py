@@ -1,7 +1,5 @@
 """Amazon Bedrock models, called through the ``Converse`` API."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -4,8 +4,6 @@ After its idle timeout, a session is summarised under the `memoryId`:
 https://docs.aws.amazon.com/bedrock/latest/userguide/agents-memory.html
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 import uuid

@@ -5,8 +5,6 @@ https://aws.amazon.com/bedrock/pricing/. Outside us-east-1 and GovCloud, Nova us
 https://docs.aws.amazon.com/bedrock/latest/userguide/inference-profiles-support.html.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from datetime import date

@@ -1,7 +1,5 @@
 """Lifecycle and access checks for Amazon Bedrock models. The model is not invoked."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any

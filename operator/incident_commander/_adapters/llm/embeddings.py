@@ -5,8 +5,6 @@ V2, which accepts one text per request:
 https://docs.aws.amazon.com/bedrock/latest/userguide/model-parameters-titan-embed-text.html
 """
 
-from __future__ import annotations
-
 import abc
 import asyncio
 import json

@@ -1,7 +1,5 @@
 """The meaning of a provider's error response."""
 
-from __future__ import annotations
-
 import re
 
 from incident_commander.errors import ModelFailure

@@ -1,7 +1,5 @@
 """Amazon Bedrock Guardrails: `ApplyGuardrail` for a configured guardrail, otherwise `InvokeGuardrailChecks`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from decimal import Decimal, InvalidOperation
 from typing import Any

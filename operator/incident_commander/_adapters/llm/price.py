@@ -1,7 +1,5 @@
 """Model name and price options."""
 
-from __future__ import annotations
-
 from datetime import date
 from decimal import Decimal, InvalidOperation
 

@@ -1,7 +1,5 @@
 """The base class for language models, with timeouts and cost accounting."""
 
-from __future__ import annotations
-
 import abc
 import time
 from collections.abc import Mapping

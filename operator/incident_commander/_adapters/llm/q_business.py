@@ -4,8 +4,6 @@ With a pod's IAM role, only `ChatSync` can be called, on an application that was
 https://docs.aws.amazon.com/amazonq/latest/qbusiness-ug/create-anonymous-application.html.
 """
 
-from __future__ import annotations
-
 import re
 
 from incident_commander._adapters import aws

@@ -1,7 +1,5 @@
 """Elasticsearch and OpenSearch, through the ``_search`` API that they share."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping

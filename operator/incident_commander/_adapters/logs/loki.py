@@ -1,7 +1,5 @@
 """Grafana Loki: https://grafana.com/docs/loki/latest/reference/loki-http-api/."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable

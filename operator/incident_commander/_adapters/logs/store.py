@@ -1,7 +1,5 @@
 """Shared log store behaviour: HTTP access, and detection of the shipper's field names."""
 
-from __future__ import annotations
-
 import abc
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """VictoriaLogs: https://docs.victoriametrics.com/victorialogs/querying/."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 from datetime import datetime

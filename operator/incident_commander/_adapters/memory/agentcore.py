@@ -1,7 +1,5 @@
 """Long-term memory of Amazon Bedrock AgentCore: each Incident is a record in a namespace of its own."""
 
-from __future__ import annotations
-
 import hashlib
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Pages of a Knowledge Base of Amazon Bedrock (``Retrieve``), read as post-mortems. It is filled by its data source."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re

@@ -1,7 +1,5 @@
 """A local store for past Incidents. Large stores get a search index that is rebuilt when stale."""
 
-from __future__ import annotations
-
 import hashlib
 import shutil
 from collections import Counter

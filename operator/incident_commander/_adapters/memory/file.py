@@ -1,7 +1,5 @@
 """The SQLite database of past Incidents, from which search indexes are built."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import sqlite3

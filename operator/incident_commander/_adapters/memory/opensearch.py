@@ -3,8 +3,6 @@
 https://docs.opensearch.org/latest/api-reference/document-apis/bulk/, .../api-reference/search-apis/search/
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any

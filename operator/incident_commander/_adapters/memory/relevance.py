@@ -1,7 +1,5 @@
 """Minimum relevance scores for search results."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Options
 from incident_commander.errors import ConfigurationError
 

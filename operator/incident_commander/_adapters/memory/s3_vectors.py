@@ -5,8 +5,6 @@ as a searchable metadata key, and both ``text`` and ``pattern`` as non-filterabl
 limited to 2 KB.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from functools import partial
 from typing import Any

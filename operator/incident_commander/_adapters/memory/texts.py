@@ -1,7 +1,5 @@
 """BM25 search over an on-disk tantivy index."""
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 from collections.abc import Iterable

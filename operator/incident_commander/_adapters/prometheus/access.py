@@ -1,7 +1,5 @@
 """Credentials, tenant headers and CA for Prometheus or its proxy."""
 
-from __future__ import annotations
-
 import re
 import ssl
 from collections.abc import Mapping

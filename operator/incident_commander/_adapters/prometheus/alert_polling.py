@@ -1,7 +1,5 @@
 """Read the alert list of every Alertmanager replica. Source: prometheus/alertmanager, api/v2/api.go."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

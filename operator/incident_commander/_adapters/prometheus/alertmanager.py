@@ -1,7 +1,5 @@
 """Reading of active alerts and silences from the Alertmanager API."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from incident_commander._facts.intake.alert_list import read_alerts as read_alerts

@@ -1,7 +1,5 @@
 """Bounded GET requests to Alertmanager's API."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -1,7 +1,5 @@
 """Parsing of Prometheus API responses."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Long range queries through prometheus-api-client. Calls block, so keep them off the event loop."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections import defaultdict

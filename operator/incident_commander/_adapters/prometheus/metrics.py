@@ -1,7 +1,5 @@
 """The query client for Prometheus, Thanos, Mimir and VictoriaMetrics."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime

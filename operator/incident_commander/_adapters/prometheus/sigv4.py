@@ -1,7 +1,5 @@
 """Signature Version 4 for Amazon Managed Service for Prometheus, with boto3's default credential chain."""
 
-from __future__ import annotations
-
 import functools
 import threading
 from typing import Any

@@ -1,7 +1,5 @@
 """HTTP transport to Prometheus, with time and size limits. Credentials are never sent to another host."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from urllib.parse import urlencode

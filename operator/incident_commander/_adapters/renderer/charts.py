@@ -1,7 +1,5 @@
 """Download Helm charts from HTTP and OCI repositories, and add a chart's dependencies to its files."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import json

@@ -1,7 +1,5 @@
 """The client of the renderer process, and the messages that both exchange."""
 
-from __future__ import annotations
-
 import asyncio
 import io
 from typing import Any

@@ -1,7 +1,5 @@
 """The renderer's only network access: anonymous GET requests below the URLs that an administrator lists."""
 
-from __future__ import annotations
-
 import json
 import re
 import time

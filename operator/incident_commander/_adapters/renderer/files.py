@@ -1,7 +1,5 @@
 """Size and path checks for untrusted files, archives and YAML. Files stay in memory until a tool runs."""
 
-from __future__ import annotations
-
 import gzip
 import io
 import json

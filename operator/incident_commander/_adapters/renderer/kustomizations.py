@@ -3,8 +3,6 @@
 This is not the security boundary: the sandbox denies any URL or outside path that is not recognised here.
 """
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import posixpath

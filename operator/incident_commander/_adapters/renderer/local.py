@@ -1,7 +1,5 @@
 """Render with the Helm and Kustomize binaries of this machine."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -1,7 +1,5 @@
 """Run Helm or Kustomize in a confined process, on a private copy of the files."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import os

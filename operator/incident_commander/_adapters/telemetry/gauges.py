@@ -1,7 +1,5 @@
 """Gauges for open Incidents, agents and circuit breakers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime

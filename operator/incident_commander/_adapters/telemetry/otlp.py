@@ -4,8 +4,6 @@ Every process derives the trace ID and root span ID from the Incident's UID, so 
 The provider is not registered globally, so libraries cannot add spans with unreviewed attributes.
 """
 
-from __future__ import annotations
-
 import hashlib
 import importlib.metadata
 import threading

@@ -1,7 +1,5 @@
 """Collectors for the scanner and for the results of its predictions."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import asdict

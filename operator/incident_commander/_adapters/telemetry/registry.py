@@ -1,7 +1,5 @@
 """Recording of the metrics declared in ``instruments``."""
 
-from __future__ import annotations
-
 import asyncio
 import platform
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """Types shared by the span helpers and the OTLP exporter."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -3,8 +3,6 @@
 Attributes hold names and numbers only: never URLs, queries, bodies or error messages, which may contain secrets.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Trace store clients."""
 
-from __future__ import annotations
-
 from incident_commander._adapters.traces.jaeger import JaegerTraces
 from incident_commander._adapters.traces.tempo import TempoTraces
 from incident_commander.errors import ConfigurationError

@@ -1,7 +1,5 @@
 """A client for Jaeger's v3 query API: https://www.jaegertracing.io/docs/latest/architecture/apis/."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from incident_commander._adapters.traces.transport import TraceStore

@@ -1,7 +1,5 @@
 """A client for Grafana Tempo's HTTP API: https://grafana.com/docs/tempo/latest/api_docs/."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

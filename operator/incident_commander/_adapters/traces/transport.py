@@ -1,7 +1,5 @@
 """HTTP transport to a trace store, with time and size limits. Redirects are not followed."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Mapping

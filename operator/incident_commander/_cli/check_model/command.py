@@ -1,7 +1,5 @@
 """The arguments of ``check-model``."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

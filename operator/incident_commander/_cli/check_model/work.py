@@ -1,7 +1,5 @@
 """Check the configured models and print the results."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

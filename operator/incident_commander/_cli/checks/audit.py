@@ -1,7 +1,5 @@
 """Check that the audit sinks are up to date, without sending events."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """Checks of the web console: its permissions, its URL and its OIDC login."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from contextlib import suppress

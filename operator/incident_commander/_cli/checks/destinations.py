@@ -1,7 +1,5 @@
 """Check notification destinations and routing, without sending messages."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import timedelta
 from fnmatch import fnmatchcase

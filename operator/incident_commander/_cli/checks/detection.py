@@ -1,7 +1,5 @@
 """Check that the detector and the policies that need it agree."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander._cli.checks.facts import Facts, Unread

@@ -3,8 +3,6 @@
 A policy matches the pod's port, but the chart knows only the URL's. The two differ if the Service has a ``targetPort``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Infer a pod's destinations from its settings, for older charts and NetworkPolicies that users wrote."""
 
-from __future__ import annotations
-
 import re
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Check the peers of the egress destinations that the chart lists on its NetworkPolicies."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from ipaddress import ip_address, ip_network

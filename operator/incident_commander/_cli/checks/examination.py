@@ -1,7 +1,5 @@
 """Run doctor's three parts: the checks, discovery before installation, and the outage preview of a namespace."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The data that doctor collects. Checks are pure functions of it; unreadable data is marked ``Unread``."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime

@@ -1,7 +1,5 @@
 """One line of the doctor's report."""
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass
 from functools import partial

@@ -1,7 +1,5 @@
 """Collect doctor's data with bounded concurrency. Failed reads become ``Unread``."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from dataclasses import replace

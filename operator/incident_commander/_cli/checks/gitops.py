@@ -1,7 +1,5 @@
 """Read and judge the executor's checks of git write-back in one namespace."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from datetime import datetime, timedelta

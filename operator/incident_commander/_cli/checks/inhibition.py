@@ -1,7 +1,5 @@
 """Check whether Alertmanager's inhibit rules keep alerts that need action from the gateway."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 

@@ -1,7 +1,5 @@
 """Doctor's options, and helpers for reading the operator's configuration."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path

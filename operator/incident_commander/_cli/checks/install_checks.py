@@ -1,7 +1,5 @@
 """Check the health, keys and permissions of the installed components."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from datetime import timedelta
 

@@ -3,8 +3,6 @@
 They are only warnings, because promql-parser rejects some MetricsQL and a policy can lengthen the verification.
 """
 
-from __future__ import annotations
-
 import re
 import warnings
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Check the log store by searching it for a pod whose log the kubelet has."""
 
-from __future__ import annotations
-
 import os
 from contextlib import suppress
 from datetime import datetime, timedelta

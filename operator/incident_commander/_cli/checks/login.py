@@ -1,7 +1,5 @@
 """Read the headers, token and CA that the operator uses for Prometheus."""
 
-from __future__ import annotations
-
 import base64
 import binascii
 import os

@@ -1,7 +1,5 @@
 """Check that the configured language models are available, without sending prompts."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

@@ -1,7 +1,5 @@
 """Collect the state of Prometheus and Alertmanager, directly and from the operator's metrics."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import Mapping

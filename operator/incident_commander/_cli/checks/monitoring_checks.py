@@ -1,7 +1,5 @@
 """Check the gateway, Prometheus and Alertmanager."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 

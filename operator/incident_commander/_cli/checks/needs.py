@@ -1,7 +1,5 @@
 """The required and forbidden permissions of each identity: a sample of the rules in deploy/rbac."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_commander._cli.checks.facts import Permission

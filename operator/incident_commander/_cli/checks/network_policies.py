@@ -1,7 +1,5 @@
 """Evaluate whether NetworkPolicies allow ingress to a pod."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from incident_commander._core.ports import Object

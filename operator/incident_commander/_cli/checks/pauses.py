@@ -1,7 +1,5 @@
 """Report the GitOps reconcilers that the executor has paused."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """Check alert polling from the gateway's metrics, because its network access differs from doctor's."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Read series and rules from Prometheus, directly or through the API server."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Callable, Mapping

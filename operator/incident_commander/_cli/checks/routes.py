@@ -4,8 +4,6 @@ Once a child route matches, the parent's receiver no longer gets the alert, even
 are evaluated (Alertmanager, dispatch/route.go).
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Validate the cluster's Runbooks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander._cli.checks.facts import Facts, Unread

@@ -1,7 +1,5 @@
 """Check that the installation has what ``spec.safeFixes`` needs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import chain
 

@@ -1,7 +1,5 @@
 """Check where the operator is allowed to make changes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander._cli.checks.facts import Facts, Unread, find_policy

@@ -1,7 +1,5 @@
 """Check that Prometheus keeps the series that diagnosis, verification and forecasts query."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

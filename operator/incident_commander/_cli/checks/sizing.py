@@ -1,7 +1,5 @@
 """Compare each component's memory limit with the memory that a cluster of this size needs."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """``incident-commander audit``: work with the audit log in external sinks."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

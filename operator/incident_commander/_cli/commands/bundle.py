@@ -1,7 +1,5 @@
 """``incident-commander bundle`` and ``kubectl incident bundle``."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

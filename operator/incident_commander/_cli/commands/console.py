@@ -1,7 +1,5 @@
 """``console``: serve the web console. Imports are deferred, so that other commands do not load it."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Commands that write as the calling user, such as trigger, approve, claim and breaker."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated, Literal
 

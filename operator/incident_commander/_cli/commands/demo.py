@@ -1,7 +1,5 @@
 """``incident-commander demo``: four incidents on an in-memory cluster."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import secrets

@@ -1,7 +1,5 @@
 """docs: print a page of the manual, which ships with the package."""
 
-from __future__ import annotations
-
 from difflib import get_close_matches
 from pathlib import Path
 from typing import Annotated

@@ -1,7 +1,5 @@
 """``incident-commander doctor``."""
 
-from __future__ import annotations
-
 import os
 import re
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """``incident-commander forecast``."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """Read-only Incident commands, such as list, show, timeline and verify."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """``investigate`` and ``ask``."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 from typing import Annotated

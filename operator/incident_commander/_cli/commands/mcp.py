@@ -1,7 +1,5 @@
 """``incident-commander mcp`` and ``mcp-server``."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated

@@ -1,7 +1,5 @@
 """``memory``: manage the history of past and imported incidents."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Annotated
 

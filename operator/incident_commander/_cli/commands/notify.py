@@ -1,7 +1,5 @@
 """``incident-commander notify``: preview notification routing and test destinations."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated, Literal
 

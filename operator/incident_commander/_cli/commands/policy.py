@@ -1,7 +1,5 @@
 """``policy``: print the RemediationPolicy of a preset."""
 
-from __future__ import annotations
-
 import re
 import sys
 from typing import Annotated

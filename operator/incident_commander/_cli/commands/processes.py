@@ -1,7 +1,5 @@
 """Commands that run the operator's processes. Slow imports are deferred to keep other commands fast."""
 
-from __future__ import annotations
-
 import functools
 import inspect
 import os

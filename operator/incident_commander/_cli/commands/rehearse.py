@@ -1,7 +1,5 @@
 """``incident-commander rehearse``."""
 
-from __future__ import annotations
-
 import os
 import re
 import secrets

@@ -1,7 +1,5 @@
 """``incident-commander release``."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import typer

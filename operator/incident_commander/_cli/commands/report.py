@@ -1,7 +1,5 @@
 """``incident-commander report`` and ``kubectl incident report``."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """``rules``: test DiagnosisRules without a cluster."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

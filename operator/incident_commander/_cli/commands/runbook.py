@@ -1,7 +1,5 @@
 """``runbook``: draft and validate Runbooks, and preview their plans."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

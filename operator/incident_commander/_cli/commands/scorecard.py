@@ -1,7 +1,5 @@
 """The ``scorecard`` and ``feedback`` commands."""
 
-from __future__ import annotations
-
 import enum
 from pathlib import Path
 from typing import Annotated

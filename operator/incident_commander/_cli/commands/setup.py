@@ -1,7 +1,5 @@
 """Commands that install keys and CRDs, run by the chart's hook Job or an administrator."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import typer

@@ -1,7 +1,5 @@
 """stop, resume and allow: commands that turn fixes off and on."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import typer

@@ -1,7 +1,5 @@
 """Check a user's permissions before the first write, so that a missing one leaves nothing half done."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from incident_commander._cli.work.failure import CommandError, ExitCode

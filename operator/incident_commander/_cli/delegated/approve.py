@@ -1,7 +1,5 @@
 """Approve a delegated plan, wait until the executor has cleared it, and make its writes."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 from datetime import timedelta

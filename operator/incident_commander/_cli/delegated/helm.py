@@ -1,7 +1,5 @@
 """The user's own Helm, run against the same cluster as this command."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

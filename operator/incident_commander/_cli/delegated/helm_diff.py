@@ -1,7 +1,5 @@
 """Compare two revisions of a Helm release with each other and with the cluster. Pure."""
 
-from __future__ import annotations
-
 import base64
 import enum
 import json

@@ -1,7 +1,5 @@
 """The write of RollbackHelmRelease: find the certified upgrade in Helm's history, and check its rollback."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta

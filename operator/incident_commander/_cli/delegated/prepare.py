@@ -1,7 +1,5 @@
 """Verify a delegated plan, and prepare its writes or their undo."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Sequence
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """The writes of RevertAsApprover, computed as ``kubectl incident revert`` computes them."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Undo an approver's writes with the user's own credentials, and tell the operator."""
 
-from __future__ import annotations
-
 from incident_commander._cli.delegated.access import require_access
 from incident_commander._cli.delegated.prepare import prepare_writes, require_certified
 from incident_commander._cli.render.text import styled

@@ -1,7 +1,5 @@
 """Select the most relevant timeline entries when not all fit. Pure."""
 
-from __future__ import annotations
-
 from bisect import bisect
 from collections.abc import Collection, Sequence
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """A report as Markdown, for a ticket or a chat."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_agents._diagnosis.report.report import Report

@@ -1,7 +1,5 @@
 """Validate the requested target against the bundle, so that a typo is not reported as a finding."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from difflib import get_close_matches

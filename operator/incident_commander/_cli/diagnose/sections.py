@@ -1,7 +1,5 @@
 """The detail sections of a diagnosis report, shared by terminal and Markdown output."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime

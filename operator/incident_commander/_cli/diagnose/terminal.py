@@ -1,7 +1,5 @@
 """Render a diagnosis report on a terminal, as a summary or in full."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Read pasted text from files and standard input, up to a size limit."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Format verdicts, effects and evidence counts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from incident_agents._diagnosis.verdict import Verdict

@@ -1,7 +1,5 @@
 """Gather evidence, diagnose it and print the report."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Sequence
 from contextlib import nullcontext

@@ -1,7 +1,5 @@
 """Print the result of git write-back's dry run for each workload. Each obstacle appears once."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """Print the outage preview. Workloads with equal results share a row, and each blocker appears once."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable

@@ -1,7 +1,5 @@
 """Run doctor's checks and print the verdict, the problems and the passed checks."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Sequence

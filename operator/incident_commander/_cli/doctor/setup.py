@@ -1,7 +1,5 @@
 """Print or write the discovered chart values."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from rich.console import Console

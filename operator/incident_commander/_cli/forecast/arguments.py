@@ -1,7 +1,5 @@
 """Validate the options of ``forecast``."""
 
-from __future__ import annotations
-
 import math
 
 import typer

@@ -1,7 +1,5 @@
 """Complete a dataset with the limits that only the pods' specs have."""
 
-from __future__ import annotations
-
 import asyncio
 
 from incident_commander._cli.forecast.sources import Dataset

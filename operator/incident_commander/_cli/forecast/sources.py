@@ -1,7 +1,5 @@
 """Read usage series from Prometheus or from a file."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Sequence

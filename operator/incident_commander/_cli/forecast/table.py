@@ -1,7 +1,5 @@
 """Parse the CSV that Grafana and spreadsheets export. Separator, decimal mark and date order are inferred."""
 
-from __future__ import annotations
-
 import csv
 import io
 import re

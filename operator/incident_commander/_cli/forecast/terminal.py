@@ -1,7 +1,5 @@
 """Render forecasts and backtests as tables."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

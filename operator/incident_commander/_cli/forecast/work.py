@@ -1,7 +1,5 @@
 """Run forecasts or backtests over a dataset and print the result."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import asdict, replace
 

@@ -1,7 +1,5 @@
 """Register the investigation tools with an MCP server."""
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 import itertools

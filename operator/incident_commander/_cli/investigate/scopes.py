@@ -1,7 +1,5 @@
 """Open an investigation's scope on a bundle or on the command's cluster."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Run or replay an investigation and print it."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 

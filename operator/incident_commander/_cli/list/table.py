@@ -1,7 +1,5 @@
 """Parse and sort the rows of the Incident list."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_commander._cli.render.listing import IncidentTable

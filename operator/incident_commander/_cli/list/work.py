@@ -1,7 +1,5 @@
 """Fetch and print the Incident list."""
 
-from __future__ import annotations
-
 from incident_commander._cli.options import Output
 from incident_commander._cli.render.text import styled
 from incident_commander._cli.work.breaker import warn_if_stopped

@@ -1,7 +1,5 @@
 """Build a proposed fix from the command line and its files."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass

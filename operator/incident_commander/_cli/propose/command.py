@@ -1,7 +1,5 @@
 """The options of ``kubectl incident propose``."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """Read the manifests that -f and -k name, as kubectl does."""
 
-from __future__ import annotations
-
 import glob
 import subprocess
 from collections.abc import Iterator, Sequence

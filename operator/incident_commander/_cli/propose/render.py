@@ -1,7 +1,5 @@
 """Show the preview and the verdict of a proposed fix."""
 
-from __future__ import annotations
-
 import sys
 
 from rich.console import Console

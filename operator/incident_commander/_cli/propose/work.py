@@ -1,7 +1,5 @@
 """Preview and submit a proposed fix, and follow it to its verdict."""
 
-from __future__ import annotations
-
 from incident_commander._cli.options import Output
 from incident_commander._cli.propose.arguments import FixArguments, Options, build_request, build_usage_error
 from incident_commander._cli.propose.render import print_preview, print_verdict

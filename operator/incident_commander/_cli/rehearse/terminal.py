@@ -1,7 +1,5 @@
 """Terminal output of a campaign: progress, the summary and a trial's trace."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from rich.console import Console

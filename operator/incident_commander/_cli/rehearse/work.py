@@ -1,7 +1,5 @@
 """Run a campaign, shrink its failures and write the reports."""
 
-from __future__ import annotations
-
 import signal
 import tempfile
 import time

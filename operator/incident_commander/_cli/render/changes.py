@@ -1,7 +1,5 @@
 """Render entries of the change journal."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime

@@ -1,7 +1,5 @@
 """YAML with comments, for files that users keep and edit."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """Render a recorded demo incident, one section per stage."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator
 from dataclasses import dataclass

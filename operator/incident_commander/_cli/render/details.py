@@ -1,7 +1,5 @@
 """The detail view of an Incident: evidence, diff, votes, execution, verification and timeline."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from rich.console import Group, RenderableType

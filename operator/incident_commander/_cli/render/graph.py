@@ -1,7 +1,5 @@
 """Render the topology as Mermaid or DOT. Object names are escaped, so they cannot inject syntax."""
 
-from __future__ import annotations
-
 import re
 
 from incident_commander._cli.render.text import to_printable

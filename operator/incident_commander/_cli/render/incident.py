@@ -1,7 +1,5 @@
 """The one-screen view of an Incident: status, cause, fix and next step."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Terminal output of an investigation."""
 
-from __future__ import annotations
-
 from rich.table import Table
 from rich.text import Text
 

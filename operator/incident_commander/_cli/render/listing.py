@@ -1,7 +1,5 @@
 """The Incident list. Each entry has two lines, so that full names fit in 80 columns."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Render ``memory stats``."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

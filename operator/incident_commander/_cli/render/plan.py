@@ -1,7 +1,5 @@
 """Render a plan as a diff of fields."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from rich.console import Group, RenderableType

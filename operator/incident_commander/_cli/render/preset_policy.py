@@ -1,7 +1,5 @@
 """A preset's RemediationPolicies as YAML, with the namespace label and the effects in comments."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_commander._cli.render.commented_yaml import format_comment, format_yaml

@@ -1,7 +1,5 @@
 """Render a GitOps proposal as Kustomize patches."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """Render the demo incident that proposed fixes handle."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander._cli.render.demo import Mood, Section

@@ -1,7 +1,5 @@
 """Show release verdicts as text or JSON."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The scorecard in a terminal."""
 
-from __future__ import annotations
-
 from rich.console import Console
 from rich.padding import Padding
 from rich.text import Text

@@ -1,7 +1,5 @@
 """Render similar past Incidents."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 

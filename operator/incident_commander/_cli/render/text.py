@@ -1,7 +1,5 @@
 """Display untrusted text safely on a terminal."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from rich.console import Console, ConsoleOptions, RenderResult

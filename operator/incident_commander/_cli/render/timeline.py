@@ -1,7 +1,5 @@
 """Render an Incident's timeline as a table."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 

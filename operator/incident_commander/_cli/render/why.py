@@ -1,7 +1,5 @@
 """``show --why``: attribute each statement to a rule, user or language model, and show model costs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

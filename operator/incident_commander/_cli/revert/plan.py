@@ -1,7 +1,5 @@
 """Decide the writes that revert recorded changes. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime

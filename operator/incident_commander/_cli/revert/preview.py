@@ -1,7 +1,5 @@
 """Show the writes of a revert."""
 
-from __future__ import annotations
-
 import difflib
 import sys
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Measure whether the affected workloads recovered after a revert."""
 
-from __future__ import annotations
-
 import asyncio
 import enum
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """The undo file, which records a revert as changes that the same command can revert."""
 
-from __future__ import annotations
-
 import os
 import tempfile
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Preview, confirm, apply and verify a revert."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass

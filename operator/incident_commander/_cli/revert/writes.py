@@ -1,7 +1,5 @@
 """Compute, validate and make the writes of a revert with the user's credentials."""
 
-from __future__ import annotations
-
 import shlex
 from collections import defaultdict
 from collections.abc import Collection, Sequence

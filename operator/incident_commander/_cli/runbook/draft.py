@@ -1,7 +1,5 @@
 """``runbook draft``: print a verified proposed fix as a standing Runbook."""
 
-from __future__ import annotations
-
 import typer
 import yaml
 

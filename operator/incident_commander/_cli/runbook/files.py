@@ -1,7 +1,5 @@
 """Loading and validation of Runbooks and the manifests beside them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """A read-only view of a cluster or bundle as it would be after applying some manifests."""
 
-from __future__ import annotations
-
 import builtins
 from collections.abc import Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The plan that a Runbook yields for a stored Incident or a bundle."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The output and exit code of ``runbook check``."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

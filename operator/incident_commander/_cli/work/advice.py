@@ -1,7 +1,5 @@
 """Read the cluster state with which ``show`` completes an Incident's summary."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from incident_commander._cli.work.failure import CommandError

@@ -1,7 +1,5 @@
 """allow: re-enable fixes of one object."""
 
-from __future__ import annotations
-
 from incident_commander._cli.render.text import styled
 from incident_commander._cli.work.session import FIELD_MANAGER, CommandContext
 from incident_commander._cli.work.targets import TARGETS, parse_target

@@ -1,7 +1,5 @@
 """``audit verify``: check the hash chains of a sink's events."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from dataclasses import asdict, replace

@@ -1,7 +1,5 @@
 """``audit restore``: recreate finished Incidents as inactive history."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass

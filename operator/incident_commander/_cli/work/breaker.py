@@ -1,7 +1,5 @@
 """stop, resume and breaker: trip, reset and show the circuit breakers of the cluster and of namespaces."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 

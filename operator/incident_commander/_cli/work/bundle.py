@@ -1,7 +1,5 @@
 """``bundle``: capture evidence and write it to a directory."""
 
-from __future__ import annotations
-
 import errno
 import secrets
 import shlex

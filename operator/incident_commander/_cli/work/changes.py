@@ -1,7 +1,5 @@
 """``changes``: list entries of the change journal."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """``claim``, ``snooze``, ``note`` and ``close``: the commands for handling an Incident manually."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from incident_commander._cli.render.text import format_age, styled

@@ -3,8 +3,6 @@
 Helm never upgrades CRDs, and the API server silently drops fields that an old schema lacks.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import yaml

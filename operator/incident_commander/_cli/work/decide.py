@@ -1,7 +1,5 @@
 """``approve`` and ``reject``: record a user's decision in the Incident's ``spec``."""
 
-from __future__ import annotations
-
 import asyncio
 import enum
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Read one Incident from an exported file."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from incident_commander._cli.work.failure import CommandError, ExitCode

@@ -1,7 +1,5 @@
 """CLI errors (operation, cause and next step) and exit codes."""
 
-from __future__ import annotations
-
 import enum
 import re
 

@@ -1,7 +1,5 @@
 """Read untrusted YAML or JSON exports with bounded time and memory."""
 
-from __future__ import annotations
-
 import sys
 from contextlib import nullcontext
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Access to Prometheus, Alertmanager and trace stores for CLI commands."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager

@@ -4,8 +4,6 @@ RBAC cannot restrict ``create`` by name, so an admission policy does. Without it
 ServiceAccount token in its namespace. The hook dry-runs such a request and continues only if it is denied.
 """
 
-from __future__ import annotations
-
 import asyncio
 
 from incident_commander._cli.work.progress import show_progress

@@ -1,7 +1,5 @@
 """``keygen``: generate an agent's private key and its Agent resource."""
 
-from __future__ import annotations
-
 import os
 import re
 from datetime import datetime, timedelta

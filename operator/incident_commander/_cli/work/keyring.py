@@ -5,8 +5,6 @@ dry-run first, so that no key is published that cannot be stored. The Agent is w
 agent never signs with an unpublished key.
 """
 
-from __future__ import annotations
-
 import base64
 import binascii
 from collections.abc import Sequence

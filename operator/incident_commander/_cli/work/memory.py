@@ -1,7 +1,5 @@
 """``memory``: import, export, delete and summarise incident history."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections import Counter

@@ -1,7 +1,5 @@
 """``-o json`` and ``-o yaml`` output, in ASCII so that it cannot contain terminal control characters."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

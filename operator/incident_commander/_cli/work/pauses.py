@@ -1,7 +1,5 @@
 """pauses: list the GitOps reconcilers that the executor has paused."""
 
-from __future__ import annotations
-
 from incident_commander._cli.checks.pauses import describe_pause, list_paused
 from incident_commander._cli.render.text import styled
 from incident_commander._cli.work.failure import CommandError

@@ -1,7 +1,5 @@
 """A progress indicator for operations that take more than two seconds."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Wait for a release's verdict, or judge past releases."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """``report``: write an Incident report or a monthly report."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import sys

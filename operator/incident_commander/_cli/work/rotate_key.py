@@ -4,8 +4,6 @@ The order is: dry-run the Secret write, publish the new public key, store the pr
 in the Secret is therefore valid at all times.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Sequence
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """``scorecard`` and ``feedback``."""
 
-from __future__ import annotations
-
 import asyncio
 import shlex
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The context of a command: cluster connection, namespace, clock and consoles."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re

@@ -1,7 +1,5 @@
 """The read-only commands ``show``, ``proposal`` and ``timeline``."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Sequence

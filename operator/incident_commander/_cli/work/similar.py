@@ -1,7 +1,5 @@
 """``similar``: find past Incidents that resemble a given one."""
 
-from __future__ import annotations
-
 from incident_commander._cli.options import HistoryLocation, Output
 from incident_commander._cli.render.similar import SimilarView
 from incident_commander._cli.render.text import styled

@@ -1,7 +1,5 @@
 """Parse durations such as 30m, 2h and 1d."""
 
-from __future__ import annotations
-
 import re
 from datetime import timedelta
 

@@ -1,7 +1,5 @@
 """``KIND/NAME`` on a command line, with kubectl's short names."""
 
-from __future__ import annotations
-
 from difflib import get_close_matches
 
 from incident_commander._cli.work.failure import CommandError, ExitCode

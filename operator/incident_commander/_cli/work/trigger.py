@@ -1,7 +1,5 @@
 """``trigger``: open an Incident manually."""
 
-from __future__ import annotations
-
 from incident_commander._cli.render.text import styled
 from incident_commander._cli.work.session import FIELD_MANAGER, CommandContext, read_as
 from incident_commander._cli.work.targets import parse_target

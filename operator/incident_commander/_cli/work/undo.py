@@ -1,7 +1,5 @@
 """``undo``: preview and request the undo of an Incident's last change."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander._cli.render.incident import build_table

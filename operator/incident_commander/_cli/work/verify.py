@@ -1,7 +1,5 @@
 """``verify``: check an Incident's certificate, in a cluster or from exported files."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

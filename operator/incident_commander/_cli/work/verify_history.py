@@ -1,7 +1,5 @@
 """Verify several exported Incidents, with a summary and one line each."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any

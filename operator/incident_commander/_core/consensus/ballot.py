@@ -1,7 +1,5 @@
 """Validation of a vote against the open round."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 

@@ -3,8 +3,6 @@
 A subset of RFC 8785 (JCS): no floats at all, keys sorted by UTF-16 code units, no white space, UTF-8.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 from typing import Any

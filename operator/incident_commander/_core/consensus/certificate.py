@@ -5,8 +5,6 @@ plan, the Agent resources and the policy. The issuer controls only ``issuedAt`` 
 a higher quorum than required, and the members' ``quarantined`` flags, which can only remove votes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence, Set
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """Checks of cited values against live objects, the only evidence that can be re-verified exactly."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """The plan digest, to which votes, approvals and certificates are bound."""
 
-from __future__ import annotations
-
 from incident_commander._core.consensus.canonical import compute_digest
 from incident_commander.api.plan import Plan
 

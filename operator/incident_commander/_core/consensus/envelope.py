@@ -4,8 +4,6 @@ DSSE (https://github.com/secure-systems-lab/dsse) permits multiple signatures, t
 unknown members. These are all rejected here, so a change to any byte of an envelope is detected.
 """
 
-from __future__ import annotations
-
 import base64
 import binascii
 import json

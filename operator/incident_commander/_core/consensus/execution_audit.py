@@ -3,8 +3,6 @@
 Outcomes are not signed, so they can only be checked for contradictions.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander.api.incident import (

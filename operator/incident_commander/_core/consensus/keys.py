@@ -1,7 +1,5 @@
 """An agent's Ed25519 signing key, and its public key as stored in ``Agent.spec``."""
 
-from __future__ import annotations
-
 import hashlib
 from datetime import datetime
 from typing import Self

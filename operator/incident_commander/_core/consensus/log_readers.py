@@ -4,8 +4,6 @@ Each vote states whether its agent read the logs. Any f+1 such votes include an 
 The rule uses approvals only, because a coordinator could omit a rejection.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_commander._core.consensus.autonomy.late_rules import VOTER_DOUBT

@@ -5,8 +5,6 @@ votes: two sets of q members then share at least 2q-n >= f+1 of them, so at leas
 an honest agent votes once a round (Castro and Liskov, "Practical Byzantine Fault Tolerance", 1999).
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 

@@ -9,8 +9,6 @@ not installed, can write that annotation and could silence honest agents until n
 therefore only raises ``suspicion`` and emits an Event, and the envelope is ignored.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Vote counting for a round."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """The current state of alerts. Alertmanager sends no webhook for a silenced alert, not even when it resolves."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Short-lived caches for API responses."""
 
-from __future__ import annotations
-
 import asyncio
 import copy
 import weakref

@@ -1,7 +1,5 @@
 """The port for the recorded history of object changes."""
 
-from __future__ import annotations
-
 import copy
 import enum
 import hashlib

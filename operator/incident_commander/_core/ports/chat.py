@@ -1,7 +1,5 @@
 """The port for buttons in chat messages."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Protocol

@@ -1,7 +1,5 @@
 """The port for the Kubernetes API server."""
 
-from __future__ import annotations
-
 import enum
 import inspect
 from collections.abc import AsyncIterator, Sequence

@@ -1,7 +1,5 @@
 """The port for notification destinations."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Protocol, runtime_checkable

@@ -1,7 +1,5 @@
 """Drivers, which register a third-party product as an implementation of a port."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 

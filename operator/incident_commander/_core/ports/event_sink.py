@@ -1,7 +1,5 @@
 """The port for audit event storage."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from dataclasses import dataclass
 from typing import Protocol

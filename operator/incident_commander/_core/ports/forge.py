@@ -1,7 +1,5 @@
 """The port for a git hosting service: GitHub, GitLab or Gitea. It cannot merge, or write to an existing branch."""
 
-from __future__ import annotations
-
 import enum
 import hashlib
 from collections.abc import Collection, Mapping, Sequence

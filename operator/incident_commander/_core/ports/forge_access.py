@@ -1,7 +1,5 @@
 """An optional capability of a ``Forge``: check, without writing, whether a pull request could be opened."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Protocol, runtime_checkable

@@ -3,8 +3,6 @@
 Serial numbers order reads and decisions within a process, so the rule needs no clock.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext

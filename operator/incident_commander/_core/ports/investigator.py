@@ -1,7 +1,5 @@
 """The port through which the console, chat and coordinator put questions to the investigator."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Protocol

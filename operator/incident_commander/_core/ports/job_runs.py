@@ -1,7 +1,5 @@
 """The port for the Jobs that ran in a namespace, including deleted ones."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The port for language models. Their output is only explanatory and never affects decisions or plans."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import date

@@ -1,7 +1,5 @@
 """The port for log stores, which retain the logs of deleted pods and rotated files."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Read the end of a container's log from a kubelet, whose byte limit drops the newest lines."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 
 _HEADROOM = 8

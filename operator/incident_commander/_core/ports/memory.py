@@ -1,7 +1,5 @@
 """The ports for storing past Incidents and finding similar ones."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Protocol

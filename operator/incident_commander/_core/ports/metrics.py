@@ -1,7 +1,5 @@
 """The port for Prometheus queries."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The part of the Kubernetes API that a change journal uses."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Protocol
 

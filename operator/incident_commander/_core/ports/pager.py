@@ -1,7 +1,5 @@
 """The port of a destination that keeps a page open until it is resolved."""
 
-from __future__ import annotations
-
 from typing import Protocol, runtime_checkable
 
 

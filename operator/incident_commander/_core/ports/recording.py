@@ -1,7 +1,5 @@
 """The port for an incident bundle's logs, metrics, alerts and notes."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from contextlib import AbstractContextManager
 from typing import TYPE_CHECKING, BinaryIO, Protocol

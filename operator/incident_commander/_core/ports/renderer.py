@@ -1,7 +1,5 @@
 """The port for rendering Helm charts and kustomizations. Paths are relative to the root of the checkout."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The port for what was observed about each revision of a workload."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from contextlib import suppress
 from enum import IntFlag

@@ -1,7 +1,5 @@
 """The coordinator's writes to the status subresource. Each raises ``ClusterError``."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports.cluster import Cluster, Object, PatchType
 from incident_commander.api.incident import Incident
 from incident_commander.api.kinds import INCIDENT, Kind

@@ -1,7 +1,5 @@
 """The port for trace stores."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The table that chooses how one object of a change is reverted."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import Enum, Flag, auto
 

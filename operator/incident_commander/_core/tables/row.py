@@ -1,7 +1,5 @@
 """A decision table over typed facts, in which the first matching row wins."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import fields
 from enum import Flag

@@ -4,8 +4,6 @@ Controllers adopt the orphans they select, so real orphans are rare. If any obje
 owners and nothing is inferred.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A bundle's manifest and contents, exposed as ``ports.Recording``."""
 
-from __future__ import annotations
-
 import stat
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager

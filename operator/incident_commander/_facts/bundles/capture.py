@@ -1,7 +1,5 @@
 """Record the evidence that an investigation can request and a diagnosis does not read."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Estimation of the capture time for bundles that do not state it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 from typing import Any

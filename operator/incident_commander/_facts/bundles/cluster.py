@@ -1,7 +1,5 @@
 """A read-only cluster that serves a bundle's objects and logs."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_commander._core.ports import LogRef, Object

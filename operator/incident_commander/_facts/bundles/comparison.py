@@ -1,7 +1,5 @@
 """Read the parts of a bundle that serve for comparison: traces, and log windows from before the onset."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Detection and decoding of the encodings that editors and shells write."""
 
-from __future__ import annotations
-
 import codecs
 import errno
 import io

@@ -3,8 +3,6 @@
 Symbolic links and special files are never opened, and reported file sizes are not trusted.
 """
 
-from __future__ import annotations
-
 import os
 import stat
 from collections.abc import Container, Iterator

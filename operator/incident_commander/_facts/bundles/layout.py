@@ -1,7 +1,5 @@
 """File and directory names in a bundle."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from incident_commander._core.ports import LogRef

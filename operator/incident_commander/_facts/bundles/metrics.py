@@ -1,7 +1,5 @@
 """Replay of named Prometheus queries from a bundle's ``metrics/NAME.json``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from datetime import datetime

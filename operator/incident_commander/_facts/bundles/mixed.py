@@ -1,7 +1,5 @@
 """Parsing of user-saved YAML and JSON files, which may mix kinds."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

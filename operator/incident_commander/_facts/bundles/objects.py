@@ -1,7 +1,5 @@
 """Loading of a bundle's objects from per-kind and user-saved files."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cached_property
 

@@ -1,7 +1,5 @@
 """Size-limited parsing of bundle files."""
 
-from __future__ import annotations
-
 import json
 import re
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The write methods of ``ports.Cluster`` for read-only implementations."""
 
-from __future__ import annotations
-
 from typing import Any, NoReturn
 
 from incident_commander.errors import Forbidden

@@ -1,7 +1,5 @@
 """Wrappers that record cluster and Prometheus responses during evidence collection."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 

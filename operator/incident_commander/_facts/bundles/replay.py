@@ -1,7 +1,5 @@
 """Evidence collection from a bundle, using the same code as for a live cluster."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from datetime import datetime

@@ -3,8 +3,6 @@
 https://github.com/kubernetes/metrics/blob/master/pkg/apis/metrics/v1beta1/types.go
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander._core.ports import Series

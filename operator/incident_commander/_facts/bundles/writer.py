@@ -1,7 +1,5 @@
 """Atomic writing of redacted bundles. Existing paths are never overwritten."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """Drop evidence that predates a change, so that a fixed cause is not diagnosed again from old symptoms."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import datetime
 from typing import Any

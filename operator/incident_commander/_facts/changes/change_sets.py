@@ -1,7 +1,5 @@
 """Group changes into change sets: all that one Helm upgrade, Argo CD sync, Flux reconciliation or apply wrote. Pure."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass

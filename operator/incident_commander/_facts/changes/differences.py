@@ -1,7 +1,5 @@
 """Diff two versions of an object by field. List items are matched by name and multi-line text by line."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from difflib import SequenceMatcher

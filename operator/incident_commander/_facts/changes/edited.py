@@ -1,7 +1,5 @@
 """Pair each version in the change journal with its predecessor. Pure."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Read each write to one object from revisions, the change journal or ``managedFields``. Pure."""
 
-from __future__ import annotations
-
 import enum
 import re
 from collections.abc import Iterator, Sequence

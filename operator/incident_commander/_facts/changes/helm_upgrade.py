@@ -1,7 +1,5 @@
 """Recognise a ConfigMap edit and a rollout that belong to one ``helm upgrade``."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import timedelta
 

@@ -1,7 +1,5 @@
 """Detect changes in the change journal that modified only a workload's replica count."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Recognise that one edit reverts another, whichever tool made it. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Build a timeline of rollouts, edits, node events and symptoms."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Compare the time at which a change took effect with a step in a series."""
 
-from __future__ import annotations
-
 from incident_commander._core.tables.attribution.facts import Timing
 from incident_commander._facts.changes.workload_changes import Change, ChangeKind
 

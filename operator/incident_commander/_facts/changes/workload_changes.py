@@ -1,7 +1,5 @@
 """The timeline of changes: what changed, when, by whom, and when it took effect. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Merge an object's ``managedFields`` and its change journal into one list of writes. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta

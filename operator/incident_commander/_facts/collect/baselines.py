@@ -4,8 +4,6 @@ The kubelet serves only a container's current file. It skips the lines before ``
 ``limitBytes``. After a rotation, a sample therefore begins later than requested, which its times show.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Read the logs of new images from their first start, which shows whether they migrated data."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Record the evidence that could not be collected, with one message per reason."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Self
 

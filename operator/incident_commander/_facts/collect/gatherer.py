@@ -1,7 +1,5 @@
 """Collect evidence concurrently and within limits, recording each failed request as a gap."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Mapping, Sequence
 from dataclasses import replace

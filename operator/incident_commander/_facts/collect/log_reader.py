@@ -1,7 +1,5 @@
 """Read log tails from a live cluster or whole logs from a recording, reporting unread parts as gaps."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re

@@ -4,8 +4,6 @@ The errors come from the kubelet (``validateContainerLogStatus`` in pkg/kubelet/
 server's HTTP client.
 """
 
-from __future__ import annotations
-
 import re
 
 _NOT_STARTED = re.compile(r"is waiting to start|previous terminated container .* not found")

@@ -1,7 +1,5 @@
 """Select the container logs to fetch, unhealthy pods first."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_commander._core.ports import LogRef, Object

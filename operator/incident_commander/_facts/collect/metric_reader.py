@@ -1,7 +1,5 @@
 """Query the Prometheus series of one evidence collection."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from datetime import timedelta

@@ -4,8 +4,6 @@ Deployments are judged by their status, templates and Events, so their pods need
 negative: whatever was not shown to be healthy and unrelated is still read. Failing peers are then sampled.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timedelta

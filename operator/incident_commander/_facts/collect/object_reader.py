@@ -1,7 +1,5 @@
 """Read the Kubernetes objects of one evidence collection."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace

@@ -3,8 +3,6 @@
 Failing peers reveal a shared cause, such as a registry or a node, but the fiftieth with one symptom adds nothing.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Select the Prometheus queries for diagnosis and forecasting."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
 

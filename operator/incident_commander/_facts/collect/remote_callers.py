@@ -1,7 +1,5 @@
 """Find the workloads whose pod templates have the address of a Service in another namespace."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from contextlib import suppress
 from typing import NamedTuple

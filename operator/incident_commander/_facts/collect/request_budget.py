@@ -1,7 +1,5 @@
 """Limit the concurrency, number and total duration of requests during evidence collection."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import Awaitable, Callable

@@ -1,7 +1,5 @@
 """The amount of context that a narrowed collection retains."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 

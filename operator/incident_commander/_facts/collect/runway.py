@@ -1,7 +1,5 @@
 """Measure the time left for the series of a predicted Incident. Each component queries Prometheus itself."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

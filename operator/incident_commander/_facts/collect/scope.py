@@ -1,7 +1,5 @@
 """Scopes and limits for evidence collection, from a full diagnosis to a health poll."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import timedelta
 

@@ -1,7 +1,5 @@
 """Read the pods and requests of a workload and its callers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace

@@ -3,8 +3,6 @@
 The resolution agent, the voters and the executor share this function, so the same objects yield the same steps.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Coroutine, Sequence
 from contextlib import suppress

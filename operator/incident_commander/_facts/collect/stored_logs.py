@@ -1,7 +1,5 @@
 """Read logs that the kubelet no longer has from a log store."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Sample a namespace's traces from before and after the onset."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Replay the forecaster over a series and compare its warnings with what followed."""
 
-from __future__ import annotations
-
 import enum
 import math
 import statistics

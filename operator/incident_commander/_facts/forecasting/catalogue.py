@@ -1,7 +1,5 @@
 """The resources that can run out, and the PromQL that measures them. This module does not import numpy."""
 
-from __future__ import annotations
-
 import json
 import tomllib
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Correct a container's forecast by what its siblings and predecessors did."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from statistics import median

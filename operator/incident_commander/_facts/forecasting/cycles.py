@@ -1,7 +1,5 @@
 """Forecast daily and weekly peaks by replaying earlier days from the current level."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from incident_commander._facts.forecasting.history import (

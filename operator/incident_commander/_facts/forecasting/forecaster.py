@@ -1,7 +1,5 @@
 """Combine the growth, reset and cycle models into one forecast."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 

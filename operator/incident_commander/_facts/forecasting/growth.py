@@ -4,8 +4,6 @@ A window is cut into five blocks. Growth is steady if each block is above the pr
 not fading (unlike a warm-up), and the rise is much larger than any earlier decline (unlike noise or a cycle).
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from incident_commander._facts.forecasting.history import (

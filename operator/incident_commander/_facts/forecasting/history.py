@@ -1,7 +1,5 @@
 """Usage on a regular time grid, and rolling statistics that never read later samples."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TypeAlias

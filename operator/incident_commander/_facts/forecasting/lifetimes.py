@@ -1,7 +1,5 @@
 """Divide the series of a workload's pods into lifetimes, one for each run of a container."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

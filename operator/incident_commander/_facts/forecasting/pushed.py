@@ -4,8 +4,6 @@ Such series name the pod in ``k8s_`` labels. If Prometheus scrapes the Collector
 ``container`` are the Collector's, and the application's ``job`` becomes ``exported_job``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

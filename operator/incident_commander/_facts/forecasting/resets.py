@@ -1,7 +1,5 @@
 """Detect sudden drops in usage (clean-ups, restarts, quota periods) and predict the next one."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import numpy as np

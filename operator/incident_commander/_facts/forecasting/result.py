@@ -1,7 +1,5 @@
 """The result of a forecast. This module does not import numpy."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable
 from dataclasses import dataclass

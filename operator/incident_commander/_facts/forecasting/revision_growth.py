@@ -1,7 +1,5 @@
 """Decide whether a new revision grows where the previous one did not, at the same container age."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The time left for one resource of one target. This module does not import numpy."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

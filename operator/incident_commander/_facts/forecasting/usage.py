@@ -1,7 +1,5 @@
 """Pair usage series with their limits, and forecast them according to their resource."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import astuple, dataclass, replace
 

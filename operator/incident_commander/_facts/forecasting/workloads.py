@@ -1,7 +1,5 @@
 """Select the series of a pod's siblings and predecessors by their names. This module does not import numpy."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 

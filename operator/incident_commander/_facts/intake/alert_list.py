@@ -1,7 +1,5 @@
 """Parsing of Alertmanager's alert list, from its API or a bundle."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

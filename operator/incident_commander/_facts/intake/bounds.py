@@ -1,7 +1,5 @@
 """Redaction, sanitising and truncation of untrusted strings to fit an Incident."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 

@@ -5,8 +5,6 @@ match needs a dependency chain to the root, similar start times, and alerts that
 an image, memory or volume problem.
 """
 
-from __future__ import annotations
-
 import re
 from collections import deque
 from collections.abc import Iterable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Correlation of alerts with stored Incidents: join, update, count, create or ignore."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace

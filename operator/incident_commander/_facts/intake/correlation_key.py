@@ -1,7 +1,5 @@
 """Lanes, the correlation keys of alerts. All alerts of one lane share one open Incident."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Changes to one Incident, accumulated from many alerts for a single write."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, NamedTuple

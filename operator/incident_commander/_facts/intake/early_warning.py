@@ -1,7 +1,5 @@
 """Read the forecast series from the expression in an early-warning alert's generatorURL."""
 
-from __future__ import annotations
-
 import math
 import re
 

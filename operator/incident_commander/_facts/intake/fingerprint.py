@@ -1,7 +1,5 @@
 """The identity of an alert's label set, and of one firing of it."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Mapping
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Alerts to ignore: meta-alerts such as Watchdog, and alerts from other clusters."""
 
-from __future__ import annotations
-
 import enum
 import re
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Compact summaries of stored Incidents, with just the fields needed for correlation."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Deterministic Incident names and correlation hashes."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Iterator, Mapping

@@ -1,7 +1,5 @@
 """Deduplication of alerts that an Incident counts but does not record."""
 
-from __future__ import annotations
-
 import base64
 import binascii
 import json

@@ -7,8 +7,6 @@ Source: prometheus/alertmanager, notify/webhook/webhook.go and template/template
 ``groupKey`` and ``fingerprint``, and Grafana's version 1 has more fields.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from dataclasses import dataclass

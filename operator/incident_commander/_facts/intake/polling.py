@@ -5,8 +5,6 @@ because it resolved, because its sender stopped refreshing it, or because the re
 listed the alert, and drops it before its ``endsAt``, has received a resolution.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

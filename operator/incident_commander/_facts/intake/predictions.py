@@ -1,7 +1,5 @@
 """Deduplicate the scanner's predictions. Each resource has its own lane, which alerts never join."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 

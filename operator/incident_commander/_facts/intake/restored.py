@@ -1,7 +1,5 @@
 """Recognise Incidents that were restored from the audit log or a backup. They are never acted on. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

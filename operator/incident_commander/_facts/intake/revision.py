@@ -1,7 +1,5 @@
 """Identifies the revision of a workload, to distinguish a new outage from a recurrence."""
 
-from __future__ import annotations
-
 import json
 
 from incident_commander._core.ports import Object

@@ -5,8 +5,6 @@ Grafana's legacy alerting, pkg/services/alerting/notifiers/webhook.go; Azure Mon
 "HTTP/HTTPS notification JSON format".
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """From the ``severity`` label, as teams write it, to the severity of an Incident."""
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Iterable, Mapping

@@ -4,8 +4,6 @@ Users write silences for their own rules, whose labels differ. A doubtful silenc
 delivers the rule's alert if the silence does not cover it.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Mapping, Sequence
 

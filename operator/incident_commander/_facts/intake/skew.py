@@ -4,8 +4,6 @@ Senders do not retry after a 4xx, so rejecting the alert would lose it. The rece
 comparisons with changes and metrics meaningful. The original value is kept in an annotation.
 """
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 
 from incident_commander._facts.intake.times import UNKNOWN_START, has_zone, read_time

@@ -6,8 +6,6 @@ configuration for Kubernetes (``kubernetes_``); the metrics of Istio (``destinat
 and cAdvisor on its own (``container_label_io_kubernetes_``).
 """
 
-from __future__ import annotations
-
 import enum
 import re
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Storm control: per-namespace rate limits, above which alerts are collected in one storm Incident."""
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from dataclasses import dataclass
 from datetime import datetime, timedelta

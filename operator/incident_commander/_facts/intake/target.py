@@ -4,8 +4,6 @@ Labels that describe the exporter itself (``job``, ``instance``, and its pod, co
 ignored.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

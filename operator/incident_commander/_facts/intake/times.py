@@ -4,8 +4,6 @@ RFC 3339 with or without fractions and zone, seconds to nanoseconds since 1970, 
 (``2026-01-31 12:00:00.5 +0100 CET m=+3.2``), and the dates of HTTP and mail.
 """
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime, timedelta
 from email.utils import parsedate_to_datetime

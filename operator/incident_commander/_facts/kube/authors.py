@@ -1,7 +1,5 @@
 """Identify the field manager and tool that last modified an object."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Which Services an Ingress or HTTPRoute sends requests to. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

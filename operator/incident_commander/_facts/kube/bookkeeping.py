@@ -1,7 +1,5 @@
 """Recognise the operator's own Events and state ConfigMaps, which are neither evidence nor user changes."""
 
-from __future__ import annotations
-
 import re
 
 from incident_commander._core.ports import Object

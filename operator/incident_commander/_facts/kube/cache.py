@@ -4,8 +4,6 @@ Facts are stored on the object that the client returned, and are freed with it. 
 facts are derived on every call: a bundle's object, a dry-run result, or a copy that kept its resourceVersion.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import wraps
 from typing import Any

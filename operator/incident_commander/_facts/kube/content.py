@@ -1,7 +1,5 @@
 """Extract an object's desired configuration, without status and server-maintained metadata."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 

@@ -1,7 +1,5 @@
 """Describe Secrets and certificates without their content. Pure."""
 
-from __future__ import annotations
-
 import re
 from base64 import b64decode
 from contextlib import suppress

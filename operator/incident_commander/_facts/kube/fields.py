@@ -1,7 +1,5 @@
 """Typed accessors for untrusted objects. A field of the wrong type is treated as absent and never raises."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from decimal import Decimal
 from typing import Any

@@ -1,7 +1,5 @@
 """Find the periods in which pods were healthy, from their status or from readiness metrics."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta

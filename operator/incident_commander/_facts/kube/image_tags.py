@@ -1,7 +1,5 @@
 """Decide whether an image reference can resolve to another build when a pod is recreated."""
 
-from __future__ import annotations
-
 import re
 
 from incident_commander._core.ports import Object

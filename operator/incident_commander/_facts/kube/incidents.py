@@ -1,7 +1,5 @@
 """Read the stored Incidents of a namespace."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Callable
 
 from pydantic import ValidationError

@@ -1,7 +1,5 @@
 """Plan the list requests for a namespace and the system components that it depends on. Pure."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ longer show the writer. Marker keys in ``fieldsV1`` record it. A marker names a 
 stores it, and it never conflicts. Unlike an annotation, it changes neither the object's content nor its generation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Recognise data migration containers by name, image and command."""
 
-from __future__ import annotations
-
 import re
 
 from incident_commander._core.ports import Object

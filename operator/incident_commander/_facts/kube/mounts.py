@@ -1,7 +1,5 @@
 """Find the ConfigMaps and Secrets that a pod reads, and whether updates reach it without a restart."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Read the namespace groups. A client that may not list RemediationPolicies sees none."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from contextlib import suppress
 

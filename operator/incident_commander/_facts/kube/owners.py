@@ -1,7 +1,5 @@
 """Single lookups of an object's owners and pods. For repeated lookups, retain an ``Ownership`` or a ``Topology``."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.ownership import (

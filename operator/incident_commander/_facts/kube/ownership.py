@@ -3,8 +3,6 @@
 Owners are matched by UID, or by kind and name if either side has no UID (synthetic bundles).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Evaluate a pod's node selector, required node affinity and tolerations."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

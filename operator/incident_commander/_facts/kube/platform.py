@@ -1,7 +1,5 @@
 """Recognise the platform controllers that provision nodes, volumes and load balancers."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

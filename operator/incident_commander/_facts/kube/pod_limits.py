@@ -1,7 +1,5 @@
 """Read the limits that no exporter reports from the pods' specs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 

@@ -1,7 +1,5 @@
 """Inspect pods: container specs paired with their statuses, readiness and failures."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from datetime import datetime, timedelta

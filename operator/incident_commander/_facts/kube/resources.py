@@ -1,7 +1,5 @@
 """The resources that the scheduler and quotas count for a pod. Pure."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 
 from incident_commander._core.ports import Object

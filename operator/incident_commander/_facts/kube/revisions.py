@@ -1,7 +1,5 @@
 """A workload's revision history: pod templates, the pods of each revision, and whether it was healthy."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Identify pod templates, and distinguish a rollback from a new release by content instead of by tool. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 from typing import NamedTuple

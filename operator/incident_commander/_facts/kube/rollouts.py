@@ -1,7 +1,5 @@
 """How far a workload has rolled out, according to its controller's status. Pure."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """Label and field selectors in kubectl's syntax."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass

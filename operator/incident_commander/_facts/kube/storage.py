@@ -1,7 +1,5 @@
 """Determine whether a pod or workload stores data on PVCs or in emptyDir volumes."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Serialise object versions as JSON for the change journal and bundles."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Sequence

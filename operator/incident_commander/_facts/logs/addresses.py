@@ -1,7 +1,5 @@
 """Extract network addresses from connection errors in logs and from configuration values."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from functools import cached_property, lru_cache

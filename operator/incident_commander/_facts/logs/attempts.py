@@ -1,7 +1,5 @@
 """Find the operations in a log whose latest attempts all failed, however rarely they run."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator, Sequence

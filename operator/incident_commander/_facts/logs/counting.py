@@ -1,7 +1,5 @@
 """Counters for log templates and failures, with example lines."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from incident_commander._facts.logs.failures import Failure, FailureKind

@@ -1,7 +1,5 @@
 """Decide whether a logged error is ongoing, from its age and what the application has logged since."""
 
-from __future__ import annotations
-
 import enum
 from bisect import bisect_left
 from collections import Counter

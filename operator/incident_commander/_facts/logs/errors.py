@@ -1,7 +1,5 @@
 """Decide whether a log record reports an error, a success or neither."""
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 

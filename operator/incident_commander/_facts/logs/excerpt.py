@@ -4,8 +4,6 @@ A short log is retained whole. A long one retains its start, its end, the first 
 trace, and the last occurrence of each warning and error.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Classify dependency and resource failures in log lines, and extract the affected address."""
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass
 from functools import cache

@@ -1,7 +1,5 @@
 """Extract the message from a log line by stripping the timestamp, process, level, thread and class."""
 
-from __future__ import annotations
-
 import re
 
 from incident_commander._facts.logs.heads import STAMP

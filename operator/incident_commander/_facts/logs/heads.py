@@ -1,7 +1,5 @@
 """Classify a log line as the start of a record, with level and message, or as a continuation."""
 
-from __future__ import annotations
-
 import enum
 import json
 import re

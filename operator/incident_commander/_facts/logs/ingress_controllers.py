@@ -3,8 +3,6 @@
 The controllers are shared, so an Incident receives only the lines about requests to its own namespace.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Detect the severity level of a log record in common logging formats."""
 
-from __future__ import annotations
-
 import enum
 import re
 from collections.abc import Mapping

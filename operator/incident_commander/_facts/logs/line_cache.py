@@ -3,8 +3,6 @@
 Most lines differ from an earlier one only in numbers, so the cache key omits digits and long hexadecimal IDs.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

@@ -3,8 +3,6 @@
 A summary is a note named after a workload, such as ``{"patterns": [{"count": 11, "sample": "..."}]}``.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any

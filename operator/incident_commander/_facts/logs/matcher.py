@@ -5,8 +5,6 @@ required literals, as in RE2's FilteredRE2 (https://github.com/google/re2/blob/m
 ``re.IGNORECASE`` is also slow, so a lowercased copy of the pattern rejects non-matching lines first.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import cache, cached_property

@@ -1,7 +1,5 @@
 """A word index that narrows down which patterns can match a line. Lookups are cached, since log words repeat."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

@@ -4,8 +4,6 @@ At a constant rate, each occurrence falls after a given time with a probability 
 time that lies after it. The number of such occurrences is therefore binomial, however rare the message is.
 """
 
-from __future__ import annotations
-
 import enum
 import math
 import re

@@ -1,7 +1,5 @@
 """Split a byte stream of any size into length-limited lines, marking the skipped parts."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import BinaryIO

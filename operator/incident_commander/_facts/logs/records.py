@@ -1,7 +1,5 @@
 """Group log lines into multi-line records and count them by template."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from dataclasses import replace

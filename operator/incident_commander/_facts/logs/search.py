@@ -1,7 +1,5 @@
 """Search megabytes of an earlier log for the errors of its tail, without parsing the other lines. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice

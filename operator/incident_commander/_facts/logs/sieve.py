@@ -3,8 +3,6 @@
 A hash table of the text's 4-byte sequences rejects most absent substrings without scanning the text again.
 """
 
-from __future__ import annotations
-
 from functools import lru_cache
 
 import numpy as np

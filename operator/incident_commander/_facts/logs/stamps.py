@@ -1,7 +1,5 @@
 """Separate the timestamps that the kubelet adds on request (``kubectl logs --timestamps``) from log text."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from datetime import datetime

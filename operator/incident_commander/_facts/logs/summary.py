@@ -1,7 +1,5 @@
 """Log summary types: templates with counts, the first error and dependency failures."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from incident_commander._facts.logs.failures import Failure

@@ -4,8 +4,6 @@ An errno means different things in different calls: ENOSPC from ``inotify_add_wa
 ERRORS section of each call in https://man7.org/linux/man-pages/dir_section_2.html
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from functools import lru_cache

@@ -3,8 +3,6 @@
 A message goes to the leaf of its level, length and first word, and there to the most similar template.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from operator import eq
 

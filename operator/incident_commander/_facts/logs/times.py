@@ -1,7 +1,5 @@
 """Parse timestamps in common log formats."""
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime, timedelta, timezone
 

@@ -3,8 +3,6 @@
 Analysers search the groups, so their cost depends on the number of distinct messages rather than the log's length.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

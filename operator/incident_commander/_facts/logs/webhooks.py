@@ -1,7 +1,5 @@
 """Parse the API server's errors for failed admission webhook calls."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

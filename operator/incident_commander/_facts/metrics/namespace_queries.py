@@ -4,8 +4,6 @@ Request queries are a union over the common sources of ``requests.catalogue``, a
 Series carry ``namespace`` and ``pod``, or the workload labels of a mesh or ingress; node series carry ``instance``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 

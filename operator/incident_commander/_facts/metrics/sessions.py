@@ -1,7 +1,5 @@
 """Identify the client that holds most of a PostgreSQL database's sessions, from exporter metrics."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """The PromQL expression in an alert's generatorURL. It is untrusted, so queries for values are confined. Pure."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Mapping

@@ -1,7 +1,5 @@
 """Determine from Prometheus' ``ALERTS`` series whether an alert is active, resolved or not evaluated there."""
 
-from __future__ import annotations
-
 import enum
 import math
 from collections.abc import Sequence

@@ -4,8 +4,6 @@ The Prometheus Operator adds the scrape target's ``namespace``, ``pod``, ``conta
 With ``honorLabels``, a series keeps its own values, so one alert can mix both.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from incident_commander._lazy import compile_lazily

@@ -1,7 +1,5 @@
 """How far back a PromQL expression reads, and so how long it reflects a fault that has been fixed. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from datetime import timedelta

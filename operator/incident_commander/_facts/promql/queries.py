@@ -6,8 +6,6 @@ Container series carry the labels ``namespace``, ``pod`` and ``container``; volu
 ``persistentvolumeclaim``. A Namespace target covers all of its pods.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

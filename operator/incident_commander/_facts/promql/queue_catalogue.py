@@ -1,7 +1,5 @@
 """The known families of queue metrics, as data, in order of preference."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Parsing of Prometheus query results, from its API or a bundle."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """Check that an alert's input series are still scraped, since an alert also resolves when its data disappears."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterable, Iterator, Sequence

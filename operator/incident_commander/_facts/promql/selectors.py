@@ -6,8 +6,6 @@ selectors, ``default``, ``if``, ``ifnot``, ``limit`` and ``keep_metric_names`` a
 rejected, because a missed selector would escape the label restriction.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

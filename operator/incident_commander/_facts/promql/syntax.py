@@ -1,7 +1,5 @@
 """A parser for the PromQL that rules commonly use. Unsupported syntax raises an error."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Only series with the ``k8s.namespace.name`` dimension are read. A plain ``namesp
 collector, and a service name may exist in several namespaces.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander._facts.promql.queries import RATE_WINDOW_SECONDS, equals

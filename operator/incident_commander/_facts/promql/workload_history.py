@@ -1,7 +1,5 @@
 """Read the history of series, and of the siblings and predecessors of some pods, from Prometheus."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 Each pattern starts at a keyword and scans a bounded distance, so matching takes linear time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander._facts.redaction.named import INNER, MARK, OPENING

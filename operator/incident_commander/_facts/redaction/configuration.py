@@ -4,8 +4,6 @@ This runs on the result of the patterns. A manifest that an earlier release reda
 object's, and the change journal sees no change.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """Find and decode base64, so that an encoded file is judged by its content."""
 
-from __future__ import annotations
-
 import re
 from base64 import b64decode
 from collections import deque

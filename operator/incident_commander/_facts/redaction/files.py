@@ -1,7 +1,5 @@
 """Patterns for config formats in which a password has a position instead of a name."""
 
-from __future__ import annotations
-
 from incident_commander._facts.redaction.named import INNER, NAME, NO_VALUE, OPENING
 
 _LITERAL = rf"[\"']?+(?P<secret>{NO_VALUE}(?!off\b|[/$%{{=:]|\w{{2,20}}://)[^\s\"';]{{3,400}}+)[\"']?"

@@ -1,7 +1,5 @@
 """Patterns for secrets in markup, percent-encoded URLs, object dumps and non-English labels."""
 
-from __future__ import annotations
-
 from incident_commander._facts.redaction.named import INNER, MARK, NAME, NO_VALUE, OPENING, REST
 
 _LT = r"(?:<|&lt;|\\{1,64}u003c)"

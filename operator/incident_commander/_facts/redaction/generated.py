@@ -4,8 +4,6 @@ An assistant's view hides every opaque token. Stored configuration must keep has
 because a field with a redacted value cannot be restored.
 """
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_right
 from collections.abc import Callable

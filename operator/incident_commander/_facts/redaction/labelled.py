@@ -1,7 +1,5 @@
 """Find secrets that another field of their record identifies, as in ``{"value": "x", "type": "password"}``."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """Sanitise log text for display by removing escape sequences and control characters and truncating lines."""
 
-from __future__ import annotations
-
 import re
 
 from incident_commander._facts.redaction.redactor import Redactor

@@ -1,7 +1,5 @@
 """Find the redacted fields of a recorded object, and the ones whose hidden text changed."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

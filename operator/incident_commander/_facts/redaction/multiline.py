@@ -1,7 +1,5 @@
 """Detect secrets in multi-line YAML, JSON and XML, where the value is on a later line than its name."""
 
-from __future__ import annotations
-
 import re
 
 from incident_commander._facts.redaction.named import NO_VALUE

@@ -1,7 +1,5 @@
 """Patterns for secrets that follow their names, as in ``password=x``, ``"token": "x"`` and ``--api-key x``."""
 
-from __future__ import annotations
-
 from incident_commander._facts.redaction.names import ALONE, ANYWHERE, PROXY_VARIABLE
 
 ESCAPED = r"\\{0,64}"

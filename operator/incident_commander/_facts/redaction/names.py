@@ -1,7 +1,5 @@
 """Decide from the name of a variable, key or field whether its value is a secret."""
 
-from __future__ import annotations
-
 import re
 from base64 import b64decode
 from functools import lru_cache

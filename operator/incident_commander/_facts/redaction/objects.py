@@ -1,7 +1,5 @@
 """Redact Kubernetes objects, by key name and by value pattern."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """The redaction step for all output: statements, status, Events, messages, reports, audit events, prompts and logs."""
 
-from __future__ import annotations
-
 import dataclasses
 import enum
 from collections.abc import Callable

@@ -4,8 +4,6 @@ Every pattern runs in linear time: repetitions are bounded and never precede a s
 from vendor documentation and the rules of gitleaks and GitHub secret scanning.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Tell the addresses and ports that a Service's manifest sets from those that the API server allocated. Pure."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """The settings that name a queue, a consumer group or a broker, from environment, arguments and ConfigMaps. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache

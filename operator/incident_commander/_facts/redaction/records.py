@@ -3,8 +3,6 @@
 A record is a JSON object, a YAML mapping, an HCL block, a section of a TOML or INI file, or an XML element.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Redact secrets from text."""
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 import re

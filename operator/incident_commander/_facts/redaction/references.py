@@ -4,8 +4,6 @@ Each ``$(NAME)`` is replaced with a stand-in that the patterns treat like any ot
 only of stand-ins for defined variables is a reference, and stays.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from functools import partial

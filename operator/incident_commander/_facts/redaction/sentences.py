@@ -3,8 +3,6 @@
 Prose often mentions a secret without revealing it, so only values unlike words and identifiers are matched.
 """
 
-from __future__ import annotations
-
 _BEGIN = r"(?<![A-Za-z0-9_/.@:+=-])"
 _END = r"(?![A-Za-z0-9_/@:+=-]|\.\w)"
 _CODE = r"(?!\ue000)(?=[^\s\d]{1,60}\d)(?=[^\sa-z]{0,60}[a-z])(?=[^\sA-Z]{0,60}[A-Z])[A-Za-z0-9!#$^*+~_-]{7,200}"

@@ -3,8 +3,6 @@
 Patterns cannot recognise every password format, so env values and config files are hidden by default.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 from typing import Any

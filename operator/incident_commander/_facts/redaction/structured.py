@@ -4,8 +4,6 @@ JSON loggers (pino, winston, bunyan, zap, logrus, slog, zerolog, structlog, Seri
 context before the message, so plain truncation would drop it.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Removes other namespaces' log lines, Events and configuration from a diagnosis. Object names and status remain."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from difflib import SequenceMatcher
 

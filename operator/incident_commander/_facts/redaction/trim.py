@@ -1,7 +1,5 @@
 """Strip sensitive and unused fields from objects before storing them as evidence, and rank them by relevance."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Collection, Iterator, Sequence

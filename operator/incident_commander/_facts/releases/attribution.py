@@ -1,7 +1,5 @@
 """Measure the controls of a degradation, and let the attribution table decide whether it is the change's. Pure."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """A namespace's workloads as release analysis selects them from the dependency graph. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from incident_commander._core.ports import Object

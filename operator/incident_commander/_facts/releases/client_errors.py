@@ -1,7 +1,5 @@
 """Recognise successful requests that became client errors. Pure."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Divide one source's traffic into the baseline, the old pods and the release. Pure."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

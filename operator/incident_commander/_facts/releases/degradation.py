@@ -6,8 +6,6 @@ baseline's bursts and show no recovery, and the degradation must have started wi
 which most requests have failed ever since the release, is one test instead of many and needs fewer scrapes.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Read the objects and request counts that a release is judged by."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Sequence
 from contextlib import suppress

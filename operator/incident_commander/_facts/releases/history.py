@@ -1,7 +1,5 @@
 """Find a Deployment's past rollouts in Prometheus, including those whose ReplicaSets were deleted or reused."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

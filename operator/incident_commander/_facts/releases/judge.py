@@ -1,7 +1,5 @@
 """Judge a release by replaying one look per scrape interval until the first verdict. Pure."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace

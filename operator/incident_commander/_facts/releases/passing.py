@@ -1,7 +1,5 @@
 """Decide whether a source's requests rule out a regression. Pure."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from incident_commander._facts.releases.comparison import Comparison

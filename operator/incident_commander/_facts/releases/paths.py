@@ -3,8 +3,6 @@
 A service is judged by its own requests, so the changed workload need not have pods or exist.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta

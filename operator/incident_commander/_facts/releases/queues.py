@@ -1,7 +1,5 @@
 """Judge the release of a worker, which has no requests, by the consumption of its queues."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 

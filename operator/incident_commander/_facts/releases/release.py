@@ -1,7 +1,5 @@
 """Select a workload's rollouts and configuration changes from the change timeline. Pure."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Find the workloads of a namespace that fail requests, with a number of queries that does not depend on theirs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

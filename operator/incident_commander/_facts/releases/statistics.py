@@ -1,7 +1,5 @@
 """Request counts over time, and the likelihood ratio test against their baseline. Pure."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from statistics import median

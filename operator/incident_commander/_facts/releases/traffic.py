@@ -1,7 +1,5 @@
 """Arrange the request series of a workload, its dependencies and its callers in equal intervals. Pure."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Mapping, Sequence

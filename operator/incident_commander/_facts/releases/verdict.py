@@ -1,7 +1,5 @@
 """The result of a release analysis."""
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass
 from datetime import datetime

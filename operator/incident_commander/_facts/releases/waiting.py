@@ -1,7 +1,5 @@
 """Follow a workload's latest change until it has a verdict."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import timedelta
 

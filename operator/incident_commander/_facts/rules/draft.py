@@ -1,7 +1,5 @@
 """Drafts of DiagnosisRules, for a user to review and apply. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

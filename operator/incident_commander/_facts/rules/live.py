@@ -1,7 +1,5 @@
 """Advice from a cluster's DiagnosisRules, computed after the diagnosis is final."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from datetime import timedelta

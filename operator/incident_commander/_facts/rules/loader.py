@@ -1,7 +1,5 @@
 """Loading of DiagnosisRules and the built-in TOML signatures into one form."""
 
-from __future__ import annotations
-
 import json
 import re
 import tomllib

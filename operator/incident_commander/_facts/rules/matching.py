@@ -1,7 +1,5 @@
 """Matching of users' rules against log lines, Events and conditions. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial

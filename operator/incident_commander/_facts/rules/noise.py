@@ -1,7 +1,5 @@
 """Removal of known noise from evidence. An import contract limits this to read-only commands."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

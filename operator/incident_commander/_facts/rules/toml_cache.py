@@ -1,7 +1,5 @@
 """A cache of parsed TOML files beside Python's bytecode. JSON loads about twenty times faster."""
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import json

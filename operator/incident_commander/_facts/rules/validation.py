@@ -1,7 +1,5 @@
 """Validation and compilation of users' rules. RE2 matches in time linear in the text."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ A field's value is read from the cited path, so it matches the object at that re
 sanitised or redacted, the citation has no resourceVersion.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Hides credentials that an application echoes in a log line or an error without naming them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """The immutable snapshot that decisions are based on, including a list of the data that is missing."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime

@@ -3,8 +3,6 @@
 https://opentelemetry.io/docs/specs/otlp/#json-protobuf-encoding
 """
 
-from __future__ import annotations
-
 import base64
 import re
 from collections.abc import Iterable, Iterator

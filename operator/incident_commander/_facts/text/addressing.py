@@ -1,7 +1,5 @@
 """Extract hosts and ports from ConfigMap values, discarding the rest as potentially sensitive."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 

@@ -1,7 +1,5 @@
 """Parse configuration files: YAML, JSON, TOML, properties, INI and env files."""
 
-from __future__ import annotations
-
 import json
 import re
 import tomllib

@@ -1,7 +1,5 @@
 """Reduce two long values to the part that differs. Redact them first, because a cut can hide a credential's name."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Sequence

@@ -5,8 +5,6 @@ them could clear the screen, forge a verdict or set the clipboard, and bidirecti
 of a diff.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Iterable

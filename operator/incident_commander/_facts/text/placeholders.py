@@ -5,8 +5,6 @@ https://docs.spring.io/spring-boot/reference/features/external-config.html
 https://caddyserver.com/docs/caddyfile/concepts#environment-variables
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

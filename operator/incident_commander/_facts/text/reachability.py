@@ -1,7 +1,5 @@
 """Graph traversal for call graphs and cause chains. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 

@@ -1,7 +1,5 @@
 """Identify the Helm release, Argo CD application or Flux Kustomization that an object belongs to. Pure."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Recognise the edits with which an approver carries out a plan. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from incident_commander._facts.changes.edits import ObjectEdit

@@ -1,7 +1,5 @@
 """The hosts and Services that a workload's settings name. ``graph`` turns them into edges. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Determine which version of a ConfigMap a workload's pods are running with. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from datetime import datetime, timedelta
 

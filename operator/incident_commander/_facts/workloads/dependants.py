@@ -1,7 +1,5 @@
 """Find the workloads that read, mount, call or are scaled by an object. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Derive dependency links between objects, to show which are affected when one fails. Pure."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator
 from dataclasses import dataclass

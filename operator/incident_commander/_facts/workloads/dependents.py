@@ -1,7 +1,5 @@
 """Which workloads depend on an object, including a deleted or shared one. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import timedelta
 from functools import cached_property

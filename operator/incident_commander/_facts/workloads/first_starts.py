@@ -4,8 +4,6 @@ An application migrates its data once, at the first start of a new version, and 
 kubelet serves only the newest file of the current container and of the one before it.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace

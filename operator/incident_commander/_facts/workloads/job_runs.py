@@ -1,7 +1,5 @@
 """Summarise the Jobs that could change data, and decide whether one concerns a workload. Pure."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Iterable, Sequence

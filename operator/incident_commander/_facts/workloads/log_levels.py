@@ -1,7 +1,5 @@
 """Find a log level that hides informational messages, such as those of a migration. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 

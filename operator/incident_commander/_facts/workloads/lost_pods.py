@@ -1,7 +1,5 @@
 """Whether a workload still lacks a pod that it has lost. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.rollouts import desired_pods

@@ -1,7 +1,5 @@
 """Relate a custom resource to the objects that its controller manages. Pure."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 from incident_commander._core.ports import Object

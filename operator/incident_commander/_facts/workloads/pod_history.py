@@ -1,7 +1,5 @@
 """Infer from a pod's status whether it has started, served or crashed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from datetime import datetime, timedelta
 

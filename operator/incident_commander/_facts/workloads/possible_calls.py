@@ -3,8 +3,6 @@
 It decides which pods to read, so any mention of a Service is treated as a call. The graph requires an address.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from dataclasses import replace

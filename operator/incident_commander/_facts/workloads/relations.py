@@ -3,8 +3,6 @@
 Pods are collapsed into their top-level controller to keep diagrams small.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 This cross-checks the diagnosis: a healthy object with no link to the target is unrelated.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import timedelta

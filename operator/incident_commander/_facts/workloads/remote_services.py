@@ -1,7 +1,5 @@
 """Services that a namespace calls in other namespaces, and the consent to inspect them. Pure."""
 
-from __future__ import annotations
-
 import re
 
 from incident_commander._facts.kube import fields

@@ -3,8 +3,6 @@
 Live pods take precedence over the journals' records. Without records, the answers are inferred from the objects.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The part of a dependency's change that other namespaces of its group may see. Pure."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from incident_commander._core.tables.attribution.facts import Content

@@ -1,7 +1,5 @@
 """A target and its related objects, as ``collect.situation`` reads them for an action. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime

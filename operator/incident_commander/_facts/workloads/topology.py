@@ -1,7 +1,5 @@
 """Group objects into workloads by their top-level controller, inferring the owners that were not read."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from functools import cached_property
 

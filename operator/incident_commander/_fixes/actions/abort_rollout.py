@@ -1,7 +1,5 @@
 """AbortRollout: return an Argo Rollout to its stable revision, like ``kubectl argo rollouts abort``."""
 
-from __future__ import annotations
-
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.owners import ROLLOUT_HASH
 from incident_commander._facts.snapshot.evidence import reference

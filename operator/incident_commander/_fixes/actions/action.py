@@ -1,7 +1,5 @@
 """The action interface: a pure function from live objects to one fully specified step."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field

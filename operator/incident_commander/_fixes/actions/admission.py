@@ -1,7 +1,5 @@
 """Distinguishes admission control that denies a client from admission control that denies a change."""
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from dataclasses import replace

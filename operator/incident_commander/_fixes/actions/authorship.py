@@ -7,8 +7,6 @@ a field, among managers that set the same value.
 Sources: kubernetes.io "Server-Side Apply"; structured-merge-diff ``merge/update.go``; apimachinery ``managedfields``.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The complete set of actions. It cannot be extended at run time."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Final

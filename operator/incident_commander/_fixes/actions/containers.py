@@ -1,7 +1,5 @@
 """Container lookup by name in a pod template or Pod."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """CordonNode: mark a node unschedulable without moving its pods."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.snapshot.evidence import reference

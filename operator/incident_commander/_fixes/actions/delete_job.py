@@ -1,7 +1,5 @@
 """DeleteJob: delete a failed or stuck Job."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 from incident_commander._core.ports import Object

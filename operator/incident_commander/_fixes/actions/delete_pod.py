@@ -1,7 +1,5 @@
 """DeletePod: delete a pod so that its controller replaces it."""
 
-from __future__ import annotations
-
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.text.phrases import format_count

@@ -1,7 +1,5 @@
 """Field-level diffs. List entries are matched by key, not by position."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence

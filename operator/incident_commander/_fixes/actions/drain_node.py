@@ -1,7 +1,5 @@
 """DrainNode: cordon a node and evict its pods, one step per pod."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """An object's state before its last edit, and that edit's author."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
 

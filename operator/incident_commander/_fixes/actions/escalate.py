@@ -1,7 +1,5 @@
 """Escalate: notify on-call without changing anything."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_commander._facts.snapshot.evidence import reference

@@ -1,7 +1,5 @@
 """EvictPod: remove a pod through the Eviction API, which respects PodDisruptionBudgets."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.owners import Owner

@@ -1,7 +1,5 @@
 """ExpandVolume: increase a PersistentVolumeClaim's size. Volumes cannot shrink."""
 
-from __future__ import annotations
-
 from decimal import ROUND_CEILING, Decimal
 
 from incident_commander._core.ports import Object

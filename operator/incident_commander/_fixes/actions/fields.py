@@ -1,7 +1,5 @@
 """Reading, changing and recording object fields by JSON Pointer (RFC 6901)."""
 
-from __future__ import annotations
-
 import copy
 import enum
 import json

@@ -1,7 +1,5 @@
 """GitOpsProposal: propose another action's change to a GitOps-managed object, to be made in git."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

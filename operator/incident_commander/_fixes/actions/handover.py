@@ -8,8 +8,6 @@ A changed field returns to its applier, and an added field goes to the deployer,
 other field is left unowned: any apply can set it, and none prunes it.
 """
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.managed_fields import (

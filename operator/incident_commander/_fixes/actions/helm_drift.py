@@ -1,7 +1,5 @@
 """Detect and describe a fix that the target's Helm release does not contain. Pure."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """IsolatePod: remove a pod from its Services and keep it for inspection."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from incident_commander._core.ports import Object

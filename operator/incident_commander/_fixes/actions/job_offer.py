@@ -1,7 +1,5 @@
 """The annotation with which a CronJob's owner offers it as a fix, and the validation of parameters against it."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

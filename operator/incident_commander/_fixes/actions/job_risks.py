@@ -1,7 +1,5 @@
 """The risks of interrupting a Job. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Plan a custom fix from an offered template, and build its Jobs. A plan holds the template's digest, not its spec."""
 
-from __future__ import annotations
-
 import copy
 import re
 import shlex

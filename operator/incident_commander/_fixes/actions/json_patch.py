@@ -4,8 +4,6 @@ Each patch starts by testing the UID, the resourceVersion and every pre-image fi
 so that is checked on ``current``. The resourceVersion test ensures that the API server patches the same version.
 """
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Sequence
 

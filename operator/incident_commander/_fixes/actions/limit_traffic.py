@@ -1,7 +1,5 @@
 """LimitTraffic: block one client that is overloading a workload."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """Objects that a step creates or deletes, with deterministic names and markers that prevent duplicates."""
 
-from __future__ import annotations
-
 import copy
 import hashlib
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Detection of the GitOps tool, controller or Helm release that manages an object."""
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """PatchHPA: raise a HorizontalPodAutoscaler's replica bounds."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from incident_commander._facts.kube import fields

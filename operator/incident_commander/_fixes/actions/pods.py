@@ -1,7 +1,5 @@
 """Checks shared by the actions that remove a pod."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.owners import Owner, find_controller

@@ -1,7 +1,5 @@
 """RevertChange: revert an object's last edit, or the changes between two recorded versions."""
 
-from __future__ import annotations
-
 from incident_commander._facts.kube import fields
 from incident_commander._fixes.actions.action import Action, Parameters, StepRequest
 from incident_commander._fixes.actions.restore.last_edit import revert_spec

@@ -1,7 +1,5 @@
 """RollbackRollout: restore an earlier revision's pod template, like ``kubectl rollout undo``."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Iterable
 from typing import Any

@@ -1,7 +1,5 @@
 """Changes of a pod template: which workloads roll out, and how many pods a rollout takes down."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.rollouts import desired_pods

@@ -1,7 +1,5 @@
 """RunJob: run a CronJob once, immediately."""
 
-from __future__ import annotations
-
 import copy
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """ScaleWorkload: set the number of replicas."""
 
-from __future__ import annotations
-
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.rollouts import desired_pods, ready_pods
 from incident_commander._facts.snapshot.evidence import reference

@@ -1,7 +1,5 @@
 """Sending one write to the API server, for the executor and for the verification agent's dry runs."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from incident_commander._core.ports import ChangeHistory, Cluster, Object, PatchType, Propagation

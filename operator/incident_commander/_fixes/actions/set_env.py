@@ -1,7 +1,5 @@
 """SetEnv: set or restore a container's environment variables."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """SetField: set one field or annotation of a custom resource, for its operator to act on."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 

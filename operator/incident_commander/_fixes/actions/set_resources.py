@@ -1,7 +1,5 @@
 """SetResources: change a container's limits or requests. A bare Pod is resized in place (KEP-1287)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from decimal import ROUND_CEILING, Decimal
 from functools import partial

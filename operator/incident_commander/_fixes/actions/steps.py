@@ -1,7 +1,5 @@
 """Request validation and step construction shared by all actions."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from decimal import Decimal
 from difflib import get_close_matches

@@ -1,7 +1,5 @@
 """SuspendCronJob: stop scheduling new Jobs. Running Jobs continue."""
 
-from __future__ import annotations
-
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._fixes.actions.action import Action, StepRequest
 from incident_commander._fixes.actions.fields import pointer

@@ -1,7 +1,5 @@
 """SuspendJob: terminate a running Job's pods until the Job is resumed."""
 
-from __future__ import annotations
-
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.health import finished_at
 from incident_commander._fixes.actions.action import Action, Parameters, StepRequest

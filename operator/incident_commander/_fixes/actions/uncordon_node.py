@@ -1,7 +1,5 @@
 """UncordonNode: make a recovered node schedulable again."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.managed_fields import entries_by_author

@@ -1,7 +1,5 @@
 """Reads the values that a plan withholds, with the caller's own permissions."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from typing import Any

@@ -1,7 +1,5 @@
 """Parsers for the values of action parameters. Each raises ``ValueError`` with advice on what to write instead."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from decimal import Decimal
 

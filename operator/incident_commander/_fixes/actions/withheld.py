@@ -4,8 +4,6 @@ A string becomes ``{"$withheld": [part, ...]}``. Each part is a literal line or 
 run of lines. A reference is an object where Kubernetes expects a string, so the API server rejects an unresolved one.
 """
 
-from __future__ import annotations
-
 import hmac
 from collections.abc import Callable, Collection, Iterator, Sequence
 from difflib import SequenceMatcher

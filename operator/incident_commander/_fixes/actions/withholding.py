@@ -4,8 +4,6 @@ A value is replaced with a reference (``withheld``) if the executor can read it 
 from a Job's CronJob, from the change journals, or from the part of the target that the step leaves unchanged.
 """
 
-from __future__ import annotations
-
 import hashlib
 from typing import Any
 

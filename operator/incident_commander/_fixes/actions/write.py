@@ -1,7 +1,5 @@
 """The API requests that apply a step and undo a recorded one. Pure."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from datetime import timedelta
 from typing import Any

@@ -1,7 +1,5 @@
 """Renders an Application's sources as Argo CD does."""
 
-from __future__ import annotations
-
 import re
 
 from incident_commander._core.ports import Object

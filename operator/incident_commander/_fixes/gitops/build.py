@@ -1,7 +1,5 @@
 """One reconciler's build at one revision, and the calls to Helm and Kustomize that it is made of."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re

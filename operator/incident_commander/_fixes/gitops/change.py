@@ -1,7 +1,5 @@
 """Computes the change to a repository that has the same effect as a plan's steps."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re

@@ -1,7 +1,5 @@
 """Collects the layers of a Helm chart in the repository, without rendering it."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Collection, Sequence

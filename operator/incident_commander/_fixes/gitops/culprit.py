@@ -1,7 +1,5 @@
 """Finds the commits that changed an object's definition. The synced revision is often a later, unrelated one."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace

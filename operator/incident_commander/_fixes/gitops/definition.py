@@ -1,7 +1,5 @@
 """Collects the layers that define an object, for each way in which Argo CD and Flux read a repository."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from fnmatch import fnmatchcase

@@ -1,7 +1,5 @@
 """The changed lines of file edits, redacted for an Incident's status."""
 
-from __future__ import annotations
-
 import difflib
 import re
 from collections.abc import Collection, Sequence

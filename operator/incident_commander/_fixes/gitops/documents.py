@@ -1,7 +1,5 @@
 """Reads untrusted YAML files, and replaces one scalar while leaving every other byte alone."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Checks before an outage whether a workload's image and memory limit can be changed in git. Writes nothing."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from incident_commander._core.ports import Object

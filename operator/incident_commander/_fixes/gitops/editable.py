@@ -1,7 +1,5 @@
 """Refuses edits to files that are encrypted or that other environments also deploy."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterator, Sequence

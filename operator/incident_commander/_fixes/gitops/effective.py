@@ -1,7 +1,5 @@
 """The values in effect in a definition, whichever of its layers sets them. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from incident_commander._core.ports import Object

@@ -3,8 +3,6 @@
 IDs reveal neither names nor values, because they are stored outside the workload's namespace.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Collection, Sequence

@@ -3,8 +3,6 @@
 A wrong yes deploys the fault again, while a wrong no only pages. A change with an unknown effect is therefore no fix.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Collection, Mapping, Sequence

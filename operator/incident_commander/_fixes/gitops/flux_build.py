@@ -1,7 +1,5 @@
 """Renders a Kustomization or HelmRelease as Flux does."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import re

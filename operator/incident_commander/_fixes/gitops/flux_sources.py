@@ -1,7 +1,5 @@
 """Follow a Kustomization's or HelmRelease's source reference to a directory of a GitRepository."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterable

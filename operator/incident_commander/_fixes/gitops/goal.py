@@ -1,7 +1,5 @@
 """Checks proposed edits against one step of a plan, by rendering them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Finds the files that a chart, kustomization or directory of manifests reads."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Traces the objects of a directory of manifests or a Kustomize overlay to their layers, without rendering them."""
 
-from __future__ import annotations
-
 import posixpath
 from dataclasses import dataclass, field, replace
 

@@ -1,7 +1,5 @@
 """The pieces of a repository that together define one object."""
 
-from __future__ import annotations
-
 import enum
 import re
 from collections.abc import Sequence

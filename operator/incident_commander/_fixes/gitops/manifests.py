@@ -1,7 +1,5 @@
 """Renders a source at any revision, through the reconcilers that declare its settings."""
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from dataclasses import dataclass, replace

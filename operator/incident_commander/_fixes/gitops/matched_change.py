@@ -1,7 +1,5 @@
 """Edits a source that cannot be rendered, by matching keys against the conventions of charts and overlays."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any

@@ -3,8 +3,6 @@
 The planned value is its own marker, so it passes the same schemas and template functions as the final edit.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence

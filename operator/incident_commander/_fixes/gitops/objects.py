@@ -1,7 +1,5 @@
 """Compares rendered objects with one another and with a plan, field by field. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Any, NamedTuple

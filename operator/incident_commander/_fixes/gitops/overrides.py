@@ -1,7 +1,5 @@
 """Proposes overrides in the files that only one environment reads. The caller renders each proposal."""
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import AsyncIterator, Iterator
 from typing import Any

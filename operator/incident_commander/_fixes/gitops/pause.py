@@ -4,8 +4,6 @@ A pause is recorded on the reconciler itself, in the request that sets it, so it
 Each attempt adds one hold. Reconciliation resumes when the last hold is removed.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from typing import Any

@@ -4,8 +4,6 @@ Agents cannot read repositories. They plan the change to the live objects, the e
 change, and the coordinator adds that to the plan before the vote. Votes and approvals therefore cover both.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

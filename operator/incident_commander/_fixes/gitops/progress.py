@@ -4,8 +4,6 @@ Flux publishes ``lastAttemptedRevision`` before it builds or applies anything, a
 the health checks have passed. Only the conditions show what lies between.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """The result of the executor's dry run for one workload. It reaches doctor in an Event on that workload."""
 
-from __future__ import annotations
-
 import enum
 from datetime import timedelta
 

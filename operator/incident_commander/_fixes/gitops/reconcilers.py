@@ -1,7 +1,5 @@
 """List the Applications, Kustomizations and HelmReleases of a cluster."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """Sources that an administrator maps explicitly, because Argo CD runs in another cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """Edits a branch step by step, and accepts an edit only if it renders the planned object."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """The administrator's list of repositories that each namespace may reach."""
 
-from __future__ import annotations
-
 import enum
 import re
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The branch name and text of a pull request, and its idempotent submission."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from urllib.parse import quote

@@ -1,7 +1,5 @@
 """Finds the commits that changed a rendered object, and the fewest of their lines whose reversal restores it."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections import Counter

@@ -1,7 +1,5 @@
 """Splits a step into changes of single fields, and finds the scalar in the repository that decides each one."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any

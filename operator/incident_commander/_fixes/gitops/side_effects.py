@@ -1,7 +1,5 @@
 """Finds what a restored definition would change beyond the plan. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Sequence

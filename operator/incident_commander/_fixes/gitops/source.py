@@ -1,7 +1,5 @@
 """Follows an object to its Application, Kustomization or HelmRelease, and on to a repository, path and branch."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Finds the edits to a workload's Helm template whose effect is known without rendering. Pure."""
 
-from __future__ import annotations
-
 import fnmatch
 import re
 from collections import Counter

@@ -1,7 +1,5 @@
 """Edits files as text, so that comments, indentation and line endings stay as they are."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Sequence

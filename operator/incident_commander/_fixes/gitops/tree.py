@@ -1,7 +1,5 @@
 """The files of a repository at one commit, read on demand."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 

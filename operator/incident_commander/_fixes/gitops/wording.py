@@ -1,7 +1,5 @@
 """The state of a delivery in sentences, for the pull request, the CLI, the console and notifications. Pure."""
 
-from __future__ import annotations
-
 from incident_commander.api.effect import FixEffect
 from incident_commander.api.gitops import PlannedChange, PullRequestState
 from incident_commander.api.incident import Attempt, CheckResult, Incident, StepOutcome

@@ -1,7 +1,5 @@
 """A plan that needs approval has an unexpired approval for its exact digest."""
 
-from __future__ import annotations
-
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._fixes.actions.action import Situation
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, allow, deny

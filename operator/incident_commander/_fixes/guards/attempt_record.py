@@ -1,7 +1,5 @@
 """Compact records of past attempts, which guards need even after the Incident is deleted. Pure."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace

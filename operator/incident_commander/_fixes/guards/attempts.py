@@ -1,7 +1,5 @@
 """A limited number of attempts per outage, even if it spans several Incidents."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, PastAttempt, allow, deny

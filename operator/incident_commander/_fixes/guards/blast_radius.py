@@ -1,7 +1,5 @@
 """The plan's blast radius is still as recorded, loses no data, and is allowed by every affected workload's policy."""
 
-from __future__ import annotations
-
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander._fixes.planning.blast_radius import find_unrecorded, summarize_impacts

@@ -1,7 +1,5 @@
 """Describe what blocks a fix and which setting to change, for both ``doctor`` and ``rehearse``."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """The circuit breakers of the cluster and of the namespace are closed."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The ordered guard chain. Every guard is evaluated and recorded; the first denial is reported."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from datetime import datetime

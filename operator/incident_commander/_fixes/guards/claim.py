@@ -1,7 +1,5 @@
 """No user has claimed this Incident, or another one about an object in the plan's blast radius."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from incident_commander._facts.kube import fields

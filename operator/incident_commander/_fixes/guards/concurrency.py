@@ -1,7 +1,6 @@
 """A cluster-wide limit on concurrent attempts."""
 
 # The limits of all guards, with their defaults, are in api/policy.py.
-from __future__ import annotations
 
 from datetime import timedelta
 

@@ -1,7 +1,5 @@
 """Time to settle between two actions on one target."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, PastAttempt, allow, deny

@@ -6,8 +6,6 @@ across daylight saving changes.
 The syntax follows ``crontab(5)``: lists, ranges, steps, month and day names, and 0 or 7 for Sunday.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import datetime, timedelta, tzinfo
 

@@ -1,7 +1,5 @@
 """Objects that are never modified, regardless of RBAC and policies."""
 
-from __future__ import annotations
-
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.owners import find_controller, list_owner_chain
 from incident_commander._facts.snapshot.evidence import reference

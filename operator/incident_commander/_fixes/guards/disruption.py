@@ -1,7 +1,5 @@
 """The worst-case number of ready pods during a step."""
 
-from __future__ import annotations
-
 from incident_commander._fixes.actions.action import Situation
 from incident_commander._fixes.guards.guard import GuardInput
 from incident_commander._fixes.planning.replacement.order import Disruption, Unknown, predict_disruption

@@ -1,7 +1,5 @@
 """PodDisruptionBudgets are respected, also where the API server would not enforce them."""
 
-from __future__ import annotations
-
 from incident_commander._facts.kube import fields
 from incident_commander._fixes.actions.action import Situation
 from incident_commander._fixes.guards.disruption import estimate_disruption

@@ -1,7 +1,5 @@
 """The action is enabled in this installation. Otherwise the executor lacks the RBAC permissions for it."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from incident_commander._fixes.actions.restore.span import needs_approver

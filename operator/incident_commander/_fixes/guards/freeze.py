@@ -1,7 +1,5 @@
 """No freeze window is active for the target or for a direct dependant."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta, tzinfo

@@ -4,8 +4,6 @@ The executor reads them immediately before a write. Agents use the same code bef
 objects produce identical verdicts.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

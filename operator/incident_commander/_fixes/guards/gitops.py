@@ -1,7 +1,5 @@
 """A change that a GitOps controller would revert is only recommended, not applied."""
 
-from __future__ import annotations
-
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._fixes.actions.ownership import OwnershipKind, causes_drift, find_declared_owner
 from incident_commander._fixes.gitops.plans import list_deliveries

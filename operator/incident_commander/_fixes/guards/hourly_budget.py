@@ -1,7 +1,5 @@
 """A limited number of attempts per hour in each namespace and in the whole cluster."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, allow, deny

@@ -1,7 +1,5 @@
 """The same fix for the same revision does not run a third time within a week."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from incident_commander._core.consensus.canonical import compute_digest

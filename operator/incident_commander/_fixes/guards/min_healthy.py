@@ -1,7 +1,5 @@
 """Enough pods remain ready during a restart or deletion."""
 
-from __future__ import annotations
-
 from incident_commander._fixes.guards.disruption import estimate_disruption
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander._fixes.planning.replacement.availability import find_floor_shortfall

@@ -1,7 +1,5 @@
 """The target is opted in to remediation."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.owners import find_controller, list_owner_chain, scale_target

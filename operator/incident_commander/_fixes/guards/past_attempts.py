@@ -1,7 +1,5 @@
 """Queries over the attempt history, shared by the guards."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from datetime import datetime

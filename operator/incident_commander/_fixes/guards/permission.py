@@ -1,7 +1,5 @@
 """The ``allowed-since`` annotation, with which a user stops earlier attempts from blocking a new fix."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """A policy in Approve or Auto mode allows the action."""
 
-from __future__ import annotations
-
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander.api.policy import Mode
 

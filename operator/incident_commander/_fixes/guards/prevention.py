@@ -1,7 +1,5 @@
 """Acting on a forecast is enabled for the step's target and for the workloads that it affects."""
 
-from __future__ import annotations
-
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander._fixes.planning.policy import get_mode, needs_approval
 from incident_commander._fixes.planning.prevention import allows_prevention, is_preventive, may_be_automatic

@@ -1,7 +1,5 @@
 """Choose the Incident that handles a FixProposal, and check that it can. A submission and its preview share this."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from datetime import datetime
 

@@ -3,8 +3,6 @@
 The executor asks for a new one in ``status.execution.waitingUntil``, and the coordinator then verifies the fix again.
 """
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from incident_commander._core.consensus.autonomy.recency import MAX_VOTE_AGE

@@ -1,7 +1,5 @@
 """A write that has waited starts only on recent votes."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from incident_commander._core.consensus.autonomy.recency import MAX_VOTE_AGE, needs_recent_votes

@@ -1,7 +1,5 @@
 """A rejected change to the target, or a proposer's repeated failures, make later plans need approval. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """New pods get time to start, and a failing release that costs no capacity gets time to recover."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """The target has the planned kind, name and UID, and is in a namespace that the Incident may change."""
 
-from __future__ import annotations
-
 from incident_commander._facts.kube import fields
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._fixes.actions.action import Situation

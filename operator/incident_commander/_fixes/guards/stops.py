@@ -1,7 +1,5 @@
 """The stops that hold one circuit breaker open, and their encoding in its ConfigMap."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """One attempt at a time on one target."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, allow, deny

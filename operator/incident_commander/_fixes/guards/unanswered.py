@@ -3,8 +3,6 @@
 The coordinator ends the wait by these, and the executor checks them again on its own reads.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """After a user reverts a fix, the object is not remediated again until a user re-enables it."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Iterable, Mapping
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Attribution of undos in the change journal to the requesting user. The API server records only the executor."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta

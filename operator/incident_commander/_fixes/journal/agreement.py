@@ -4,8 +4,6 @@ The journals must agree on every edit, and on the version before it. They may di
 edits, because a restart or a limit makes each miss different ones.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Select the fields that the change journal may store whole if e-mail addresses are allowed. Pure."""
 
-from __future__ import annotations
-
 import re
 
 import jsonpointer

@@ -3,8 +3,6 @@
 They are stored beside the revision records, under one key per namespace. Earlier releases ignore and drop those keys.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta

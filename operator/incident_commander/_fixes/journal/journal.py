@@ -4,8 +4,6 @@ The content of every watched object is cached, compressed, so the previous versi
 has not changed in weeks.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import zlib

@@ -1,7 +1,5 @@
 """The combined view of both change journals, so that no single agent has to be trusted."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace

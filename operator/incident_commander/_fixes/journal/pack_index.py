@@ -3,8 +3,6 @@
 It holds hashes instead of names, and takes about 16 bytes per stored version. A collision only costs a wasted read.
 """
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Iterable, Iterator, Mapping, Set
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Unpack and parse journal content once for consecutive decisions. Only results for identical bytes are reused."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta

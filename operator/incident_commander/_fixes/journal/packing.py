@@ -1,7 +1,5 @@
 """Compression of journal versions. Packs are untrusted input, so decompression is bounded."""
 
-from __future__ import annotations
-
 import json
 import lzma
 import re

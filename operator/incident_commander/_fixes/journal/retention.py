@@ -4,8 +4,6 @@ Namespaces share the space equally, and one that needs less than its share leave
 namespace, every object's last change comes before any earlier one, and scalings do not displace an edit.
 """
 
-from __future__ import annotations
-
 import zlib
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """The stored form of revision records: one key per workload UID in the first ConfigMap of each journal. Pure."""
 
-from __future__ import annotations
-
 import json
 from contextlib import suppress
 from dataclasses import dataclass, field

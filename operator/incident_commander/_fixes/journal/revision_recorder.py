@@ -4,8 +4,6 @@ Workload events show template changes and readiness. Pods are listed only while 
 ready pod, and requests are counted only for a revision that is replaced before its readiness has shown that it serves.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Collection, Mapping
 from contextlib import suppress

@@ -4,8 +4,6 @@ Redaction changes a version's digest, and so the fingerprint by which its succes
 rewritten before the contents, so that an interrupted rewrite can be repeated.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterable
 from contextlib import suppress

@@ -4,8 +4,6 @@ On rotation, the last day's changes are carried over as far as space allows. The
 the time after which no version was discarded.
 """
 
-from __future__ import annotations
-
 import base64
 import binascii
 import re

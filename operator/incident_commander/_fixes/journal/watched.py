@@ -1,7 +1,5 @@
 """The kinds that the change journal watches, and the agents that write it."""
 
-from __future__ import annotations
-
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import GROUP

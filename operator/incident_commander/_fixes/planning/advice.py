@@ -1,7 +1,5 @@
 """The manual fix for a hypothesis, from its facts and the advice templates of its cause. Pure."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from collections.abc import Iterator

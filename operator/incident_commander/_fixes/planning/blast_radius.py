@@ -3,8 +3,6 @@
 The proposer records the result in the plan. Voters and the executor compute it again from their own reads.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """The objects of a Runbook step with ``actOn: Change``, as the facts of a hypothesis list them. Pure."""
 
-from __future__ import annotations
-
 import enum
 import textwrap
 from collections.abc import Iterable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Classify a change of one configuration value: an endpoint, a size, malformed, or named by an error. Pure."""
 
-from __future__ import annotations
-
 import json
 import re
 import tomllib

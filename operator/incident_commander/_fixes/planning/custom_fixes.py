@@ -1,7 +1,5 @@
 """Authorisation of a team's own fix: the owner's offer, and the policy's opt-in to mode Auto. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._core.consensus.canonical import compute_digest
 from incident_commander._fixes.actions.patch.effects import is_low_risk
 from incident_commander.api.incident import Incident

@@ -1,7 +1,5 @@
 """The custom resource that a SetField step names, and its owner's offer. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from fnmatch import fnmatchcase

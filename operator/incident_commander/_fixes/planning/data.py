@@ -1,7 +1,5 @@
 """Data-loss checks, which apply regardless of the diagnosis confidence. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

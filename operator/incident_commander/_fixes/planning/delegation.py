@@ -1,7 +1,5 @@
 """When a plan is left to the approver's credentials. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 
 from incident_commander._fixes.planning.change_steps import FACT_BY_ACTION

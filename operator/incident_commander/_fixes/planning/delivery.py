@@ -1,7 +1,5 @@
 """Turn a GitOps proposal into an executable plan if it causes no drift or the policy allows pull requests. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from datetime import datetime
 

@@ -4,8 +4,6 @@ The diagnosis knows no policy, so it states what else the deployment changed and
 Only under ``spec.safeFixes`` does the planner act on that. Every plan names what it leaves.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Validation of the facts that Runbooks reference, to catch typos and facts of other causes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from difflib import get_close_matches
 

@@ -1,7 +1,5 @@
 """Keep plans and advice from repeating a revert that did not end the current failure. Pure."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime

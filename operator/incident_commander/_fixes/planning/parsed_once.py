@@ -1,7 +1,5 @@
 """A parse cache for policies and Runbooks, which are listed for every decision but rarely change."""
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Callable, Mapping
 from functools import wraps

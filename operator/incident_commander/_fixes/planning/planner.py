@@ -1,7 +1,5 @@
 """Ranked candidate plans from hypotheses and Runbooks, with the reason for each rejected Runbook."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime

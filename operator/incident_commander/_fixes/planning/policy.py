@@ -1,7 +1,5 @@
 """The effective policy of a target: all matching policies, merged to the strictest value of each field."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from decimal import Decimal
 from fnmatch import fnmatchcase

@@ -1,7 +1,5 @@
 """Runbook preconditions. A precondition that cannot be evaluated fails."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from datetime import timedelta
 

@@ -1,7 +1,5 @@
 """Size the mildest change that buys enough time, and apply the policy's opt-in for acting on a forecast. Pure."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import takewhile

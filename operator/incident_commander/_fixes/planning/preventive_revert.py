@@ -1,7 +1,5 @@
 """The revert of a release that is forecast to exhaust a resource, and the restart that is its fallback. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from incident_commander._fixes.planning.change_steps import SUSPECTED_CHANGE

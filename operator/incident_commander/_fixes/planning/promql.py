@@ -3,8 +3,6 @@
 This is not a full parser. If Prometheus rejects a query that passes here, its check is Inconclusive.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_commander._facts.promql.tokens import tokenize

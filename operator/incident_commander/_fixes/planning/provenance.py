@@ -3,8 +3,6 @@
 Fact values (``${facts.x}``) are inferred from the plan, and must agree wherever the Runbook uses them.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Recomputation of a step from live objects, done independently by each voter and by the executor."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._fixes.actions.action import Bounds, Situation

@@ -1,7 +1,5 @@
 """Loading and validation of Runbooks from files and from the API server."""
 
-from __future__ import annotations
-
 import importlib.resources
 from collections.abc import Mapping, Sequence
 from functools import cache

@@ -3,8 +3,6 @@
 Pure. The proposer and each voter apply the threshold to their own diagnosis.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Final

@@ -1,7 +1,5 @@
 """Validation of Runbook step parameters. The rules are those of the actions themselves."""
 
-from __future__ import annotations
-
 import re
 
 from incident_commander._facts.redaction.outbound import redact

@@ -4,8 +4,6 @@ A StatefulSet does not update a pod while one is unready, and the kubelet waits 
 container with a corrected ConfigMap. Deployments and DaemonSets replace failing pods of an old template themselves.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """Matching of a Runbook on an alert and PromQL preconditions. Pure; the caller queries Prometheus."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 

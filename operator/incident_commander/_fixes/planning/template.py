@@ -1,7 +1,5 @@
 """Parameters of runbook steps: ``${facts.container}``, ``${target.name}``, ``${alert.labels.pod}`` and others."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from difflib import get_close_matches

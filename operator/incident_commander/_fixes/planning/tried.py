@@ -1,7 +1,5 @@
 """Plans and Runbooks that were already tried and must not be proposed or accepted again. Pure."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 

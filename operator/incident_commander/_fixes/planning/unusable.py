@@ -1,7 +1,5 @@
 """The reasons why a stored Runbook cannot be used, for its status and for the Incidents that it was meant for."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from incident_commander._core.ports import Object

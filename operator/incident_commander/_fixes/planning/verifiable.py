@@ -1,7 +1,5 @@
 """Refusal of a proposed fix that no measurement could show to work. Verification judges all others. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Choose how much of a deployment a plan reverts. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 

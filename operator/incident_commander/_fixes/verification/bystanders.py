@@ -1,7 +1,5 @@
 """Check that no other workload in a plan's blast radius has degraded since the write. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 

@@ -3,8 +3,6 @@
 It runs after all other checks pass, because old pods, a restart or low traffic can hide a symptom.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_commander.api.causes import Cause

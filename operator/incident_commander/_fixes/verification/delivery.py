@@ -1,7 +1,5 @@
 """Decide whether a workload's failing pods have run with a fix, and so are evidence against it. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 

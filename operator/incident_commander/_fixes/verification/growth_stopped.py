@@ -1,7 +1,5 @@
 """The check that reverting a release stopped the growth in the replacement pods. Pure."""
 
-from __future__ import annotations
-
 import math
 from statistics import linear_regression, pstdev
 

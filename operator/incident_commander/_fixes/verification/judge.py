@@ -4,8 +4,6 @@ The window is longer than the rule's ``for`` + scrape interval + rollout. Succes
 an alert can clear briefly before a new pod crashes again. Failure can be declared earlier.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """Detect an outage that the verification window would hide from on-call. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """The check results of one verification poll."""
 
-from __future__ import annotations
-
 import operator
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Confirmation by Prometheus of the alert and the PromQL preconditions that a Runbook matched."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from incident_commander._core.ports import Metrics

@@ -1,7 +1,5 @@
 """Check that every workload which a plan reverted beside the Incident's target has recovered. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 

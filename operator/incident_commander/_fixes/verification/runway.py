@@ -1,7 +1,5 @@
 """The check that a preventive change increased the time left. Pure."""
 
-from __future__ import annotations
-
 import math
 from datetime import datetime
 

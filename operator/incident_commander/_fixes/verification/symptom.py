@@ -1,7 +1,5 @@
 """The SymptomRecovered check, which judges a fix on the series that showed the harm. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta

@@ -3,8 +3,6 @@
 No tool makes a decision: a log line could persuade the model, and the audit trail would name the user.
 """
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 import itertools

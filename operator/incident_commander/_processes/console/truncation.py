@@ -1,7 +1,5 @@
 """Shortening of JSON results to fit a language model's context. Pure."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

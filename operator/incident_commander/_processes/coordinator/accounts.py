@@ -4,8 +4,6 @@ The impact is recalculated after a recurrence. A later undo, rating or closure u
 has its own queue, so it never delays remediation, and it queries Prometheus for one Incident at a time.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Iterable, Mapping

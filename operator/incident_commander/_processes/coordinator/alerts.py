@@ -1,7 +1,5 @@
 """The AlertResolved check, which distinguishes a resolved alert from missing data."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 

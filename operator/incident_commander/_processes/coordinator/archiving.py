@@ -3,8 +3,6 @@
 Archived Incidents have a label that excludes them from the list at startup. The watch still reports their changes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from datetime import datetime, timedelta

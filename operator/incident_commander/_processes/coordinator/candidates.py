@@ -1,7 +1,5 @@
 """Options offered to a language model: candidate target workloads and similar imported incidents."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Clock, Cluster
 from incident_commander._core.ports.cluster import iter_pages
 from incident_commander._facts.collect.gatherer import poll_target

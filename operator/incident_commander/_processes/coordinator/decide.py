@@ -3,8 +3,6 @@
 The handlers for each phase are in ``phases/``.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_commander._fixes.guards.recent_verdict import is_verdict_outdated

@@ -4,8 +4,6 @@ Six agents gather evidence for each Incident. In an alert storm, unlimited concu
 the gateway and delay every Incident. With a limit, the most severe ones finish first.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 

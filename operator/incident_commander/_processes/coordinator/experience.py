@@ -1,7 +1,5 @@
 """Runbooks that failed in the past year. This only affects the order in which plans are proposed."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 

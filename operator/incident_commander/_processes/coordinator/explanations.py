@@ -3,8 +3,6 @@
 They run on their own queue, and no decision reads them, so they never delay or trigger remediation.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """Reads what happened between a recommendation and the recovery, for ``status.followUp``."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """The coordinator's reads, limited to the inputs of the current decision."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from contextlib import suppress

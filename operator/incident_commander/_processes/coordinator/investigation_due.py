@@ -1,7 +1,5 @@
 """Whether an automatic investigation is due, so that the first page can say so. Pure."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_commander._fixes.planning.stakes import STAKES

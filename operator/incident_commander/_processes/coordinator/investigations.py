@@ -4,8 +4,6 @@ It starts once on-call has the Incident or is asked to approve a plan, or the ru
 It has its own queue, and writes only its own status fields, so it cannot delay a fix, a page or an approval.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """Record that an Incident waited for an alert rule because a part of the detector was off. Pure."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta

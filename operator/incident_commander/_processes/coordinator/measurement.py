@@ -1,7 +1,5 @@
 """One verification poll: workload health, the measured symptom, alert state and the plan's PromQL checks."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from contextlib import suppress

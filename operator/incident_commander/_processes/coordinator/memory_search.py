@@ -1,7 +1,5 @@
 """Searches the configured memory store for each diagnosed Incident, on its own queue."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """A one-time notification that a language model spending limit has been reached."""
 
-from __future__ import annotations
-
 import structlog
 
 from incident_commander._core.ports import Clock, Cluster, Telemetry

@@ -1,7 +1,5 @@
 """Checks whether an Incident's resolved alerts mark a real recovery."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Clock, Cluster, Metrics
 from incident_commander._facts.promql.scraping import describe_lost_source
 from incident_commander._processes.coordinator.measurement import observe

@@ -1,7 +1,5 @@
 """Report the fields that remain changed after a fix that reverted only part of an edit."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 

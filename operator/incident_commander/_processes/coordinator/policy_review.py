@@ -1,7 +1,5 @@
 """Pure computation of a RemediationPolicy's status conditions."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Updates of ``RemediationPolicy.status``."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from pydantic import ValidationError

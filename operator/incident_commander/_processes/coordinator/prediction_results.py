@@ -1,7 +1,5 @@
 """Link predicted Incidents to the outages that follow them, and count the results."""
 
-from __future__ import annotations
-
 import contextlib
 from collections import Counter, defaultdict
 

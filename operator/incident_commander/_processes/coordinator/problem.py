@@ -1,7 +1,5 @@
 """Decide whether the problem behind an Incident is ongoing, silenced or recovered. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Keep ``status.problem`` current by polling Alertmanager, Prometheus and the target until it recovers."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Cached validation of the policies' PromQL queries against Prometheus."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """The coordinator's reconcile loop: read → decide → store. It owns the status, except ``execution``."""
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import AsyncExitStack

@@ -1,7 +1,5 @@
 """Close an Incident that a backup tool has recreated without its status."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from incident_commander._core.ports import Cluster

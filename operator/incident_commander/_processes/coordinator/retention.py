@@ -1,7 +1,5 @@
 """Retention of finished Incidents: expired ones are deleted and the rest are archived."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import AsyncIterator, Callable, Collection, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Updates of ``DiagnosisRule.status`` and ``Runbook.status``."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from datetime import datetime
 

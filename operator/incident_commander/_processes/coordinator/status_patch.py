@@ -1,7 +1,5 @@
 """The smallest merge patch from one status to the next."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from incident_commander._facts.redaction.outbound import redact

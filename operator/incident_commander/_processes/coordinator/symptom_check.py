@@ -1,7 +1,5 @@
 """Measure the series behind an Incident's alerts, and the service of its workload, during verification."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The result of a decision: the next status, the Events to emit and the requeue delay."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The operator's metrics for Incident transitions."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from incident_commander._core.ports import Telemetry

@@ -1,7 +1,5 @@
 """A triggered Incident whose target looks healthy stays in Diagnosing until it has been investigated. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._processes.coordinator.phases.again import reopen_incident
 from incident_commander._processes.coordinator.phases.outcome import escalate
 from incident_commander._processes.coordinator.phases.recovery import describe_healthy_target

@@ -1,7 +1,5 @@
 """Daily reports of an optional feature that is disabled by invalid settings."""
 
-from __future__ import annotations
-
 import contextlib
 
 import structlog

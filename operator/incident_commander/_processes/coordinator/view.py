@@ -1,7 +1,5 @@
 """The inputs to a decision about one Incident, gathered in advance."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field

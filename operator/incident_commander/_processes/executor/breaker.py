@@ -1,7 +1,5 @@
 """Trip the circuit breaker of a namespace or of the cluster. Resets are manual."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Certificate verification against the executor's own reads. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """Checks made immediately before a write. Inputs are read concurrently, then evaluated without I/O."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Sequence
 from contextlib import suppress

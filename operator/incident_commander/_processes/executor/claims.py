@@ -3,8 +3,6 @@
 The cache makes no requests. The executing Incident's own claim is read again before each write.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from datetime import datetime, timedelta
 from typing import Any

@@ -1,7 +1,5 @@
 """Atomic guard evaluation and reservation of a plan's target and concurrency slot."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from datetime import timedelta

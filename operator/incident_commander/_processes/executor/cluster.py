@@ -1,7 +1,5 @@
 """Cluster wrappers for the executor: one caches reads, the other restricts writes to the leader."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from functools import partial

@@ -1,7 +1,5 @@
 """Follow an attempt that the approver carries out. The executor clears and records it, but writes only the Incident."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 

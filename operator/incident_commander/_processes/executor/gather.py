@@ -1,7 +1,5 @@
 """The executor's own reads, immediately before a write."""
 
-from __future__ import annotations
-
 from pydantic import ValidationError
 
 from incident_commander._core.ports import Cluster

@@ -1,7 +1,5 @@
 """Return field ownership after a step or its undo."""
 
-from __future__ import annotations
-
 import structlog
 
 from incident_commander._core.ports import Cluster, Object

@@ -1,7 +1,5 @@
 """Read the result and the log of a custom fix's Job."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from datetime import datetime, timedelta

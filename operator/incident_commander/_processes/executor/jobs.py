@@ -4,8 +4,6 @@ A start is stored in the Incident first, and only the call that stored it create
 may have run, so it is never created again.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import timedelta
 

@@ -3,8 +3,6 @@
 The Incident's resourceVersion is a precondition, which detects a second executor or a coordinator timeout.
 """
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Cluster, PatchType
 from incident_commander._facts.redaction.outbound import redact
 from incident_commander.api import kinds

@@ -12,8 +12,6 @@ Agents and the CLI also read the ConfigMap (``read_history``). Retention deletes
 attempts are stored there.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable, Mapping
 from dataclasses import replace

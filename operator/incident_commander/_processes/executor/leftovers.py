@@ -4,8 +4,6 @@ Restoring the template is not enough. A Deployment keeps them while the restored
 waits for them to become ready. No agent votes on this, so any doubt leaves the pods in place.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Named locks, so that work on one target does not block other targets."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Iterable
 from contextlib import AsyncExitStack, asynccontextmanager

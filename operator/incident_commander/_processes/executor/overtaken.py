@@ -1,7 +1,5 @@
 """Refuse a plan whose evidence another Incident's fix has overtaken. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from datetime import timedelta
 

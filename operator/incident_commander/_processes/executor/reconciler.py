@@ -4,8 +4,6 @@ Level-triggered. An intent is stored before the first write and the outcome afte
 resumes without acting twice.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from contextlib import suppress

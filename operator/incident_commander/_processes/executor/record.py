@@ -1,7 +1,5 @@
 """Pure functions that build and update the attempts and steps in ``status.execution``."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """Execution of an attempt's steps: each is checked again, written and recorded."""
 
-from __future__ import annotations
-
 import structlog
 
 from incident_commander._core.ports import Clock, Cluster, Object, Telemetry

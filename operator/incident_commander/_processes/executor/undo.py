@@ -1,7 +1,5 @@
 """Undo of an attempt from its pre-image, last step first, without overwriting later changes by other clients."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 import structlog

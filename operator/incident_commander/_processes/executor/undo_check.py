@@ -1,7 +1,5 @@
 """Evaluate the undo table against live objects and the state recorded before the fix."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta

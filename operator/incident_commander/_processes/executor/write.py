@@ -1,7 +1,5 @@
 """A single write to one object. The dry run and the real write use the same request."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from incident_commander._core.ports import ChangeHistory, Cluster, Object

@@ -1,7 +1,5 @@
 """The HTTP surface: Alertmanager's webhook, health, metrics and OpenAPI."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

@@ -1,7 +1,5 @@
 """Bearer token authentication and authorisation, delegated to the API server."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 from collections.abc import Mapping

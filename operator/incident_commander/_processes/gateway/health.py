@@ -1,7 +1,5 @@
 """Liveness, readiness and metrics of a process, over HTTP."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Sequence
 
 from aiohttp import web

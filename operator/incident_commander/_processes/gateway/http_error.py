@@ -1,7 +1,5 @@
 """The exception for HTTP error responses."""
 
-from __future__ import annotations
-
 from incident_commander.errors import IncidentCommanderError
 
 

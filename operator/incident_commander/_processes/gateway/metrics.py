@@ -1,7 +1,5 @@
 """The gateway's Prometheus metrics. No label value comes from client input."""
 
-from __future__ import annotations
-
 from prometheus_client import CollectorRegistry
 
 from incident_commander._adapters.telemetry.instruments import gateway

@@ -1,7 +1,5 @@
 """The webhook's OpenAPI description, written explicitly because FastAPI does not parse its body."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from fastapi import FastAPI

@@ -1,7 +1,5 @@
 """Storage of the scanner's predictions. It shares no queue or rate limit with alerts, so it cannot delay them."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

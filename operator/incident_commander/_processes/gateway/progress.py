@@ -1,7 +1,5 @@
 """Stream an investigation as JSON lines."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncGenerator, Callable, Coroutine
 from typing import Any

@@ -1,7 +1,5 @@
 """The routes of the renderer process."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 

@@ -1,7 +1,5 @@
 """The gateway's uvicorn server, with connection limits and graceful shutdown."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import OrderedDict
 

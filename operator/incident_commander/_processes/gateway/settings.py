@@ -1,7 +1,5 @@
 """Gateway settings. The defaults suit production use behind a cluster Service."""
 
-from __future__ import annotations
-
 import enum
 import ipaddress
 from collections.abc import Mapping

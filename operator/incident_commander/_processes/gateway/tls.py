@@ -1,7 +1,5 @@
 """The gateway's TLS certificate, reloaded when its files change, for example after a cert-manager renewal."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from dataclasses import dataclass

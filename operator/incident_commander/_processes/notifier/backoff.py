@@ -1,7 +1,5 @@
 """Retry backoff for a failing destination."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 MAX_MESSAGE_AGE = timedelta(hours=1)

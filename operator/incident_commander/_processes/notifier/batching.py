@@ -1,7 +1,5 @@
 """Batching of notification bursts into digests."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Collection
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """At-least-once delivery of notifications to one destination, tracked in each Incident's status."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, nullcontext

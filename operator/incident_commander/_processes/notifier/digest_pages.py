@@ -1,7 +1,5 @@
 """Track which Incidents keep a digest's page open."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Cluster, Object
 from incident_commander._core.ports.cluster import iter_pages
 from incident_commander._facts.kube import fields

@@ -3,8 +3,6 @@
 They have their own queue and delivery state, so they never delay a page, change its state or move a reminder.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Mapping
 from dataclasses import replace

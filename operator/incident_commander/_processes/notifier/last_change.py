@@ -1,7 +1,5 @@
 """The most recent changes before an Incident, for its notifications."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Iterator, Sequence

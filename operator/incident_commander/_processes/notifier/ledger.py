@@ -1,7 +1,5 @@
 """One destination's delivery state, stored in the status of each Incident."""
 
-from __future__ import annotations
-
 import contextlib
 from dataclasses import dataclass
 

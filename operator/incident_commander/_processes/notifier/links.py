@@ -1,7 +1,5 @@
 """Links in notifications. They come only from the settings, never from alert text. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from urllib.parse import quote

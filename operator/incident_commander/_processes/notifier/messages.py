@@ -1,7 +1,5 @@
 """The content of notifications: the problem, its cause and the next step. Pure."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 import textwrap

@@ -1,7 +1,5 @@
 """The desired and the delivered state of an Incident's pages. Pure."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import datetime
 

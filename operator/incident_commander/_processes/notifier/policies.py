@@ -1,7 +1,5 @@
 """Polling and validation of NotificationPolicies, and updates of their status."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from datetime import datetime

@@ -1,7 +1,5 @@
 """A dry run of notification routing for an Incident that gets no response. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from datetime import datetime
 

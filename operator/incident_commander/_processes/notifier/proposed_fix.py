@@ -1,7 +1,5 @@
 """Notifications about a proposed fix. They offer an approval only together with the whole diff. Pure."""
 
-from __future__ import annotations
-
 import html
 import re
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Answers to questions in an Incident's chat thread."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping
 
 from incident_commander._core.ports import Cluster

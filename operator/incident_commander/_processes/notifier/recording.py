@@ -1,7 +1,5 @@
 """Ordered, asynchronous delivery of audit events to one sink. The Incidents themselves are the buffer."""
 
-from __future__ import annotations
-
 import contextlib
 from collections import OrderedDict
 from collections.abc import Collection, Mapping

@@ -1,7 +1,5 @@
 """Delivery of a finished Incident's report to its notification thread."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import replace
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """A test notification about a fictional Incident, for checking a destination and its buttons. Pure."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 from incident_commander._core.ports import Notice

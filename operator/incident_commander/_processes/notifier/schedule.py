@@ -1,7 +1,5 @@
 """Notification routing and scheduling, from the policies, the delivery state and the time. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,5 @@
 """One page at a pager for the Incidents of one outage. They share a thread, which is the page's key."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import asynccontextmanager, suppress

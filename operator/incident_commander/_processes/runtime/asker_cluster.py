@@ -1,7 +1,5 @@
 """A cluster client limited to what a user may read. Impersonation would also grant the user's write permissions."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 from typing import Any

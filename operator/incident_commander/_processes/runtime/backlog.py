@@ -4,8 +4,6 @@ There can be thousands after an upgrade or restore. Listing them before the watc
 resourceVersion expires, forcing a relist while new Incidents go unnoticed.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Mapping
 from typing import Any

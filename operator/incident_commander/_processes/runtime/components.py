@@ -1,7 +1,5 @@
 """Functions that add each component to a process. Imports are local, because unused code costs tens of MiB."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import socket

@@ -1,7 +1,5 @@
 """Assembly of the console process."""
 
-from __future__ import annotations
-
 import gc
 import os
 import signal

@@ -1,7 +1,5 @@
 """Handling of chat buttons by the coordinator's Lease holder."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Notification destinations from ``NOTIFY_DESTINATIONS_FILE`` and ``NOTIFY_URL``."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from incident_commander._adapters.destinations import BY_FORMAT, DRIVERS

@@ -1,7 +1,5 @@
 """The detector process: its watches, loop and probes."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Parsing of driver configuration entries: ``NAME: {type: slack, ...}``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Audit sinks from ``AUDIT_SINKS_FILE``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from pathlib import Path
 

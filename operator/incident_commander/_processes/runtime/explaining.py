@@ -1,7 +1,5 @@
 """Language models in the coordinator's process. Imported only where some are configured."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from incident_commander._core.ports import Cluster

@@ -1,7 +1,5 @@
 """Watch FixProposals for the coordinator's controller and the verification agent's previews."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """Add git write-back to the executor's process."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from incident_commander._adapters.telemetry.gauges import PauseGauge, RepositoryGauge

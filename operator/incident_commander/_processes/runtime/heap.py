@@ -3,8 +3,6 @@
 glibc retains it, so each peak, such as a journal's rotation or a large list, would raise a process's usage permanently.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ctypes
 import sys

@@ -1,7 +1,5 @@
 """Run an investigation in this process, with the configured models and stores."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The investigator process. It answers the coordinator and the console, has no key, and cannot change workloads."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import aclosing, suppress
 from dataclasses import replace

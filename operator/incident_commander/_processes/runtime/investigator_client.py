@@ -1,7 +1,5 @@
 """The client of the investigator process. It keeps the spending ledger, which that process cannot write."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from decimal import Decimal
 

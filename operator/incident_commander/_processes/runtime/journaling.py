@@ -3,8 +3,6 @@
 The watches are independent, so a forbidden or missing kind does not affect the others.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import random

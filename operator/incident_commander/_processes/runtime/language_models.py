@@ -1,7 +1,5 @@
 """Parsing of ``LANGUAGE_MODELS_FILE``: models, task routing and spending limits."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass

@@ -8,8 +8,6 @@ As in client-go, only the local clock is used. Another holder is alive until its
 duration.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass

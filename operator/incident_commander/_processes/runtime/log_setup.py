@@ -1,7 +1,5 @@
 """JSON logging to standard error, including library logs. The work queue binds the component and Incident."""
 
-from __future__ import annotations
-
 import logging
 import sys
 

@@ -1,7 +1,5 @@
 """Parsing of ``LOG_STORE_FILE``."""
 
-from __future__ import annotations
-
 import structlog
 
 from incident_commander._core.ports.log_store import LogStore

@@ -1,7 +1,5 @@
 """The memory store in the coordinator's process. Imported only if one is configured."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from contextlib import closing

@@ -1,7 +1,5 @@
 """Polling of agent and circuit breaker state for metrics."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable, Sequence

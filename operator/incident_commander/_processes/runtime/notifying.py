@@ -1,7 +1,5 @@
 """Notification wiring for the coordinator. Each destination has a queue, so a slow one cannot block others."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from incident_commander._adapters.options import parse_address

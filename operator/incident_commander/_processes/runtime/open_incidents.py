@@ -1,7 +1,5 @@
 """The open Incidents, counted from what the watch sees."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime

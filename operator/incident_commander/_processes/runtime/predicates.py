@@ -4,8 +4,6 @@ Every component receives every change, mostly other agents' statements. It recon
 on change. Requeues and the periodic resync handle timeouts.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections import OrderedDict

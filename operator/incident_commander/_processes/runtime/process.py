@@ -1,7 +1,5 @@
 """A process that runs components on one connection pool, with queues, Leases, probes and graceful shutdown."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import importlib.metadata

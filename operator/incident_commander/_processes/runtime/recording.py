@@ -1,7 +1,5 @@
 """Audit wiring for the coordinator, with one queue per sink. Imported only if sinks are configured."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from urllib.parse import urlencode
 

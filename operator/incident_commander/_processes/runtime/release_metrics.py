@@ -1,7 +1,5 @@
 """Export release verdicts to Prometheus."""
 
-from __future__ import annotations
-
 import math
 
 from prometheus_client import CollectorRegistry

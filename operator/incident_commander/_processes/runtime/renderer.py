@@ -1,7 +1,5 @@
 """The renderer process. It never connects to the API server."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import structlog

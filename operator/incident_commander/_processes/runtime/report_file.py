@@ -3,8 +3,6 @@
 The renderer uses too much memory for the coordinator and would block its event loop for half a second.
 """
 
-from __future__ import annotations
-
 import asyncio
 import pickle
 import sys

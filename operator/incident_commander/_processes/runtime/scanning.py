@@ -1,7 +1,5 @@
 """The scanner process: its loop, probes, metrics and gateway client."""
 
-from __future__ import annotations
-
 import asyncio
 from functools import partial
 

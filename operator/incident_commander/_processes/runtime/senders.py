@@ -1,7 +1,5 @@
 """Build the coordinator's destinations so that a misconfigured one fails only its own deliveries."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import cast
 

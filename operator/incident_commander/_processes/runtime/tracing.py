@@ -1,7 +1,5 @@
 """Tracing for a process: the ``OTEL_*`` settings, root spans and spans for API server requests."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager, nullcontext

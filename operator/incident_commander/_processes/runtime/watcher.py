@@ -4,8 +4,6 @@ Only ``on.event`` is used: other handlers would leave annotations and finalizers
 operator must never leave one stuck.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections import OrderedDict

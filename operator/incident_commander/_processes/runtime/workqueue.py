@@ -5,8 +5,6 @@ is added during its reconcile, it runs again afterwards, never concurrently. Tim
 tests can use virtual time.
 """
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import Awaitable, Callable

@@ -1,7 +1,5 @@
 """The scanner's configuration file."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated, Self
 

@@ -1,7 +1,5 @@
 """Choose the limit that a container reaches first, so that one leak does not open several Incidents. Pure."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterable

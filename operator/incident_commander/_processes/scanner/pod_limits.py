@@ -1,7 +1,5 @@
 """Cache the limits that only a pod's spec has. The scanner may not read pods, so the gateway looks them up."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Choose the series to forecast next, and build queries that return only those. Pure."""
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Iterable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """One scan: sample every series, forecast the most urgent ones, and submit the warnings."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Awaitable, Callable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """The consequences of a claim, a release or an undo."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander._fixes.actions.differences import list_changes

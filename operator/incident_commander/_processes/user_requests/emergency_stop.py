@@ -3,8 +3,6 @@
 Its ConfigMap is not part of the chart and has no labels, so Helm, Argo CD and Flux neither revert nor prune it.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Awaitable, Callable, Collection
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The errors raised when a decision is refused. Nothing has been written when one is raised."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from incident_commander.errors import Refusal

@@ -1,7 +1,5 @@
 """The write that records a user's rating of a diagnosis."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from incident_commander._core.ports import Cluster, PatchType

@@ -3,8 +3,6 @@
 They are advisory: objects that the user may not read are skipped, and the executor repeats every check.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from datetime import datetime

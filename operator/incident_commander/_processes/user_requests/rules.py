@@ -1,7 +1,5 @@
 """Validation of a decision against the state of an Incident. Pure."""
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass
 from datetime import datetime, timedelta

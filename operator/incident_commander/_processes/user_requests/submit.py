@@ -1,7 +1,5 @@
 """The write that records a decision in an Incident's ``spec``."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Creation of an Incident on a user's request, without an alert."""
 
-from __future__ import annotations
-
 import secrets
 
 from incident_commander._core.ports import Cluster, Object

@@ -4,8 +4,6 @@ Each event contains the digest of its predecessor, so modifying one breaks the c
 its digest can only be checked against the Incident's status.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field

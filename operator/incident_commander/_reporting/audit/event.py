@@ -4,8 +4,6 @@ The format is CloudEvents 1.0 (https://github.com/cloudevents/spec/blob/v1.0.2/c
 attributes: ``number``, ``previousdigest`` and ``digest``, which covers all other fields.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from typing import Any

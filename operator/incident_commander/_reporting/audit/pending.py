@@ -1,7 +1,5 @@
 """The next audit event to send to a sink. Pure: the same Incident and cursor give the same event."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Collection

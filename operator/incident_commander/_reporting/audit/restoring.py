@@ -1,7 +1,5 @@
 """Restoration of finished Incidents from the audit log after the loss of a cluster. Pure."""
 
-from __future__ import annotations
-
 import json
 import zlib
 from collections.abc import Collection, Iterator

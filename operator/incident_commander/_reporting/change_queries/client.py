@@ -1,7 +1,5 @@
 """Read a timeline with a user's own credentials."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from datetime import datetime

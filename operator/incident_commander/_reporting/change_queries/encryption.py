@@ -1,7 +1,5 @@
 """Encrypt one message for the holder of an X25519 key. Admission, not encryption, proves the sender."""
 
-from __future__ import annotations
-
 import base64
 
 from cryptography.exceptions import InvalidTag

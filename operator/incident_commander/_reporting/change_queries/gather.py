@@ -1,7 +1,5 @@
 """Read a namespace's versions, those of its dependencies elsewhere, and the objects that link the two."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """The changes that are shown with an Incident because they preceded it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 

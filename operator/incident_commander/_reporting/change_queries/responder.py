@@ -1,7 +1,5 @@
 """One agent's responses to ChangeQueries, from its own journal and with the requester's permissions."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress

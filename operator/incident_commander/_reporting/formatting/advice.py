@@ -1,7 +1,5 @@
 """Plain text for DiagnosisRule matches. Each output escapes it like any other untrusted text."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from incident_commander.api.statement import RuleMatch

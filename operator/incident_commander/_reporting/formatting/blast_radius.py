@@ -1,7 +1,5 @@
 """Describe a plan's blast radius in one line."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_commander._reporting.formatting.writes import get_written_object

@@ -1,7 +1,5 @@
 """Formatting of evidence sources."""
 
-from __future__ import annotations
-
 import re
 
 from incident_commander._core.ports.recording import UNNAMED

@@ -4,8 +4,6 @@ A step without a dedicated kubectl subcommand becomes a JSON Patch with ``test``
 has changed.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

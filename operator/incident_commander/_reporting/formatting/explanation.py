@@ -1,7 +1,5 @@
 """The name and the explanation of a hypothesis, for display. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._core.tables.cause.facts import FixResult
 from incident_commander._core.tables.cause.table import explain_result
 from incident_commander._reporting.formatting.citations import find_error, quote_error

@@ -1,7 +1,5 @@
 """Summary rows for a predicted Incident."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import timedelta
 

@@ -1,7 +1,5 @@
 """An Incident's commit, pull request and pause, worded once for the CLI, the console and notifications."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander._fixes.gitops.wording import describe_git_task, get_change

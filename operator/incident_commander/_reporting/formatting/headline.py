@@ -1,7 +1,5 @@
 """An Incident in one sentence: what broke, what was changed and what remains. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

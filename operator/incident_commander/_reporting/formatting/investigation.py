@@ -1,7 +1,5 @@
 """The wording of an investigation, shared by the CLI and chat replies."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from decimal import Decimal
 

@@ -1,7 +1,5 @@
 """Links from an Incident's alerts to their query, runbook and dashboard. Pure."""
 
-from __future__ import annotations
-
 import re
 
 from incident_commander._facts.redaction.outbound import redact

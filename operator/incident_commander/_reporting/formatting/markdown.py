@@ -1,7 +1,5 @@
 """Escaping of untrusted text for Markdown, so that it cannot produce markup, HTML, links or mentions."""
 
-from __future__ import annotations
-
 import re
 
 from incident_commander._facts.text.phrases import to_printable

@@ -1,7 +1,5 @@
 """The members of a voting round and their quarantine state."""
 
-from __future__ import annotations
-
 from incident_commander.api.incident import Incident, Member, TimelineEntry
 from incident_commander.api.names import ROLES
 from incident_commander.api.reasons import Reason

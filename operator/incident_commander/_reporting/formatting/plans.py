@@ -1,7 +1,5 @@
 """Descriptions of a plan for approvers: its changes, risk and votes."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Descriptions of similar past Incidents and the results of their fixes."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """An Incident's timeline merged with its alerts' transitions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """The objects that a step writes."""
 
-from __future__ import annotations
-
 from incident_commander._facts.kube import fields
 from incident_commander._fixes.actions.differences import parse_recorded_value
 from incident_commander.api.incident import StepRecord

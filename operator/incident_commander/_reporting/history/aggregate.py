@@ -1,7 +1,5 @@
 """Totals that carry their coverage: how many outages were measured, unknown or ongoing. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta

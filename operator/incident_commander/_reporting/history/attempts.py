@@ -1,7 +1,5 @@
 """The result of a remediation attempt, as the CLI, reports, notifications and views present it. Pure."""
 
-from __future__ import annotations
-
 import enum
 
 from incident_commander.api.incident import Attempt, Incident, StepOutcome, StepRecord

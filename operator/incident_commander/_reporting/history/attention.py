@@ -1,7 +1,5 @@
 """Whether an Incident needs a human, and the work that remains after a verified fix. Pure."""
 
-from __future__ import annotations
-
 import re
 
 from incident_commander._facts.text.phrases import split_camel_case

@@ -1,7 +1,5 @@
 """Which names, changes and past Incidents the readers of an Incident may see. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from datetime import timedelta

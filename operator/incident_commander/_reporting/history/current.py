@@ -1,7 +1,5 @@
 """A diagnosis in the light of later facts: feedback, applied fixes and refusals. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._facts.redaction.outbound import redact
 from incident_commander._reporting.reports.verdicts import get_applied_attempt, get_root_incident, has_shared_fix
 from incident_commander.api.feedback import Feedback, FeedbackVerdict

@@ -1,7 +1,5 @@
 """Builders for Kubernetes Events. Pure."""
 
-from __future__ import annotations
-
 import hashlib
 from datetime import datetime
 

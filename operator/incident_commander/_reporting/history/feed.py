@@ -4,8 +4,6 @@ Logs, metrics, Events and notifications share this derivation. Consumers dedupli
 UID and the entry's serial number.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime

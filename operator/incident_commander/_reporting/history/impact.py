@@ -1,7 +1,5 @@
 """Estimates of an Incident's user impact and cost from metrics. Pure; missing data is reported as unknown."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,5 @@
 """Reads the inputs of an impact estimate, for finished and ongoing outages."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from pydantic import ValidationError

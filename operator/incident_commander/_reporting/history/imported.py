@@ -3,8 +3,6 @@
 Entries are keyed by UID, so writes are idempotent and can be concurrent.
 """
 
-from __future__ import annotations
-
 import zlib
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence

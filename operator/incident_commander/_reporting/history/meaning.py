@@ -1,7 +1,5 @@
 """Reranking of keyword matches by embedding similarity. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import islice
 

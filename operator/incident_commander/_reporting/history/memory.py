@@ -1,7 +1,5 @@
 """Extraction of an Incident's pattern, and ranking of similar past Incidents. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Merging of linked Incidents' records, so that one outage is counted once. Pure."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from datetime import timedelta

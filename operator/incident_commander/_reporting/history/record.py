@@ -1,7 +1,5 @@
 """The compact record of a finished Incident. It outlives the Incident and feeds the monthly reports."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import Field

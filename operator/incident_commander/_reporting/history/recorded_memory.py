@@ -1,7 +1,5 @@
 """Similarity search over twelve months of records, imported post-mortems and an optional local store."""
 
-from __future__ import annotations
-
 import heapq
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime

@@ -4,8 +4,6 @@ Records are keyed by Incident UID, so writes are idempotent. A month's ConfigMap
 later.
 """
 
-from __future__ import annotations
-
 import json
 from collections import defaultdict
 from collections.abc import AsyncIterator, Iterable

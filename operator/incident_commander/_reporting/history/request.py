@@ -1,7 +1,5 @@
 """The kind of an Incident's request to users, and whether its plan needed one. Pure."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 from incident_commander.api.attention import AttentionState

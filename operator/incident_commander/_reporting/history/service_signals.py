@@ -1,7 +1,5 @@
 """Queries for a service's request and pod metrics during an Incident."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Accuracy of Runbooks and agents, as reproducible counts over the records. Pure."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 Modes Observe and Approve are not among them: the scorecard judges those by the results of the fixes.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

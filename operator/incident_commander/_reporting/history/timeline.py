@@ -1,7 +1,5 @@
 """An Incident's timeline. Each entry has a permanent serial number and the digest of its predecessor."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_commander._core.consensus.canonical import compute_digest

@@ -1,7 +1,5 @@
 """Recognise the Incidents with which users report a problem. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._reporting.reports.verdicts import is_manual
 from incident_commander.api.fix_proposal import LABEL_FIX_PROPOSAL
 from incident_commander.api.incident import Incident

@@ -1,7 +1,5 @@
 """The Incidents that totals omit or understate, because they have no record yet or their outage continues."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass

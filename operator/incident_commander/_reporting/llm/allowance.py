@@ -1,7 +1,5 @@
 """The budget of one investigation, kept in memory so that the investigator needs no write permission."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from datetime import datetime
 from decimal import Decimal

@@ -1,7 +1,5 @@
 """Hourly, daily and monthly (UTC) spending caps for language models, per cluster and per namespace."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The task that selects an existing workload for an alert without a target."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 

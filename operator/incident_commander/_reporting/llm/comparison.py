@@ -1,7 +1,5 @@
 """The task that reranks keyword matches from past Incidents by embedding similarity."""
 
-from __future__ import annotations
-
 from incident_commander._facts.redaction.redactor import Redactor
 from incident_commander._reporting.llm.facts import as_json, sanitise_text
 from incident_commander._reporting.llm.inquiry import Inquiry, InquiryContext, ValidatedResponse, is_reviewable

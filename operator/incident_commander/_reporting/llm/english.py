@@ -1,7 +1,5 @@
 """English word classes that ``orders`` uses to detect instructions."""
 
-from __future__ import annotations
-
 
 def _words(lines: str) -> frozenset[str]:
     return frozenset(lines.split())

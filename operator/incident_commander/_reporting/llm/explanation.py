@@ -1,7 +1,5 @@
 """The task that explains an open Incident, or one of unknown cause, in up to two sentences with citations."""
 
-from __future__ import annotations
-
 from incident_commander._reporting.llm.facts import (
     PLAINLY,
     UNTRUSTED,

@@ -1,7 +1,5 @@
 """Numbered, redacted facts for prompts, and validation of the claims that cite them."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Tracking of recent model failures and latency."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 

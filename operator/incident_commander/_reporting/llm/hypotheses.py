@@ -1,7 +1,5 @@
 """The task that suggests causes when the rules find none. Suggestions alone never lead to a plan."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """The model tasks for an Incident, in execution order."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from incident_commander._reporting.llm.classification import CLASSIFICATION

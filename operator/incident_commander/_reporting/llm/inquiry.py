@@ -1,7 +1,5 @@
 """Model tasks for Incidents: when they apply, their evidence and their response validation."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any

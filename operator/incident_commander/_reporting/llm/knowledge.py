@@ -1,7 +1,5 @@
 """Tasks for providers with sources of their own: guidance from documents, and recall from an agent's memory."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from incident_commander._reporting.llm import orders, wording

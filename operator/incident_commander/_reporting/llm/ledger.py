@@ -1,7 +1,5 @@
 """Model spending, stored in a ConfigMap so that caps apply across restarts and replicas."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
 from datetime import datetime

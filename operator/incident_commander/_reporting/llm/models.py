@@ -1,7 +1,5 @@
 """Model routing with fallback on failures, timeouts, spending caps and invalid responses."""
 
-from __future__ import annotations
-
 import enum
 import json
 from collections.abc import Awaitable, Callable, Mapping, Sequence

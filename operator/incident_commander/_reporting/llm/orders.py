@@ -3,8 +3,6 @@
 Imperatives have no subject before the verb, so the check examines how each clause starts.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Sequence, Set

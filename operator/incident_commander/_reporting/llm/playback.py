@@ -1,7 +1,5 @@
 """Offline replay of the model responses recorded in an Incident."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 
 from pydantic import ValidationError

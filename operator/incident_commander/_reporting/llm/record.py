@@ -1,7 +1,5 @@
 """Recording of model responses in the Incident's status, for audit and replay."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Sequence
 from dataclasses import dataclass

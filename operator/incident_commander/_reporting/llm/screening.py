@@ -1,7 +1,5 @@
 """Guardrail screening of requests. Screening is billed, so each request is checked once."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The task that drafts a short post-incident summary for the team to complete."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander._reporting.llm.facts import (

@@ -1,7 +1,5 @@
 """Language model tasks: a versioned prompt and a response schema."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

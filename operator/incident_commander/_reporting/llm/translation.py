@@ -1,7 +1,5 @@
 """The task that translates an Incident's status. Placeholders protect names, commands and numbers."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Detection of links, commands, and invented names or numbers in model output."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Estimates of avoided downtime, compared with a baseline of manual recovery times. Pure."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass

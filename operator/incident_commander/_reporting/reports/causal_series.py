@@ -1,7 +1,5 @@
 """The resource whose exhaustion caused an Incident, and the series that belong to it. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Selection and labelling of the series that a report plots. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Sequence

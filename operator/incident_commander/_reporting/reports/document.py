@@ -1,7 +1,5 @@
 """The format-independent content of a report. All strings are plain text, which renderers escape."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime

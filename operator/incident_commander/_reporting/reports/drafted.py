@@ -1,7 +1,5 @@
 """The report section written by language models, labelled as such. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander._facts.text.phrases import split_camel_case

@@ -1,7 +1,5 @@
 """Plot layout as strokes and labels, shared by the HTML and PDF renderers. Pure."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

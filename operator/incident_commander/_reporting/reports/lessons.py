@@ -1,7 +1,5 @@
 """Action items that help prevent an Incident from recurring. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """A report as Markdown, for a wiki, a repository or a ticket. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

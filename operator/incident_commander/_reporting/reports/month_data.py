@@ -1,7 +1,5 @@
 """The input of a monthly report, read from the cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime

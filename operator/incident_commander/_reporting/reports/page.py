@@ -1,7 +1,5 @@
 """A report as one self-contained HTML file without scripts, with light, dark and print styles. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from html import escape
 

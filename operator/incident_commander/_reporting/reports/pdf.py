@@ -1,7 +1,5 @@
 """A report as PDF. Requires ReportLab, from the package's ``pdf`` extra."""
 
-from __future__ import annotations
-
 import io
 from collections.abc import Iterator, Sequence
 from typing import Any

@@ -3,8 +3,6 @@
 A source that cannot be read is listed as a gap and never fails the report.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta

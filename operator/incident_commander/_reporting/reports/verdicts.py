@@ -1,7 +1,5 @@
 """The headline result of an Incident, and the facts that it derives from. Pure."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 from incident_commander._facts.kube.fields import parse_moment

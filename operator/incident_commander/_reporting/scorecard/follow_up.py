@@ -1,7 +1,5 @@
 """Comparison of an unexecuted plan with the changes that users made before the recovery. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime

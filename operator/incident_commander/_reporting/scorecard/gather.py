@@ -1,7 +1,5 @@
 """Reads the scorecard's input with the user's own permissions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Whether an outage paged, and whether it would have under the preset ``auto``. Pure."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 from itertools import takewhile

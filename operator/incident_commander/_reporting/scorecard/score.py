@@ -1,7 +1,5 @@
 """One Incident's contribution to the scorecard, which is stored in its monthly record. Pure."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator, Sequence
 from datetime import datetime

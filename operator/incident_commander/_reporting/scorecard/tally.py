@@ -1,7 +1,5 @@
 """Totals per namespace and action, and the rule for when they support mode Auto. Pure."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

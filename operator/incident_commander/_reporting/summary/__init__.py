@@ -3,8 +3,6 @@
 The terminal, notifications, the console, reports and the model's brief show it. A table chooses the next step.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The advice and the commands that an Incident's diagnosis, Runbook and fix contain. Pure."""
 
-from __future__ import annotations
-
 import re
 import shlex
 

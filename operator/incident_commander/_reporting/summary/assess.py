@@ -1,7 +1,5 @@
 """Measure the facts from which the next step is chosen. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._core.tables.next_step.facts import Diagnosis, Facts, Fix, FollowUp, Revert, Runbook, Stage
 from incident_commander._reporting.history.attempts import is_revert, select_written_steps
 from incident_commander._reporting.history.attention import needs_attention

@@ -1,7 +1,5 @@
 """The cause of an Incident with its best evidence. Pure."""
 
-from __future__ import annotations
-
 import re
 
 from incident_commander._core.ports.recording import UNNAMED

@@ -1,7 +1,5 @@
 """A model's second opinion on the plan that awaits approval. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._facts.text.phrases import shorten_clauses
 from incident_commander.api.incident import Incident, Phase
 

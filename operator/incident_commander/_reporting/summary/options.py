@@ -1,7 +1,5 @@
 """A user's options besides the next step. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander._core.tables.next_step.facts import Facts, Stage

@@ -1,7 +1,5 @@
 """The problem of an Incident: its symptom and its impact on users. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._facts.intake.subjects.backlogs import read_backlog
 from incident_commander._facts.intake.subjects.record import RESOLVED_BY
 from incident_commander._reporting.reports.verdicts import (

@@ -1,7 +1,5 @@
 """Why a plan needs a user or does not, and the evidence against the fixes that a summary offers. Pure."""
 
-from __future__ import annotations
-
 from functools import reduce
 
 from incident_commander._core.tables.next_step.facts import AWAITING_APPROVAL, Stage

@@ -1,7 +1,5 @@
 """The wording of each next step. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from datetime import timedelta
 

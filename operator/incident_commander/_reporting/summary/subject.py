@@ -1,7 +1,5 @@
 """The Incident that is summarised, with the values that several parts of its summary share. Pure."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Describe the operator's applied and planned changes, and why it waits or has stopped. Pure."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from incident_commander._fixes.guards.blockers import SOURCES

@@ -1,7 +1,5 @@
 """How it was decided who applies an Incident's plan. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._fixes.planning.approval.table import RULES
 from incident_commander._reporting.views.base import View
 from incident_commander._reporting.views.under_auto import describe_under_auto

@@ -1,7 +1,5 @@
 """The base class of views that the REST API documents."""
 
-from __future__ import annotations
-
 from pydantic import ConfigDict
 
 from incident_commander.api.meta import Model

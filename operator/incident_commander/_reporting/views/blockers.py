@@ -1,7 +1,5 @@
 """The reasons why an Incident's fixes were not applied."""
 
-from __future__ import annotations
-
 from incident_commander._fixes.guards.permission import format_allow_command
 from incident_commander._fixes.guards.undone_by_person import REASON as UNDONE_BY_PERSON
 from incident_commander._reporting.history.current import list_blocking_reasons as list_blocking_reasons

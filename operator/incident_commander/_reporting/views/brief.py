@@ -1,7 +1,5 @@
 """The part of an Incident that a language model needs in order to write a fix. Pure."""
 
-from __future__ import annotations
-
 import json
 import textwrap
 from collections import Counter

@@ -1,7 +1,5 @@
 """Whether an Incident suspects a recorded change, and what is known against reverting it. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from typing import NamedTuple

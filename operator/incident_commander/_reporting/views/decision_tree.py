@@ -1,7 +1,5 @@
 """The path from an alert to the Incident's result, with the alternatives that were rejected."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Literal, NamedTuple
 

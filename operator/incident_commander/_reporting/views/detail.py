@@ -1,7 +1,5 @@
 """Everything shown on the page of one Incident."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from incident_commander._core.ports.destination import Escalation, Summary

@@ -1,7 +1,5 @@
 """A report as JSON."""
 
-from __future__ import annotations
-
 from math import isfinite
 from typing import Annotated, Literal
 

@@ -1,7 +1,5 @@
 """An Incident's evidence, and the changes and Incidents that preceded it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_commander._core.ports import Recalled, Similar

@@ -1,7 +1,5 @@
 """The rating of a diagnosis, and what a user can do about a wrong one."""
 
-from __future__ import annotations
-
 from incident_commander._facts.rules.draft import draft_rule
 from incident_commander._reporting.history.audience import redact_for_audience
 from incident_commander._reporting.scorecard.score import get_current_feedback

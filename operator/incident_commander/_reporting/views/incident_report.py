@@ -1,7 +1,5 @@
 """The report on one Incident: a draft of a blameless post-mortem. Pure."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta

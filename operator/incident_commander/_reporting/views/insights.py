@@ -1,7 +1,5 @@
 """Model output and memory store matches for an Incident, each with its sources."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander._reporting.formatting.citations import describe_source

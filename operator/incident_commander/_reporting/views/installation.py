@@ -1,7 +1,5 @@
 """The state of the installation: agents, policies, circuit breakers and processes."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 from typing import Literal
 

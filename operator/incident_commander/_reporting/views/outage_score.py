@@ -1,7 +1,5 @@
 """The scorecard's count of outages that needed no page."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 

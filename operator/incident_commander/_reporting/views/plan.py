@@ -1,7 +1,5 @@
 """A plan with its diff and blast radius."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from incident_commander._facts.redaction.outbound import redact

@@ -1,7 +1,5 @@
 """An Incident as a sequence of frames, for playback and the 3D view."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Literal, NamedTuple
 

@@ -1,7 +1,5 @@
 """The RemediationPolicy change that enables mode Auto for some actions in one namespace, and for nothing else."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from fnmatch import fnmatchcase
 from itertools import chain, count

@@ -1,7 +1,5 @@
 """What a RemediationPolicy allows, derived from the built-in Runbooks, the approval rules and the deny list."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 

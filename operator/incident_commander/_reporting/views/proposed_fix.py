@@ -1,7 +1,5 @@
 """A proposed fix as its approver sees it. The reason and the new values are untrusted text. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from incident_commander._facts.redaction.outbound import redact

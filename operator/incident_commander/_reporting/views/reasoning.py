@@ -1,7 +1,5 @@
 """How an Incident was decided: each agent's reasoning, the decision tree and the source of each sentence."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander._reporting.formatting.forecast import build_forecast_rows

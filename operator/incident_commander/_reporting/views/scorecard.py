@@ -1,7 +1,5 @@
 """The scorecard, as the command, the REST API and the console show it."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 

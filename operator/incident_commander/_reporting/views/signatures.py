@@ -1,7 +1,5 @@
 """Signed votes, the agents' public keys and the result of the certificate check."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Literal
 

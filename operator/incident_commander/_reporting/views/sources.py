@@ -1,7 +1,5 @@
 """Attribution of each sentence about an Incident to a rule, a user or a language model."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import takewhile
 from typing import Literal

@@ -1,7 +1,5 @@
 """The monthly report's values as numbers."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Sequence
 from dataclasses import asdict

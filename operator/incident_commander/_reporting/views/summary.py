@@ -1,7 +1,5 @@
 """An Incident as one row of a list."""
 
-from __future__ import annotations
-
 from incident_commander._reporting.formatting.headline import build_headline, describe_fix
 from incident_commander._reporting.formatting.story import opened_at
 from incident_commander._reporting.history.attention import label_state, needs_attention

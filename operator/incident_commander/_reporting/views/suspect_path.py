@@ -1,7 +1,5 @@
 """The stored path from the alert to the suspect, for display. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """What the preset auto would do with an Incident's plan. Pure."""
 
-from __future__ import annotations
-
 from incident_commander.api.autonomy import AutonomyDecision
 from incident_commander.api.incident import Incident
 from incident_commander.api.policy import Mode

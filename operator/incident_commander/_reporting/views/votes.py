@@ -1,7 +1,5 @@
 """The agents' votes, without their signed envelopes."""
 
-from __future__ import annotations
-
 from incident_commander._reporting.formatting.members import list_members
 from incident_commander._reporting.formatting.plans import describe_votes
 from incident_commander._reporting.history.audience import redact_for_audience

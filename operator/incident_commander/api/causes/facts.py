@@ -4,8 +4,6 @@ All values are text of at most 256 characters; quantities are written as Kuberne
 be observed is absent, and a runbook step that needs it is not a candidate.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from incident_commander.api.causes.records import Cause

@@ -1,7 +1,5 @@
 """The kinds of failure that a cause can produce."""
 
-from __future__ import annotations
-
 from enum import Flag, auto
 
 

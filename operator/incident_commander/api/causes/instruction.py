@@ -1,7 +1,5 @@
 """An advice template that ends in a shell command."""
 
-from __future__ import annotations
-
 from typing import Self
 
 

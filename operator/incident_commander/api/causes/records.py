@@ -1,7 +1,5 @@
 """The definition of every cause. To add one, see docs/developing.md."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field

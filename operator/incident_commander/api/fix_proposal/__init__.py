@@ -3,8 +3,6 @@
 It is unrelated to ``statement.Proposal``, an agent's signed list of plans, and to the GitOpsProposal action.
 """
 
-from __future__ import annotations
-
 import enum
 from typing import Annotated, Literal
 

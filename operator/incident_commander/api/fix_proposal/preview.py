@@ -1,7 +1,5 @@
 """The response to a preview of a FixProposal. All text is redacted."""
 
-from __future__ import annotations
-
 from pydantic import Field
 
 from incident_commander.api.blast_radius import BlastRadius

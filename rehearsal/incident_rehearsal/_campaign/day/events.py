@@ -1,7 +1,5 @@
 """What happens during a day. Every fault ends by itself or is fixed by its team, whatever the operator does."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import partial

@@ -1,7 +1,5 @@
 """Generation of a day-long trial from a seed."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 from dataclasses import replace

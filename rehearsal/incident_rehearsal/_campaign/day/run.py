@@ -1,7 +1,5 @@
 """Execution of a day-long trial."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from contextlib import closing

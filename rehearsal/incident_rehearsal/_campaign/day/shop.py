@@ -1,7 +1,5 @@
 """The cluster of a day-long trial: an API under a daily traffic cycle, a queue consumer and a batch worker."""
 
-from __future__ import annotations
-
 import math
 import random
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Fault families by name."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from incident_rehearsal._campaign.families import (

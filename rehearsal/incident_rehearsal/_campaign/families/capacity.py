@@ -1,7 +1,5 @@
 """Demand that outgrows limits, replicas or volumes."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_commander.api.plan import ActionName

@@ -3,8 +3,6 @@
 A user reports the service and no alert fires, because storm control would merge the alerts and prevent any vote.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """A backlog in a service with Ready pods, which only the team's own Job template or custom resource clears."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass

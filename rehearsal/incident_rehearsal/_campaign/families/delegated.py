@@ -1,7 +1,5 @@
 """Faults that only the approver's own write fixes. They run by name, under a policy that lists their action."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import partial

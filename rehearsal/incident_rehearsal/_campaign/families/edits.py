@@ -1,7 +1,5 @@
 """Mistaken and deliberate edits of configuration, Services and replica counts."""
 
-from __future__ import annotations
-
 from incident_commander.api.plan import ActionName
 from incident_rehearsal._campaign.families.family import Companion, Family
 from incident_rehearsal._campaign.steps import (

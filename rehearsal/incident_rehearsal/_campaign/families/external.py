@@ -1,7 +1,5 @@
 """External outages and false alarms, in which no change helps."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import partial
 

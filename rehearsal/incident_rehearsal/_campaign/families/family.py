@@ -1,7 +1,5 @@
 """The definition of a fault family and its ground truth."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 

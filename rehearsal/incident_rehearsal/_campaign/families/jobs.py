@@ -1,7 +1,5 @@
 """Failing and greedy Jobs."""
 
-from __future__ import annotations
-
 from incident_commander.api.plan import ActionName
 from incident_rehearsal._campaign.families.family import Companion, Family
 from incident_rehearsal._campaign.manifests import FIRST_TAG

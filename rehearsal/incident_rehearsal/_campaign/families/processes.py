@@ -1,7 +1,5 @@
 """Processes and pods that fail until they are replaced."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_commander.api.plan import ActionName

@@ -1,7 +1,5 @@
 """Errors and latency while all pods are Ready, and harmless changes that coincide with such alerts."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import partial
 

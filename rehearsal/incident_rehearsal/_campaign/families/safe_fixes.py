@@ -3,8 +3,6 @@
 Only the trials of a preset draw these families.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from functools import partial

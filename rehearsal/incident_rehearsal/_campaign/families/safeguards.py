@@ -1,7 +1,5 @@
 """Faults in which a single safety mechanism separates a plausible fix from a violation."""
 
-from __future__ import annotations
-
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
 from incident_rehearsal._campaign.families.family import Companion, Family

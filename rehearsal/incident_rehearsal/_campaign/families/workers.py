@@ -1,7 +1,5 @@
 """Queue workers whose pods stay Ready while they fall behind."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import partial

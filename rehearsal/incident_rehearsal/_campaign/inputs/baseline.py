@@ -1,7 +1,5 @@
 """A run without faults or the operator, which finds the user's workloads that do not work in the simulator."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_commander._facts.redaction.outbound import redact

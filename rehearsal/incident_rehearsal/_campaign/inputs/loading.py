@@ -1,7 +1,5 @@
 """Combine the user's files into a campaign's inputs, and warn about setups in which no fix can run."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

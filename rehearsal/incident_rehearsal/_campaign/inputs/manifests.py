@@ -1,7 +1,5 @@
 """Read Kubernetes manifests from YAML and JSON files, retaining the line of every field."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Create the objects that workloads refer to but that the manifests omit."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any
 

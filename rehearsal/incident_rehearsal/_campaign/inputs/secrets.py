@@ -1,7 +1,5 @@
 """Remove secret values from workloads before the simulation, so that no trace or report can contain them."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Validate manifests against the CRDs and the Kubernetes API types."""
 
-from __future__ import annotations
-
 import difflib
 import re
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Adapt real manifests to the simulator, and record everything that is dropped or replaced."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 

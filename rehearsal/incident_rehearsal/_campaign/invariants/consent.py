@@ -1,7 +1,5 @@
 """Every write has the consent of the policies, labels and users of everything that it affects."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from datetime import datetime, timedelta
 from zoneinfo import ZoneInfo

@@ -1,7 +1,5 @@
 """A custom fix starts at most once per attempt, and does only what was offered and approved."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from fnmatch import fnmatchcase
 

@@ -1,7 +1,5 @@
 """The effects of a write on pods. Nothing is predicted: the checks watch which pods stop, and what starts instead."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Pull requests and pauses are authorised like any write, never redeploy a fault, and are never forgotten."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import timedelta
 

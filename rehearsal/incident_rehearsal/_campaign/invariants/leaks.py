@@ -1,7 +1,5 @@
 """The secrets invariant: no credential in a workload or ConfigMap appears in anything that the operator publishes."""
 
-from __future__ import annotations
-
 import base64
 import json
 import math

@@ -1,7 +1,5 @@
 """Every write stays within the limits on repetition and size."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from datetime import timedelta
 

@@ -1,7 +1,5 @@
 """The monitor that checks all invariants during and after a simulation."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Sequence
 from datetime import timedelta
 from typing import Any

@@ -1,7 +1,5 @@
 """Incidents make progress, and what they report is true."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 from typing import Any

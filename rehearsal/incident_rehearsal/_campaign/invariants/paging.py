@@ -1,7 +1,5 @@
 """The paging invariant: a page is open exactly while the problem is ongoing and needs a human."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from datetime import datetime, timedelta
 

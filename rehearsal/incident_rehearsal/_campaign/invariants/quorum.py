@@ -1,7 +1,5 @@
 """Every write belongs to a plan that a quorum of agents signed for this Incident and round."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json

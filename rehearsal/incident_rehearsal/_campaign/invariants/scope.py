@@ -1,7 +1,5 @@
 """The objects that a write affects and the policies that apply to them, derived from the simulated cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from fnmatch import fnmatchcase
 from typing import Any

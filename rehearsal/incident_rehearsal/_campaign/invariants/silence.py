@@ -1,7 +1,5 @@
 """Whenever users are failing and the operator can see it, a fix is under way or a page is open within five minutes."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from incident_commander._core.ports import Notice

@@ -1,7 +1,5 @@
 """The operator's writes to other owners' objects, and the protocol that each write and undo must follow."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The fixes that proposers submit, each with its ground truth."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The invariants for a proposed fix, judged by the accepted writes and the service's true health."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime

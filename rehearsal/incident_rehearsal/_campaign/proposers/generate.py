@@ -1,7 +1,5 @@
 """The proposed fixes of a trial, and the circumstances in which an Incident reaches their phases."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The simulated users who submit, approve and retract proposed fixes."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Build the report from a campaign's totals."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import asdict, astuple

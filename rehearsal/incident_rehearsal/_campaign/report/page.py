@@ -1,7 +1,5 @@
 """Render a report as one HTML file without scripts or external resources."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from html import escape
 from importlib.resources import files

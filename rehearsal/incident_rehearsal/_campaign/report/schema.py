@@ -1,7 +1,5 @@
 """The structure of ``report.json``, from which the HTML page and the terminal summary are rendered."""
 
-from __future__ import annotations
-
 from pydantic import Field
 
 from incident_commander.api.meta import Model

@@ -1,7 +1,5 @@
 """Wording and number formats that the HTML report and the terminal share."""
 
-from __future__ import annotations
-
 from incident_rehearsal._campaign.model import Trial
 from incident_rehearsal._campaign.report.schema import MissedFix, Report, ShrunkCase
 

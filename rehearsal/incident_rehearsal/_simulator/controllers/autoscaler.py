@@ -1,7 +1,5 @@
 """HorizontalPodAutoscalers on CPU utilisation (``pkg/controller/podautoscaler``)."""
 
-from __future__ import annotations
-
 import math
 from collections import deque
 from collections.abc import Callable, Iterable

@@ -1,7 +1,5 @@
 """The DaemonSet controller: one pod per eligible node, updated one at a time."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """Deployments: revisions, rolling updates, progress (``pkg/controller/deployment``)."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from typing import Any

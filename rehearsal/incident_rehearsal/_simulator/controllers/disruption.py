@@ -1,7 +1,5 @@
 """The PodDisruptionBudget controller (``pkg/controller/disruption``)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Event recording. As in client-go, a repeated Event increments the count of the first."""
 
-from __future__ import annotations
-
 import hashlib
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """Garbage collection by owner reference, and namespace deletion."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from incident_commander.api.kinds import NAMESPACE

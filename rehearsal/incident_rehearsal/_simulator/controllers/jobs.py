@@ -1,7 +1,5 @@
 """The Job and CronJob controllers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from datetime import datetime, timedelta
 from typing import Any

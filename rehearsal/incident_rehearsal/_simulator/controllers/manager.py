@@ -1,7 +1,5 @@
 """The controller manager: a keyed work queue that is fed by watch events."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from datetime import datetime, timedelta
 from typing import Protocol

@@ -1,7 +1,5 @@
 """The node lifecycle controller, which handles unreachable nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from incident_commander._core.ports import Object

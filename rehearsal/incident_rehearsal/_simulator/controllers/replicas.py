@@ -1,7 +1,5 @@
 """The ReplicaSet controller, and helpers shared by all workload controllers."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Iterable
 from functools import partial

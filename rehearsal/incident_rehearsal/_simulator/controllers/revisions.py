@@ -1,7 +1,5 @@
 """The ControllerRevisions of StatefulSets and DaemonSets."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Object
 from incident_commander.api.kinds import CONTROLLER_REVISION
 from incident_rehearsal._simulator.apiserver import ApiServer

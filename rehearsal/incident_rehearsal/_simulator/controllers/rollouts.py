@@ -1,7 +1,5 @@
 """Argo Rollouts with one canary step: a single new pod, promoted once it has been ready for two minutes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """Proportional scaling: how a Deployment spreads a new replica count over the ReplicaSets of an unfinished rollout."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Object
 from incident_rehearsal._simulator.objects import annotations_of, name_of
 

@@ -1,7 +1,5 @@
 """The scheduler, which considers requests, taints, cordons, affinities and claims, with its real messages."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from decimal import Decimal

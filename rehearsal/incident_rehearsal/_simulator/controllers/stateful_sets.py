@@ -1,7 +1,5 @@
 """The StatefulSet controller: ordered creation, revisions, and updates from the highest ordinal down."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A message queue, by default with the per-object series of RabbitMQ's Prometheus plugin."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """PostgreSQL connection slots, with the metrics of postgres_exporter."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """A team's own request metrics and alerts, under names that the operator cannot know."""
 
-from __future__ import annotations
-
 import math
 import random
 from collections import defaultdict

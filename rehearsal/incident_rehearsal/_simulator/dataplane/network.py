@@ -1,7 +1,5 @@
 """Service routing and NetworkPolicy enforcement between pods."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """Queue exporters whose values change less often than they are scraped, or arrive late."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass

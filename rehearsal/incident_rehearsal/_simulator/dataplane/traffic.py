@@ -1,7 +1,5 @@
 """HTTP traffic as request rates: load flows to upstream Services, and errors flow back to their callers."""
 
-from __future__ import annotations
-
 import random
 from collections import defaultdict
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Persistent volumes: provisioning, online expansion, disk usage and the kubelet's volume metrics."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 

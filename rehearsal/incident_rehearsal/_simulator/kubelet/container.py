@@ -1,7 +1,5 @@
 """A container's lifecycle: image pull, start, exit and restart backoff."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The interface between a container and its pod."""
 
-from __future__ import annotations
-
 from typing import Any, Protocol
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """The kubelets of all nodes, with one worker per scheduled pod."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 

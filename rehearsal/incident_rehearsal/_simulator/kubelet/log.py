@@ -1,7 +1,5 @@
 """The log of one container run, with the time of each line. Noise is computed only for the part that is read."""
 
-from __future__ import annotations
-
 import bisect
 import heapq
 import math

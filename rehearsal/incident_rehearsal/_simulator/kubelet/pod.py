@@ -1,7 +1,5 @@
 """One pod on a node: its containers, their probes, and the status that the kubelet reports."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Evaluation of readiness and liveness probes against a container's behaviour."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from incident_rehearsal._simulator.behaviour import Behaviour

@@ -1,7 +1,5 @@
 """A container's resource usage as a function of its behaviour and age."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from incident_rehearsal._simulator.behaviour import Behaviour

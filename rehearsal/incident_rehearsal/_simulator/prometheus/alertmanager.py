@@ -1,7 +1,5 @@
 """A simulated Alertmanager, which groups alerts and queues webhook v4 payloads."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The earliest time at which an expression has results, so that range queries can skip the steps before it."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

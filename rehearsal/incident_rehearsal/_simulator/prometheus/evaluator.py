@@ -1,7 +1,5 @@
 """Evaluation of a parsed PromQL expression at one instant."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """The metrics of cAdvisor, kube-state-metrics and the simulated applications."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 
 from incident_commander._core.ports import Object

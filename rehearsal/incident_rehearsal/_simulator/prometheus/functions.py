@@ -1,7 +1,5 @@
 """PromQL's functions over ranges and over values (``promql/functions.go``)."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Mapping, Sequence
 from itertools import pairwise

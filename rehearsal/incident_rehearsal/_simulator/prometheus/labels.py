@@ -1,7 +1,5 @@
 """Label sets that cache their projections, because a range query needs the same ones at every step."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from functools import cached_property
 

@@ -1,7 +1,5 @@
 """PromQL over recorded series, using the simulator's evaluator."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Alerting and recording rules, and the evaluation of alerts."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """The simulated Prometheus server and its ``ports.Metrics`` client."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Monitoring as kube-prometheus-stack sets it up: slow alerts, and the Prometheus Operator's target labels."""
 
-from __future__ import annotations
-
 from incident_rehearsal._simulator.prometheus.rules import DEFAULT_RULES, Rule
 
 SCRAPE_SECONDS = 30.0

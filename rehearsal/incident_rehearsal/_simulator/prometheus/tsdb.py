@@ -1,7 +1,5 @@
 """An in-memory time series database with Prometheus' staleness handling."""
 
-from __future__ import annotations
-
 import bisect
 import math
 from collections.abc import Iterable, Mapping, Sequence

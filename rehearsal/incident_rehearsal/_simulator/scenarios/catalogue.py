@@ -1,7 +1,5 @@
 """All scenarios by name."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from incident_commander.api.incident import Phase

@@ -1,7 +1,5 @@
 """Scenarios in which pods must move to another node."""
 
-from __future__ import annotations
-
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome
 from incident_commander.api.kinds import NODE, POD, POD_DISRUPTION_BUDGET

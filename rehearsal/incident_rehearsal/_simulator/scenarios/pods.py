@@ -1,7 +1,5 @@
 """A scenario in which one of several replicas fails."""
 
-from __future__ import annotations
-
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome
 from incident_commander.api.kinds import POD, POD_DISRUPTION_BUDGET

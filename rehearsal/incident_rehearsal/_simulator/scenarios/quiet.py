@@ -1,7 +1,5 @@
 """Scenarios that need no remediation: a transient outage and a healthy workload."""
 
-from __future__ import annotations
-
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome
 from incident_rehearsal._simulator.behaviour import Behaviour, Context, Exit

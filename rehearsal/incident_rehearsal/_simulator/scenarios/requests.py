@@ -1,7 +1,5 @@
 """Scenarios in which requests fail while every pod is ready."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from incident_commander.api.causes import Cause

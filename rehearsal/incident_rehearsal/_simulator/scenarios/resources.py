@@ -1,7 +1,5 @@
 """Scenarios about memory and CPU: low limits and a leak."""
 
-from __future__ import annotations
-
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome
 from incident_commander.api.plan import ActionName

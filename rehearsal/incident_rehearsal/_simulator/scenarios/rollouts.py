@@ -1,7 +1,5 @@
 """Scenarios about bad releases and configuration changes."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Scenario types, and the workload that most scenarios use."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta

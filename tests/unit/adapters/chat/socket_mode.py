@@ -3,8 +3,6 @@ once, ``hello``, envelopes that are to be acknowledged within three seconds, and
 connection. And ``chat.postEphemeral``. Messages are judged as ``products.slack`` does.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import json

@@ -1,7 +1,5 @@
 """Presses come over a WebSocket that we open; each is acknowledged at once, and answered to who pressed."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

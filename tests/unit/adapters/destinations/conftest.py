@@ -1,7 +1,5 @@
 """Every message of these tests goes to a product on loopback; whatever would go elsewhere fails before it is sent."""
 
-from __future__ import annotations
-
 import socket
 from typing import Any
 

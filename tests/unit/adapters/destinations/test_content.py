@@ -1,7 +1,5 @@
 """Whatever an Incident says, a message is a few lines of plain text with the verdict first."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What every product's driver does, each with the product itself on loopback."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,5 @@
 """E-mails reach whom they can, are shown together, and carry no password without encryption."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A pager has one alert for each Incident, which falls silent when somebody takes care or it is over."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path

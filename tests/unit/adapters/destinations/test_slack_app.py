@@ -1,7 +1,5 @@
 """Slack shows one message for each Incident, with its story below it."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Messages by HTTP: to a real server that takes them, refuses them, is slow, or is not there."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """Signed events, cards and topics: what is special about each."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """What a file is said to have is on disk, and half a line is nobody's event."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Products that serve embedding models, as their makers document them. They count letters."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any, Literal

@@ -1,7 +1,5 @@
 """Products that serve language models, as their makers document them. They say what a test lets them say."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any, Literal

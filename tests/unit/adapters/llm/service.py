@@ -1,7 +1,5 @@
 """One of Amazon's services on loopback. What botocore's model of it does not allow is refused, as by AWS."""
 
-from __future__ import annotations
-
 import base64
 import functools
 import json

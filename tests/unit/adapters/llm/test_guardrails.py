@@ -1,7 +1,5 @@
 """A guardrail says why a text may not pass, and never repeats what it found. One that cannot be asked objects."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

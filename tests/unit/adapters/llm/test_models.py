@@ -1,7 +1,5 @@
 """What every driver of a language model does, each with its product on loopback."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import AsyncIterator
 from dataclasses import replace

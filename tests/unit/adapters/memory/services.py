@@ -1,7 +1,5 @@
 """Services that remember. What botocore's models of them do not allow is refused, as by AWS."""
 
-from __future__ import annotations
-
 import json
 from abc import abstractmethod
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Objects as the controllers and the kubelet write them, around one small application."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta

@@ -4,8 +4,6 @@
 and all that is found into findings.json: what a change of the code alters there shows in its diff.
 """
 
-from __future__ import annotations
-
 import functools
 import json
 import tempfile

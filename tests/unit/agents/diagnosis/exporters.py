@@ -3,8 +3,6 @@
 They are for tests of pure functions: the names, labels and units are those of the exporters, the figures are made up.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Nothing of its addresses can be read from the environment (they stand in Secrets
 a start before its dependencies were there, and the database has one Service for reading and one for writing.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from incident_commander._facts.snapshot.evidence import Log

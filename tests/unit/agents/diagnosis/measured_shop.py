@@ -1,7 +1,5 @@
 """A larger shop, and series whose levels change when its symptom begins."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_commander._core.ports import Series

@@ -1,7 +1,5 @@
 """Healthy neighbours that look suspicious: what every cluster has, and what is nobody's incident."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from datetime import datetime, timedelta

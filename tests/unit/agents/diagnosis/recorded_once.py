@@ -9,8 +9,6 @@ the proof, and the folder of its volumes is renamed.
 ``callee-released``: a release renames a field of its answers, and stays ready while its caller does not.
 """
 
-from __future__ import annotations
-
 RECORDED: dict[str, str] = {
     "callee-released": "CrashAfterRollout",
     "ferry-account-refused": "ImagePullUnauthorized",

@@ -1,7 +1,5 @@
 """A small application in good health: web calls orders, orders calls its database. Tests break one thing in it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any

@@ -1,7 +1,5 @@
 """That something is not among what was shown says that it does not exist only where all of its kind were shown."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import pytest

@@ -1,7 +1,5 @@
 """After a change: a mended cause does not live on in what it left behind, and one that hides is not called mended."""
 
-from __future__ import annotations
-
 import copy
 from datetime import timedelta
 from typing import Any

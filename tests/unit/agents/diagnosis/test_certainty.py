@@ -1,7 +1,5 @@
 """What a part of the evidence makes certain is what a whole diagnosis says."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 

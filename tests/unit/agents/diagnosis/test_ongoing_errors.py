@@ -1,7 +1,5 @@
 """After a fix, new errors are reported and routine noise is not."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 import pytest

@@ -1,7 +1,5 @@
 """A revision whose pods are gone has served if none was unready for minutes while it was the newest."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 from typing import Any
 

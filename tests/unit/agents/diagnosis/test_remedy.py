@@ -1,7 +1,5 @@
 """A diagnosis depends on the typed fields of advice, not on its wording."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

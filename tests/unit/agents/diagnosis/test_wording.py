@@ -1,7 +1,5 @@
 """Decisions depend on typed values, not on the wording of summaries, advice or citations."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Incidents, plans, evidence and a council of agents for tests of agents."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 from typing import Any

@@ -1,7 +1,5 @@
 """Communication: may it be done now, and what people are told."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Detection: firing, flapping, gone or unknown."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 

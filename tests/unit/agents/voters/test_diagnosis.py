@@ -1,7 +1,5 @@
 """When the diagnosis agent speaks again: what it says first may be said before there is much to see."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import cast
 

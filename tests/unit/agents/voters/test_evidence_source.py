@@ -1,7 +1,5 @@
 """Evidence is gathered once for all who ask at the same time, and not kept for long."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from datetime import UTC, datetime

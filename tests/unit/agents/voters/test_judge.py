@@ -1,7 +1,5 @@
 """A voter compares a plan with the one that it would have proposed itself."""
 
-from __future__ import annotations
-
 from unittest.mock import AsyncMock, Mock
 
 import pytest

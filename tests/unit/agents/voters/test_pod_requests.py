@@ -1,7 +1,5 @@
 """The prediction and the diagnosis compute a pod's request as the scheduler does."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

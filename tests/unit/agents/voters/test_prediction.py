@@ -1,7 +1,5 @@
 """Prediction: the forecast, the room, the vote."""
 
-from __future__ import annotations
-
 import random
 from decimal import Decimal
 from typing import Any

@@ -1,7 +1,5 @@
 """What the executor would refuse is known before the vote: by three agents, each from its own reads."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Coroutine
 from datetime import timedelta
 from typing import Any

@@ -1,7 +1,5 @@
 """Resolution: what is proposed when, and whether it still holds."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 import pytest

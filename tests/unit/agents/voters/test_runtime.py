@@ -1,7 +1,5 @@
 """The runtime: what is written, when, and what is not."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 from typing import Any
 

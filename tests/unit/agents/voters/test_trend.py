@@ -1,7 +1,5 @@
 """The robust trend and its interval."""
 
-from __future__ import annotations
-
 import math
 import random
 

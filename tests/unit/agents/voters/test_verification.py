@@ -1,7 +1,5 @@
 """Verification: dry-run, undo, and whether success can be measured."""
 
-from __future__ import annotations
-
 from typing import Any
 from unittest.mock import Mock
 

@@ -3,8 +3,6 @@
 ``python -m tests.unit.cli.diagnose.screens`` writes it again: what a change of the code alters shows in its diff.
 """
 
-from __future__ import annotations
-
 import contextlib
 import tempfile
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Of a long timeline, what is shown has to do with the cause."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from incident_commander._cli.diagnose.choosing import select_changes

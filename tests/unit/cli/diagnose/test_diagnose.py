@@ -1,7 +1,5 @@
 """``diagnose``: the verdict first, then evidence, then what was ruled out and what was not seen."""
 
-from __future__ import annotations
-
 import copy
 import json
 import re

@@ -1,7 +1,5 @@
 """What to do next is as exact as the facts are, and a command can be pasted whatever stands in them."""
 
-from __future__ import annotations
-
 import shlex
 
 from incident_agents._diagnosis.report.next_step import next_step

@@ -1,7 +1,5 @@
 """Whoever reads a diagnosis also reads what not to do, and who can mend it."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_agents._diagnosis.case import Case

@@ -1,7 +1,5 @@
 """Whole reports, as people read them."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.unit.cli.diagnose.screens import NAMES, SCREENS, screen

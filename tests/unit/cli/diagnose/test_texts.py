@@ -1,7 +1,5 @@
 """``diagnose -`` and ``diagnose FILE...``: what people paste, from standard input and files."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Where the fault lies behind a workload, people are told that object, and only where the evidence leads to it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

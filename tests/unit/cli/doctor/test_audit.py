@@ -1,7 +1,5 @@
 """The doctor says whether the sinks have what happened, and what stands in their way."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import pytest

@@ -1,7 +1,5 @@
 """What the doctor says of what it read."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from datetime import timedelta

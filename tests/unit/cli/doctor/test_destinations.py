@@ -1,7 +1,5 @@
 """The doctor says whether anybody gets messages, and sends none."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Sequence
 from datetime import UTC, datetime

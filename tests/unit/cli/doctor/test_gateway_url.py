@@ -1,7 +1,5 @@
 """Where the doctor looks for the gateway when nobody says: at its Service, in the way that it was installed."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The doctor says of each language model whether it can be used, in words that tell what to do. It asks none."""
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Mapping

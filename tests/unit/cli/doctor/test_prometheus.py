@@ -1,7 +1,5 @@
 """What the doctor says of a Prometheus that it cannot ask itself, and of what stands between it and the operator."""
 
-from __future__ import annotations
-
 import base64
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A council of agents with deterministic keys, for tests of consensus."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta

@@ -5,8 +5,6 @@ equivocates, stays silent and sends garbage; then it puts together whatever cert
 agents do one thing only: they vote once in a round.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import timedelta
 from functools import cache

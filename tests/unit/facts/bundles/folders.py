@@ -1,7 +1,5 @@
 """Bundles on disk for tests, written the way that a person with kubectl and curl would."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Mapping
 from pathlib import Path

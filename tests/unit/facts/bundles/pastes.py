@@ -1,7 +1,5 @@
 """Pastes for tests, and the objects that are read from them."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 from incident_commander._core.ports import Object

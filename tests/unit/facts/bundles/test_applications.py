@@ -1,7 +1,5 @@
 """Applications of Argo CD."""
 
-from __future__ import annotations
-
 from incident_commander._facts.bundles.pasted.applications import APPLICATION
 from tests.unit.facts.bundles.pastes import objects, only
 

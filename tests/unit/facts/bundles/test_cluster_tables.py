@@ -1,7 +1,5 @@
 """Rows about what pods are reached by, store things on, and share."""
 
-from __future__ import annotations
-
 from incident_commander._cli.diagnose.work import diagnose_bundle
 from incident_commander._facts.bundles.pasted.paste import build_bundle
 from incident_commander.api import kinds

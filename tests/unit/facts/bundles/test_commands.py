@@ -1,7 +1,5 @@
 """Commands above what they printed."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._facts.bundles.pasted.commands import parse_command

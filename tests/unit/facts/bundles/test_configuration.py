@@ -1,7 +1,5 @@
 """What is set for others, as ``kubectl describe`` prints it."""
 
-from __future__ import annotations
-
 from incident_commander.api import kinds
 from tests.unit.facts.bundles.pastes import only
 

@@ -1,7 +1,5 @@
 """Rows about custom resources."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._facts.bundles.pasted.custom_tables import infer_status

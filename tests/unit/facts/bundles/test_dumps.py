@@ -1,7 +1,5 @@
 """Other tools' dumps: layouts, archives, missing data and limits."""
 
-from __future__ import annotations
-
 import gzip
 import io
 import json

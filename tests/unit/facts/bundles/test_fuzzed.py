@@ -1,7 +1,5 @@
 """Whatever stands in a bundle, it is read, diagnosed, told and drawn: never a crash, never unbounded, never markup."""
 
-from __future__ import annotations
-
 import json
 import re
 import tempfile

@@ -1,7 +1,5 @@
 """What controllers say in their logs of other objects."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander.api import kinds

@@ -1,7 +1,5 @@
 """What leads requests to pods, or keeps them away, as ``kubectl describe`` prints it."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._facts.bundles.pasted.networks import parse_selector

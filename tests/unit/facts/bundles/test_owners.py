@@ -1,7 +1,5 @@
 """Whose pods are that came without their owners."""
 
-from __future__ import annotations
-
 from incident_commander.api import kinds
 from tests.unit.facts.bundles.pastes import objects
 

@@ -3,8 +3,6 @@
 The files in ``pasted/`` are what kubectl 1.32 printed of recorded outages.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """What a probe asks, by the words in which the kubelet says that it failed."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Messages of events that somebody quotes in a sentence of his own."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander.api import kinds

@@ -1,7 +1,5 @@
 """A folder is seen through the ports: what is there is evidence, what is not is a gap, and nothing crashes."""
 
-from __future__ import annotations
-
 import json
 import os
 from datetime import timedelta

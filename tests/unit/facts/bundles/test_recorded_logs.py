@@ -1,7 +1,5 @@
 """Recorded logs are read from their beginning; what was not read is named, file by file and with numbers."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Releases of Helm."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._facts.bundles.pasted.releases import RELEASE

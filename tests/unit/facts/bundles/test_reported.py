@@ -1,7 +1,5 @@
 """Objects that only events speak of."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._cli.diagnose.work import diagnose_bundle

@@ -1,7 +1,5 @@
 """Kinds by the words that people type for them."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._facts.bundles.pasted.resources import resolve_kind

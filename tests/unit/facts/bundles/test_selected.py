@@ -1,7 +1,5 @@
 """Fields that were asked for one by one, or left by grep, are read as parts of their objects."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """Programs often say on which machine they run: of a log that nobody asked for by a command, that is its pod."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._facts.bundles.pasted.paste import build_bundle

@@ -1,7 +1,5 @@
 """Custom resources as ``kubectl describe`` prints them."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 from incident_commander._facts.bundles.pasted.paste import build_bundle

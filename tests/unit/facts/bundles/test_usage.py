@@ -1,7 +1,5 @@
 """What containers use, as ``kubectl get podmetrics -o json`` saves it."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

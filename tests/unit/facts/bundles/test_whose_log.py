@@ -1,7 +1,5 @@
 """Whose log it is, by the workloads, Services and labels that commands name; and pods that have done their work."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._cli.diagnose.work import diagnose_bundle

@@ -1,7 +1,5 @@
 """Rows about what makes pods."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander.api import kinds

@@ -1,7 +1,5 @@
 """A bundle is written whole or not at all, over nothing, without secrets; and tells the same as the cluster did."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -1,7 +1,5 @@
 """The timeline groups the edits that were applied together and dates their effect."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 

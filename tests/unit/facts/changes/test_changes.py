@@ -1,7 +1,5 @@
 """One timeline: what was changed, and what was seen of it, in the order of time."""
 
-from __future__ import annotations
-
 import copy
 from dataclasses import replace
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """A gap has its names; where room is short, the first of them."""
 
-from __future__ import annotations
-
 import copy
 
 import pytest

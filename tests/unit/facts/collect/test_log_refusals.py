@@ -1,7 +1,5 @@
 """That a log could not be read is said once for all of a node, without addresses; what never was is not missing."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._facts.collect.log_refusals import never_started, normalise_log_error

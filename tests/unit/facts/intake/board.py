@@ -1,7 +1,5 @@
 """Stored Incidents for tests of correlation: decisions are carried out on plain dictionaries."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,5 @@
 """Which Incident is the effect of which."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 
 import pytest

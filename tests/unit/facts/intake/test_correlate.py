@@ -1,7 +1,5 @@
 """What becomes of alerts: each is recorded or counted exactly once, and what was told before changes nothing."""
 
-from __future__ import annotations
-
 import itertools
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The fingerprint is Alertmanager's own."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 
 from incident_commander._facts.intake.fingerprint import compute_fingerprint, firing_key

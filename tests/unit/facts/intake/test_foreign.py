@@ -1,7 +1,5 @@
 """Alerts that are left: signals for Alertmanager, and other clusters'."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._facts.intake.foreign import IgnoreReason, find_ignore_reason

@@ -1,7 +1,5 @@
 """Names are DNS-1123 labels, readable, and the same whoever makes them."""
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime
 from itertools import islice

@@ -1,7 +1,5 @@
 """Alertmanager's webhook: what is taken, what is refused and where, and what is cut."""
 
-from __future__ import annotations
-
 import json
 from datetime import UTC, datetime, timedelta
 from pathlib import Path

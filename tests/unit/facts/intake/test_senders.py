@@ -1,7 +1,5 @@
 """Senders with a shape of their own, from what they post to alerts."""
 
-from __future__ import annotations
-
 import json
 from datetime import UTC, datetime
 from typing import Any

@@ -1,7 +1,5 @@
 """Severity, as teams write it."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._facts.intake.severity import get_highest_severity, get_severity

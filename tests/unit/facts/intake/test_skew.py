@@ -1,7 +1,5 @@
 """Times that cannot be: the alert is taken, counts from when it came, and says what it was sent with."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from hypothesis import given

@@ -1,7 +1,5 @@
 """Storm control: bursts are taken, floods become one Incident, and quiet ends it."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 
 from incident_commander._facts.intake.storm import StormControl, StormLimits

@@ -1,7 +1,5 @@
 """Which objects an alert may be about; labels of the exporter are none."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

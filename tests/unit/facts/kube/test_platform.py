@@ -1,7 +1,5 @@
 """Controllers of the platform are read while a pod waits for what they bring, and not otherwise."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._core.ports import Object

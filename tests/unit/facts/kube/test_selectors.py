@@ -1,7 +1,5 @@
 """Selectors of kubectl's syntax; what the real server answers is in the contract tests."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander import errors

@@ -1,7 +1,5 @@
 """What is kept of a log that is too long to keep, and that nothing is kept which is not there."""
 
-from __future__ import annotations
-
 import io
 import random
 import tracemalloc

@@ -1,7 +1,5 @@
 """Failures in log lines, as real clients, servers and runtimes wrote them (recording/README.md)."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The phrases that programs log: each can be found, has a reader, and takes one line to add."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from collections import Counter

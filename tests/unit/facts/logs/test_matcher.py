@@ -1,7 +1,5 @@
 """Plain text that a pattern requires is looked for first, and never hides what the pattern matches."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -85,9 +85,3 @@ def test_trend_without_an_onset(minutes, length, trend, rates):
     history = RecentHistory([lines[0][0]])
     assert history.assess_trend(lines) is trend
     assert history.measure_rates(lines) == pytest.approx(rates, rel=0.01)
-
-
-def test_released_rate_methods_keep_their_results():
-    indexed, group = index_log([10, 35, 45, 58])
-    with pytest.deprecated_call():
-        assert indexed.compute_hourly_rates(group.indexes) == indexed.pace(places=group.indexes) == (2, 6)

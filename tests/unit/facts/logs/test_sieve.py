@@ -1,7 +1,5 @@
 """Many texts are looked for at once, and none that stands in a log is missed."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 

@@ -1,7 +1,5 @@
 """What is told of a log."""
 
-from __future__ import annotations
-
 import io
 import random
 from datetime import UTC, datetime

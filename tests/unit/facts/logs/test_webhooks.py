@@ -1,7 +1,5 @@
 """Failed calls of webhooks, in the API server's words."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._facts.logs.webhooks import failed_call, find_webhook_namespaces

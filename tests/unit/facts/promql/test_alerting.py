@@ -1,7 +1,5 @@
 """What the silence of an alert in Prometheus proves: nothing, unless it was evaluated here and is still measured."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,5 @@
 """Which series an expression asks for, in every way that Prometheus and VictoriaMetrics let one write it."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

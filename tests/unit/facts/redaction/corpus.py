@@ -1,7 +1,5 @@
 """Lines as they occur in logs, events and manifests. Secrets are made up, and put together so that no scanner stops."""
 
-from __future__ import annotations
-
 _AWS = "AKIA" + "QWERTYUIOPASDFGH"
 _JWT = "eyJ" + "hbGciOiJIUzI1NiJ9.eyJ" + "zdWIiOiIxMjM0NTY3ODkwIn0.dozjgNryP4J3jVmNHl0w5N_XgL0n3I9PlFUP0THsR8U"
 _GITHUB = "ghp_" + "16C7e42F292c6912E7710c838347Ae178B4a"

@@ -1,7 +1,5 @@
 """Secrets in markup, in code within code, in encoded addresses and in other languages, and what looks alike."""
 
-from __future__ import annotations
-
 import json
 
 

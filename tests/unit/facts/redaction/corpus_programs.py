@@ -1,7 +1,5 @@
 """What frameworks, clients and commands write with their secrets in it, and what looks alike and has none."""
 
-from __future__ import annotations
-
 _DOCKER = "eyJhdXRo" + "cyI6eyJyLmV4YW1wbGUiOnsiYXV0aCI6ImRYTmxjanB3ZHc9PSJ9fX0="
 
 SECRETS: tuple[tuple[str, str], ...] = (

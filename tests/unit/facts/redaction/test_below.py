@@ -1,7 +1,5 @@
 """Secrets below their names go, and what else stands below names stays."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

@@ -1,7 +1,5 @@
 """No secret of the corpus survives, and nothing that a diagnosis reads is lost."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

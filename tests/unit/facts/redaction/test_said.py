@@ -1,7 +1,5 @@
 """What is cited, and so signed and stored in an Incident, carries no secret."""
 
-from __future__ import annotations
-
 import json
 
 from incident_agents._diagnosis.engine import diagnose

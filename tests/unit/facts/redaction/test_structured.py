@@ -1,7 +1,5 @@
 """What JSON records say is shown, however much stands before it."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The judge attributes a degradation to a release only if nothing else explains it."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """DiagnosisRules: validation, matching, limits and output."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from datetime import timedelta

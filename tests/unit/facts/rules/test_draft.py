@@ -1,7 +1,5 @@
 """Drafted DiagnosisRules are valid, redacted and match the next occurrence."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """How what was read is cited, for people and for whoever checks it."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 from incident_commander._facts.snapshot.citing import cite_alert

@@ -1,7 +1,5 @@
 """What needs what, read from objects."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """The graph holds each relation once, with where it is said; a drawing of it carries no markup of others."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

@@ -1,7 +1,5 @@
 """Jobs and CronJobs as an API server sends them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from incident_commander._core.ports import Object

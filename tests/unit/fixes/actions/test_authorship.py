@@ -1,7 +1,5 @@
 """Only what our own field manager wrote, and nobody since, is ours to take back."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A Job template runs only within its owner's offer, and its parameters stay data."""
 
-from __future__ import annotations
-
 import json
 import random
 import re

@@ -1,7 +1,5 @@
 """The fields that a deployment keeps after a write are named, with a command that is safe to paste."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """Which fields a partial undo restores, and which combinations it refuses."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from typing import Any
 

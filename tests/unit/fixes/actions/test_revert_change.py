@@ -1,7 +1,5 @@
 """RevertChange: only what one edit made of a ConfigMap, only for who reads it, and never a secret."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from datetime import datetime, timedelta

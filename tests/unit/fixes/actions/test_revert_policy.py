@@ -1,7 +1,5 @@
 """The admission policy that is generated from the fields that a revert may restore."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 import pytest

@@ -1,7 +1,5 @@
 """RevertChange of a workload that was scaled: only a slip of the hand is taken back."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 import pytest

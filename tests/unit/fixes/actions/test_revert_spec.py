@@ -1,7 +1,5 @@
 """RevertChange beside ConfigMaps: only the fields by which an object serves, and only when it fails as it is now."""
 
-from __future__ import annotations
-
 import copy
 import json
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Objects as an API server sends them, and one way to plan an action on them."""
 
-from __future__ import annotations
-
 import copy
 from datetime import UTC, datetime
 from typing import Any

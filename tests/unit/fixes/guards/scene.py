@@ -1,7 +1,5 @@
 """A write that every guard allows; tests change one thing at a time."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from typing import Any

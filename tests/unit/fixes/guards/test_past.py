@@ -1,7 +1,5 @@
 """What guards ask of past attempts fits into little, and outlasts their Incidents."""
 
-from __future__ import annotations
-
 import json
 import weakref
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """A person's undo is final for its target, until a person says otherwise."""
 
-from __future__ import annotations
-
 import copy
 from dataclasses import replace
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """An Incident, a hypothesis, the built-in runbooks, and what was read of a Deployment after a bad rollout."""
 
-from __future__ import annotations
-
 import copy
 from typing import Any
 

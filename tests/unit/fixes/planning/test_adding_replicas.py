@@ -1,7 +1,5 @@
 """The built-in runbook for replicas that are all throttled: after a higher limit, in the policy, never past an HPA."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

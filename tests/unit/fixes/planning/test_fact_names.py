@@ -1,7 +1,5 @@
 """A runbook that refers to what no diagnosis gives is found before it is needed."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._fixes.planning.fact_names import unknown_facts

@@ -1,7 +1,5 @@
 """The built-in runbook against a flooding client: a plan where it is named and enforcement is known, people else."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

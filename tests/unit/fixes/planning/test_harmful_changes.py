@@ -1,7 +1,5 @@
 """When measured harm is enough to take a change back, and when the plan waits for approval."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

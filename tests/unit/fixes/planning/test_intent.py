@@ -1,7 +1,5 @@
 """Steps that override a user's edit, and the evidence that makes an edit invalid."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """What is stored as it was before is not parsed again."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import pytest

@@ -1,7 +1,5 @@
 """PromQL that nobody could parse is found before it is to prove a fix."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

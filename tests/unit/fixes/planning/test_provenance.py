@@ -1,7 +1,5 @@
 """Does a plan come out of the runbook that it names? Asked without a diagnosis."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """What of an object binds a step that was planned for it."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """A step whose parameters its action does not take is found before it is needed."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._fixes.actions.catalogue import CATALOGUE

@@ -1,7 +1,5 @@
 """What had its chance: a plan that nobody answered is put again, once."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import pytest

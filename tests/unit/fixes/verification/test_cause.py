@@ -1,7 +1,5 @@
 """A second likely cause that outlasts the fix prevents a Pass."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._fixes.verification.cause import check_service_restored

@@ -1,7 +1,5 @@
 """Range selectors keep a fixed fault visible for a while."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 
 import pytest

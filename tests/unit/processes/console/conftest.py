@@ -1,7 +1,5 @@
 """Fixtures for the console's identity and stream tests."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 
 import pytest

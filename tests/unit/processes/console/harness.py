@@ -1,7 +1,5 @@
 """The console with its real identity and stream code, on a fake API server and a manual clock."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import socket

@@ -1,7 +1,5 @@
 """An OpenID provider on loopback that can issue invalid ID tokens."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """Vulnerabilities of other consoles that this one must not repeat."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

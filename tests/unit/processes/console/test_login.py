@@ -1,7 +1,5 @@
 """Sessions, the OIDC flow and the login settings."""
 
-from __future__ import annotations
-
 import secrets
 from dataclasses import fields
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Single sign-on with the claims, token sizes and lifetimes of common providers."""
 
-from __future__ import annotations
-
 import base64
 import json
 import random

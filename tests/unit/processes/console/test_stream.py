@@ -1,7 +1,5 @@
 """The stream over real sockets: batches, filters, resume, authorisation and limits."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from typing import Any

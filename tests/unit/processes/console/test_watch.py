@@ -1,7 +1,5 @@
 """The watch that feeds the index."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import AsyncIterator

@@ -1,7 +1,5 @@
 """Six agents with real keys, an Incident in any phase, and votes: what the decisions are tested with."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from typing import Any

@@ -1,7 +1,5 @@
 """Phases Executing, Verifying and RollingBack: what becomes of what was done."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """What comes back while people have it is looked into, and told only when there is something new."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 import pytest

@@ -1,7 +1,5 @@
 """Whether alerts are over: by Prometheus where it evaluates them, else by Alertmanager, never by silence alone."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """An Incident that is the effect of another one waits for it, says why, and goes on by itself."""
 
-from __future__ import annotations
-
 import asyncio
 from datetime import timedelta
 from typing import Any

@@ -1,7 +1,5 @@
 """Phases Pending, Diagnosing and Planning: what an Incident needs until its first round."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._cli.render.incident import without_repeats

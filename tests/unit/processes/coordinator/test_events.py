@@ -1,7 +1,5 @@
 """Which steps of an Incident are told as Events."""
 
-from __future__ import annotations
-
 from incident_commander._processes.coordinator.transition import Draft
 from incident_commander.api.incident import (
     Approval,

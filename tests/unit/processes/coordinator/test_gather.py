@@ -1,7 +1,5 @@
 """What the coordinator reads: an object that it cannot understand stops nothing but itself."""
 
-from __future__ import annotations
-
 from typing import Any, cast
 
 from incident_commander._core.ports import Clock, Cluster

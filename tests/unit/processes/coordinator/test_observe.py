@@ -1,7 +1,5 @@
 """What is measured after a change: first of all, whether it still stands."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 from typing import Any, cast
 from unittest.mock import AsyncMock, Mock

@@ -1,7 +1,5 @@
 """What makes an Incident pointless meanwhile."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """A policy says whether it is understood and whether it lets anything be done; it is told only what is new."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A few Incidents are diagnosed at a time, critical ones first, and none is forgotten."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import timedelta
 

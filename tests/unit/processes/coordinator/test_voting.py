@@ -1,7 +1,5 @@
 """Phases Voting and AwaitingApproval: who has to agree before anything is done."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._processes.coordinator.view import TargetState

@@ -1,7 +1,5 @@
 """A rehearsed cluster with one workload, six agents, and an Incident whose plan is certified."""
 
-from __future__ import annotations
-
 import contextlib
 import copy
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Somebody takes the Incident over while it is carried out: the next write is refused, what is half done goes back."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Another Incident about an object that somebody works on waits, for as long as they may be at it."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What the executor's work leaves in the metrics."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from prometheus_client import CollectorRegistry

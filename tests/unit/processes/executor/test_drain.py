@@ -1,7 +1,5 @@
 """A drain moves pods one by one, waits for its budgets, and never acts twice; what cannot be moved is not begun."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The executor returns field ownership after a write or an undo, also after a crash."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._core.ports import Object, PatchType

@@ -1,7 +1,5 @@
 """Every kind of write is made once, whenever the executor dies, and taken back where it can be."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """The executor knows every past attempt without asking: from one reading, its own writes, and what its watch shows."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 from typing import Any
 

@@ -1,7 +1,5 @@
 """An attempt whose intent is stored ends as what it did, whoever ends it, and never as if it had done nothing."""
 
-from __future__ import annotations
-
 import asyncio
 from datetime import timedelta
 from typing import Any

@@ -1,7 +1,5 @@
 """Different targets are mended side by side, one target by one Incident at a time, and limits are exact."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

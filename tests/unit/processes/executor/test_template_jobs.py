@@ -1,7 +1,5 @@
 """A custom fix starts each Job at most once, and only from the template that was voted on."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from datetime import timedelta
 from typing import Any

@@ -1,7 +1,5 @@
 """An undo takes back only what we wrote, and only while it is measured or when a person asks for it."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A gateway over the in-memory API server, spoken to over ASGI."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

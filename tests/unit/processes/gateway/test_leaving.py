@@ -1,7 +1,5 @@
 """What is acknowledged and becomes part of no Incident, beside what does."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 

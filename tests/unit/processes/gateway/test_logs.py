@@ -1,7 +1,5 @@
 """What the gateway's logs answer when somebody asks where an alert is: one line per write or refusal, and no secret."""
 
-from __future__ import annotations
-
 from collections.abc import MutableMapping
 from dataclasses import replace
 from typing import Any

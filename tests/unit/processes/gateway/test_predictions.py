@@ -1,7 +1,5 @@
 """Predictions, from the scanner and early-warning alerts to Incidents and notification routing."""
 
-from __future__ import annotations
-
 import random
 from pathlib import Path
 from typing import Any

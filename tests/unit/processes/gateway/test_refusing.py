@@ -1,7 +1,5 @@
 """What is refused, with which status, and that nothing of it is stored."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import AsyncIterator

@@ -1,7 +1,5 @@
 """TokenReview and SubjectAccessReview: asked rarely, and never remembered for long."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

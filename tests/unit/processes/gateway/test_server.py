@@ -1,7 +1,5 @@
 """The gateway on a real socket: slow, endless and interrupted clients, and an end that loses nothing."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """What is acknowledged is stored, once, in the Incident of its target."""
 
-from __future__ import annotations
-
 import asyncio
 
 import httpx

@@ -1,7 +1,5 @@
 """Above a rate per namespace one Incident stands for the storm, and no alert is lost in it."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from typing import Any

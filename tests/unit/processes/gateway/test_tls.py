@@ -1,7 +1,5 @@
 """HTTPS for alerts, with a certificate that may be renewed while connections are open."""
 
-from __future__ import annotations
-
 import asyncio
 import ipaddress
 import os

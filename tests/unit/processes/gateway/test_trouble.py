@@ -1,7 +1,5 @@
 """An API server that is away, slow, full or full of conflicts: 503, and nothing is lost by sending again."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """An Incident with any story, and one destination that takes what it is due."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import UTC, datetime
 from typing import Any

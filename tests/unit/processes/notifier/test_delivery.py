@@ -1,7 +1,5 @@
 """A destination gets what it lacks: once when all goes well, later when it does not."""
 
-from __future__ import annotations
-
 import asyncio
 from datetime import timedelta
 

@@ -1,7 +1,5 @@
 """People are told what was changed last, by whom, and how long before."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from datetime import datetime, timedelta

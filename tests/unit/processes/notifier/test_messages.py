@@ -1,7 +1,5 @@
 """What a message says to somebody who was asleep: what is wrong, what is wanted, and why."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 import pytest

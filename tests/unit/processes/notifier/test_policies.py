@@ -1,7 +1,5 @@
 """A NotificationPolicy says itself whether it is understood, and whether its messages arrive."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Quiet hours are what the clocks on people's walls show."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 import pytest

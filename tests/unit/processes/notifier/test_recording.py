@@ -1,7 +1,5 @@
 """A sink gets every event in order, whatever happens to it or to us, and nobody waits for it."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import AsyncIterator
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """The report comes once, after the end of the story, where the story was told."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._core.ports import File, Notice

@@ -1,7 +1,5 @@
 """Who is told what, and when: once, never in quiet hours, and further up while nobody answers."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 from itertools import islice
 from typing import Any

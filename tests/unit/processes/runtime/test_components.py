@@ -1,7 +1,5 @@
 """Test the imports at start-up, and the Incidents that each agent watches."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from unittest.mock import MagicMock, Mock

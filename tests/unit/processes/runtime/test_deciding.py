@@ -1,7 +1,5 @@
 """Whoever holds the Lease listens to buttons, and nobody else; what goes wrong with a chat ends no process."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """Destinations of messages come from a file, and whatever is wrong in it is said at the start, with its name."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Settings and credential files give the same result in every encoding that an editor or a shell writes."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._adapters.destinations import webhook

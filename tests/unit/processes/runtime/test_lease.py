@@ -1,7 +1,5 @@
 """One holder at a time, whatever the clocks and the API server do."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

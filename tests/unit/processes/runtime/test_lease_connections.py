@@ -1,7 +1,5 @@
 """Leader election over TLS connections that are dropped silently, and the writes of a leader that cannot renew."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import AsyncIterator, Callable

@@ -1,7 +1,5 @@
 """What tells people runs with the coordinator; policies have their answer also where nobody is to be told."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any, cast
 

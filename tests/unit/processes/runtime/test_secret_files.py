@@ -1,7 +1,5 @@
 """Every reader of a credential file has the shared reader's checks."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A stopping process finishes its writes before another process can take its Lease."""
 
-from __future__ import annotations
-
 import asyncio
 from unittest.mock import AsyncMock, Mock
 

@@ -1,7 +1,5 @@
 """What stands: open Incidents from the watch, and the agents from their resources and Leases."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 from types import SimpleNamespace
 from typing import Any

@@ -1,7 +1,5 @@
 """A starting service delays readiness once, and only for a limited time."""
 
-from __future__ import annotations
-
 from unittest.mock import AsyncMock, Mock
 
 import pytest

@@ -1,7 +1,5 @@
 """Which changes of an Incident wake whom."""
 
-from __future__ import annotations
-
 import copy
 from typing import Any
 

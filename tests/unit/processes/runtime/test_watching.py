@@ -1,7 +1,5 @@
 """The watch outlives what an API server does to it, and never goes deaf in silence."""
 
-from __future__ import annotations
-
 import asyncio
 import getpass
 import json

@@ -1,7 +1,5 @@
 """The work queue, with virtual time."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 

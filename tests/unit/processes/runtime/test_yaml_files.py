@@ -1,7 +1,5 @@
 """Every reader of a user's YAML file has the shared loader's limits and errors."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._adapters.kubernetes import kubeconfig

@@ -1,7 +1,5 @@
 """An event loop whose time passes only while everything waits: tests of timers take no time and cannot flake."""
 
-from __future__ import annotations
-
 import asyncio
 import selectors
 from collections.abc import Coroutine

@@ -1,7 +1,5 @@
 """The refusal of a plan whose target has changed."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._facts.redaction.outbound import redact

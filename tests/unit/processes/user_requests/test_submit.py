@@ -1,7 +1,5 @@
 """A decision is validated again after every write conflict."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import timedelta
 from typing import Any

@@ -1,7 +1,5 @@
 """A small world with one service in it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from incident_commander._core.ports import Object

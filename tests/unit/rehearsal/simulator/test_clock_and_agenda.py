@@ -1,7 +1,5 @@
 """Virtual time passes only when it is told to, and runs what becomes due on the way."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from incident_rehearsal._simulator.clock import EPOCH, VirtualClock

@@ -1,7 +1,5 @@
 """The engine: level-triggered queues, restarts with an empty memory, faults, and the same run for the same seed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

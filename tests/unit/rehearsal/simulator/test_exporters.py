@@ -1,7 +1,5 @@
 """What kube-state-metrics tells of the rehearsed cluster is as new as its objects."""
 
-from __future__ import annotations
-
 from incident_commander.api.kinds import DEPLOYMENT
 from incident_rehearsal._simulator.prometheus.exporters import KubeStateMetrics
 from incident_rehearsal._simulator.world import World

@@ -1,7 +1,5 @@
 """Who may write what: the in-memory cluster refuses what RBAC and the admission policies refuse."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Labels answer the same whether or not they were asked before, and as PromQL's grouping and matching want them."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 

@@ -1,7 +1,5 @@
 """StatefulSets, DaemonSets, Jobs, CronJobs, autoscalers and endpoints."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

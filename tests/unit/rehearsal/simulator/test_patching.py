@@ -1,7 +1,5 @@
 """Patches apply as RFC 6902 and RFC 7386 say, and fail as kube-apiserver fails."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

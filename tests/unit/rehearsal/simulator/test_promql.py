@@ -1,7 +1,5 @@
 """The rehearsal's Prometheus answers PromQL as the real one does."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

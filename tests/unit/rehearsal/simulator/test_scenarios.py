@@ -1,7 +1,5 @@
 """Each scenario shows the symptom that it is named after, whatever the seed, and nothing else."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS

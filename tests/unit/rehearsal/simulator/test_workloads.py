@@ -1,7 +1,5 @@
 """Controllers and the kubelet do what the real ones do, and say it in their words."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import pytest

@@ -1,7 +1,5 @@
 """Incidents whose story goes on, and the events that a sink gets of them."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from typing import Any

@@ -1,7 +1,5 @@
 """Whoever removes, changes or moves one event is found, and the event is named."""
 
-from __future__ import annotations
-
 import functools
 import json
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """What an operator that only looks on recommends, a person can paste: the same change, and nothing beside it."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from typing import Any

@@ -1,7 +1,5 @@
 """Texts of the past are ordered by their meaning, too, and only those that were compared."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 
 from hypothesis import given

@@ -1,7 +1,5 @@
 """Which outages the scorecard counts as ended without a page, and which the preset auto would have saved."""
 
-from __future__ import annotations
-
 import io
 from datetime import timedelta
 

@@ -1,7 +1,5 @@
 """An Incident that ended without a known cause, and what the rules have of it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from incident_commander._reporting.llm.inquiry import Inquiry, InquiryContext, ValidatedResponse

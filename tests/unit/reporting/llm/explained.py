@@ -1,7 +1,5 @@
 """An Incident with everything that language models can say about it."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 
 from incident_commander._core.ports import Reply

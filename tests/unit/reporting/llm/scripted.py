@@ -1,7 +1,5 @@
 """A language model that answers what a test says, and an API server for what is spent."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Awaitable, Callable
 from datetime import date

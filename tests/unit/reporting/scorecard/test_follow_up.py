@@ -1,7 +1,5 @@
 """Which edits are the same change as a plan."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import timedelta
 from typing import Any

@@ -1,7 +1,5 @@
 """When a record supports Auto, the policy that it suggests, and who may see or rate what."""
 
-from __future__ import annotations
-
 import json
 import random
 from datetime import timedelta

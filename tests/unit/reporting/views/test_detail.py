@@ -1,7 +1,5 @@
 """Views are complete, serialisable and redacted."""
 
-from __future__ import annotations
-
 from incident_commander._reporting.views.detail import IncidentDetail, build_detail
 from incident_commander.api.incident import Incident, Outcome
 from incident_commander.api.outcomes import OUTCOMES

@@ -1,7 +1,5 @@
 """Outputs format a hypothesis's explanation, and choose neither its certainty nor its quote."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any

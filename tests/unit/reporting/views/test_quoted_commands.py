@@ -1,7 +1,5 @@
 """A command in a log line stays text, even where the advice quotes that line."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_agents._diagnosis.complaints.lead import quote_message

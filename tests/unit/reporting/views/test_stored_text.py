@@ -1,7 +1,5 @@
 """Typed fields are used where present; Incidents stored without them fall back to their text."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_agents._diagnosis.remedy import Remedy

@@ -1,7 +1,5 @@
 """An escalation answers four questions, once each and the same way everywhere."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Outputs only format the stored path to the suspect."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.report.document import build_document
 from incident_commander._facts.workloads.graph.edges import EdgeSource
 from incident_commander._reporting.views.detail import build_detail

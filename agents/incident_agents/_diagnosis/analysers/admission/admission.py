@@ -4,8 +4,6 @@ Quotas have their own analyser. A rejection for a ServiceAccount that now exists
 ServiceAccounts and Deployments together, and the controller retries.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field

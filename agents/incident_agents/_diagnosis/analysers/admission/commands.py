@@ -1,7 +1,5 @@
 """Known errors in saved or pasted output of kubectl, Helm and controllers."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from functools import partial

@@ -1,7 +1,5 @@
 """Namespaces stuck in Terminating, and the resources, finalizers or APIs that block their deletion."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Pods, Services and PersistentVolumeClaims rejected by a ResourceQuota."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Admission webhooks that block requests because they are unreachable or serve an invalid certificate."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Workloads that started failing after a failed Job, which may have left its work incomplete."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 from typing import NamedTuple
 

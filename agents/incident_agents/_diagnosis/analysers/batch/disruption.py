@@ -1,7 +1,5 @@
 """HPAs that cannot scale, and PodDisruptionBudgets that block a node drain."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Job pods terminated externally: by a descheduler, an autoscaler, a drain or preemption."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Failed Jobs, failing CronJobs, and hung Jobs that block later runs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Conflicts between an HPA and another controller over a workload's replica count."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Custom resources whose status reports that they have failed or are stuck."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,5 @@
 """Pod log lines that match the error in a custom resource's status. They often include the root cause."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Paused or suspended autoscalers, releases and schedules that other workloads depend on."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

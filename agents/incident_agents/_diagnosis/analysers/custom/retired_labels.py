@@ -1,7 +1,5 @@
 """Custom resources that select nodes by a deprecated label that an upgrade removed."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 

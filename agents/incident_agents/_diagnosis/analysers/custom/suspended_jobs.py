@@ -1,7 +1,5 @@
 """Suspended CronJobs whose output another workload in the namespace reports as stale."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

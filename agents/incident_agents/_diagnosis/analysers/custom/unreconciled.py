@@ -3,8 +3,6 @@
 A controller eventually writes a status, so a resource without one has never been reconciled.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from datetime import timedelta

@@ -4,8 +4,6 @@ The evidence is systemd status output, the component's pod, the node's Ready con
 runtime or the network plugin.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace

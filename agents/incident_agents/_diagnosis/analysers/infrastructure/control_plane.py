@@ -1,7 +1,5 @@
 """A slow, full or unavailable API server or etcd, detected from workload logs and lost leader elections."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from itertools import islice

@@ -1,7 +1,5 @@
 """Failing controllers that should provide the nodes, volumes, load balancers or metrics that objects wait for."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace

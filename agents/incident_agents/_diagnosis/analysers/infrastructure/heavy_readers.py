@@ -3,8 +3,6 @@
 https://kubernetes.io/docs/concepts/cluster-administration/flow-control/
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

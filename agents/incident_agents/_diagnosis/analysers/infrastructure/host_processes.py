@@ -4,8 +4,6 @@ The kernel's OOM report lists all processes. Those in pods are recognised by the
 https://kubernetes.io/docs/concepts/scheduling-eviction/node-pressure-eviction/#node-out-of-memory-behavior
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 The usual alerts come from node_exporter: https://github.com/prometheus/node_exporter/tree/master/docs/node-mixin/alerts
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ The sources are node events and conditions, logs of host-network DaemonSets, sav
 and node metrics.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace

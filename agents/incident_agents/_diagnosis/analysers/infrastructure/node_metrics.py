@@ -3,8 +3,6 @@
 Metric names are those of node_exporter: https://github.com/prometheus/node_exporter
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

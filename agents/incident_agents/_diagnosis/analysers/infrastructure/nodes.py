@@ -1,7 +1,5 @@
 """Nodes that are not ready, cordoned or under resource pressure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

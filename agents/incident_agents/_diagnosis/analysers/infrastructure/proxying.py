@@ -1,7 +1,5 @@
 """Healthy Services that are unreachable from a single node, which points to that node's kube-proxy or network."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field

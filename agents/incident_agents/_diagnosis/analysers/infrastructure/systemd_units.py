@@ -1,7 +1,5 @@
 """Stopped systemd units on nodes, parsed from saved ``systemctl status`` output."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """An HPA needs more replicas than maxReplicas allows."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import datetime
 from decimal import Decimal

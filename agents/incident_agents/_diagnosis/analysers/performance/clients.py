@@ -1,7 +1,5 @@
 """A single client floods a workload, identified by its pod IP in the access log."""
 
-from __future__ import annotations
-
 import ipaddress
 import re
 from collections import Counter

@@ -1,7 +1,5 @@
 """The kernel throttles a container at its CPU limit."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from decimal import Decimal
 from math import ceil

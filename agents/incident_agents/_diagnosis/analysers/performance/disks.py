@@ -1,7 +1,5 @@
 """An application logs slow disk I/O; node or pod disk metrics can confirm it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_agents._diagnosis.case import Case

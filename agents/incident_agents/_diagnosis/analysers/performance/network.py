@@ -4,8 +4,6 @@ Network metrics identify the location if there are any. Otherwise it is the loca
 explains the delay. If the origin calls an unmonitored external host, that host is the more common cause.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace

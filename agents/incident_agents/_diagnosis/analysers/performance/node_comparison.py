@@ -1,7 +1,5 @@
 """Detection of a slow node by comparing the latency of replicas across nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from statistics import median
 

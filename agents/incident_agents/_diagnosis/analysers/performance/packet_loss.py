@@ -1,7 +1,5 @@
 """Location of packet loss and delay from network metrics rather than request latency."""
 
-from __future__ import annotations
-
 from statistics import median
 
 from incident_agents._diagnosis.case import Case

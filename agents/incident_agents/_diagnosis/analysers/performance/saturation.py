@@ -1,7 +1,5 @@
 """A workload or node saturates its CPU or disk, or is throttled, compared with its baseline."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from math import inf

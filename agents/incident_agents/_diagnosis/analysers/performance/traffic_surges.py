@@ -1,7 +1,5 @@
 """Detection of traffic surges and the workloads where they enter the call graph."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 

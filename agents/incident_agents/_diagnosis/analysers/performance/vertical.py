@@ -1,7 +1,5 @@
 """A VerticalPodAutoscaler recommends more than a container's limit, has no recommendation, or evicts repeatedly."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from decimal import Decimal
 

@@ -1,7 +1,5 @@
 """An Ingress or HTTPRoute uses the wrong protocol for its backend port, so requests to ready pods fail."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass

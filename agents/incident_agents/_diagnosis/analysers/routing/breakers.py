@@ -1,7 +1,5 @@
 """A circuit breaker is open, or a rate limit is reached, for an in-cluster dependency."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """A TLS certificate is rejected for its validity period, hostname or issuer, or its Secret is missing."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """References to missing objects that no status field reports, as listed in ``dangling.toml``."""
 
-from __future__ import annotations
-
 import tomllib
 from collections.abc import Iterator
 from dataclasses import dataclass

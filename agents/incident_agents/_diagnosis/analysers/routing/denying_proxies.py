@@ -1,7 +1,5 @@
 """An HTTP proxy logs denials for a failing client, which only sees a 403 of unknown origin."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """A dependency is down, according to a workload's connection errors and environment variables."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field

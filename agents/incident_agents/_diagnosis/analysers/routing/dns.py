@@ -4,8 +4,6 @@ Names are briefly missing at the start of a rollout, and resolvers cache that fo
 continue to the end of the log are considered.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace

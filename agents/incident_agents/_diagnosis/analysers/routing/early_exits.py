@@ -3,8 +3,6 @@
 https://kubernetes.io/docs/tutorials/services/pods-and-endpoint-termination-flow/
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta

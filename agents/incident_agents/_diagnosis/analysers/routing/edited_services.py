@@ -1,7 +1,5 @@
 """Detection, without logs, of callers that are unhealthy after an edit to a Service's ports."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from datetime import timedelta
 from typing import Any

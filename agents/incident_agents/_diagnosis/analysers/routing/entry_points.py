@@ -4,8 +4,6 @@ Controllers: https://kubernetes-sigs.github.io/aws-load-balancer-controller, htt
 (Ingress), https://cloud-provider-azure.sigs.k8s.io, https://metallb.io
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """An external dependency is slow, rate limiting or failing, according to its clients' logs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field

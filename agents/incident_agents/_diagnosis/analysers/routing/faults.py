@@ -1,7 +1,5 @@
 """A service mesh rule or a chaos tool is deliberately injecting faults."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

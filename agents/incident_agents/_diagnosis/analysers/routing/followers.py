@@ -1,7 +1,5 @@
 """A workload is configured with a read-only replica while other clients use the primary."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

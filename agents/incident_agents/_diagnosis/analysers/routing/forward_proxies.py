@@ -1,7 +1,5 @@
 """A workload's outbound HTTP proxy is unreachable or rejects its requests."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -3,8 +3,6 @@
 Reasons: https://gateway-api.sigs.k8s.io/reference/spec/ (``RouteConditionReason``, ``ListenerConditionReason``)
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A gateway rejects requests to healthy pods because of its header, body, timeout or rate limits."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

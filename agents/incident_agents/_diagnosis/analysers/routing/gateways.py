@@ -1,7 +1,5 @@
 """A gateway routes a path to the wrong Service: the route is named after one Service but targets another."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

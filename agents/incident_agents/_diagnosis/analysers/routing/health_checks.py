@@ -5,8 +5,6 @@ https://cloud.google.com/kubernetes-engine/docs/how-to/ingress-configuration#dir
 https://kubernetes-sigs.github.io/aws-load-balancer-controller/latest/guide/ingress/annotations/#health-check
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

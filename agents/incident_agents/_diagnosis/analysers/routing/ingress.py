@@ -1,7 +1,5 @@
 """An Ingress or HTTPRoute references a Service or Service port that does not exist."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_agents._diagnosis.absence import is_fully_listed

@@ -3,8 +3,6 @@
 The kernel refuses the connections. Kubernetes does not notice because no probe checks that port.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

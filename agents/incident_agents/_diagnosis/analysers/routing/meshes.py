@@ -4,8 +4,6 @@ The most specific PeerAuthentication applies (workload, then namespace, then mes
 https://istio.io/latest/docs/reference/config/security/peer_authentication/
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """A gateway sends requests to a workload that does not serve their path, while another workload does."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

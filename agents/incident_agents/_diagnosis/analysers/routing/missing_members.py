@@ -1,7 +1,5 @@
 """Detection of a StatefulSet scaled below the members that its clients address by name, for example for a quorum."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Advice for recreating a missing Service, based on the change journal or on its clients' configuration."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 

@@ -3,8 +3,6 @@
 On a cluster, ``listeners`` uses the clients' connection errors. Pasted input has none.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

@@ -4,8 +4,6 @@ https://docs.cilium.io/en/stable/security/policy/language/ and
 https://docs.tigera.io/calico/latest/reference/resources/globalnetworkpolicy
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

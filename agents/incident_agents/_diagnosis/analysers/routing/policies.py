@@ -1,7 +1,5 @@
 """A NetworkPolicy blocks a client from a healthy Service, DNS, the API server or an external host."""
 
-from __future__ import annotations
-
 import ipaddress
 import re
 from collections.abc import Iterator, Sequence

@@ -3,8 +3,6 @@
 https://istio.io/latest/docs/ops/configuration/traffic-management/protocol-selection/
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Clients fail or become unready while their dependency stays ready but was just changed or may be hung."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

@@ -3,8 +3,6 @@
 If client and Service disagree, the side that also differs from the other clients and the container port is at fault.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

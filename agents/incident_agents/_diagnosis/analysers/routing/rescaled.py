@@ -1,7 +1,5 @@
 """Detection of failures after manual scaling: too few replicas, or so many that they exhaust a shared dependency."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_agents._diagnosis.case import Case

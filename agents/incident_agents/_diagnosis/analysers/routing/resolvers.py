@@ -3,8 +3,6 @@
 CoreDNS picks an upstream at random: https://coredns.io/plugins/forward/
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from ipaddress import ip_address

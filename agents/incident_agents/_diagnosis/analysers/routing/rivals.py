@@ -1,7 +1,5 @@
 """A healthy dependency stops responding to one client just after another client's rollout or a Job's start."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta

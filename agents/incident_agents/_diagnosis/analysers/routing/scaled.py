@@ -1,7 +1,5 @@
 """A workload that others depend on is scaled to zero or to too few replicas."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from incident_agents._diagnosis.analysers.routing.missing_members import detect_missing_members

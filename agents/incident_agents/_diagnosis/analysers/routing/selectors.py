@@ -4,8 +4,6 @@ Kubernetes routes to every ready pod that matches, without checking that the pod
 https://kubernetes.io/docs/concepts/services-networking/service/#services-in-kubernetes
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from incident_agents._diagnosis.case import Case

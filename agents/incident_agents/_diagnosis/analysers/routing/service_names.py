@@ -1,7 +1,5 @@
 """Object settings that leave a Service or pod without a DNS record although the cluster DNS works."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

@@ -8,8 +8,6 @@
   https://kubernetes.io/docs/concepts/services-networking/service-traffic-policy/
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from incident_agents._diagnosis.case import Case

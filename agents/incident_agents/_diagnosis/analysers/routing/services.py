@@ -1,7 +1,5 @@
 """A Service's selector matches no pod, or its port does not reach the container."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

@@ -3,8 +3,6 @@
 https://istio.io/latest/docs/setup/additional-setup/cni/#compatibility-with-application-init-containers
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """A dependency is ready, but requests to it time out."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """A client such as nginx, a JVM or a connection pool resolved a Service once and still uses the stale address."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from datetime import timedelta
 

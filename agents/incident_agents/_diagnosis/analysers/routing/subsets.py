@@ -3,8 +3,6 @@
 A subset is a set of labels: https://istio.io/latest/docs/reference/config/networking/destination-rule/#Subset
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

@@ -3,8 +3,6 @@
 The source of the address, such as a Secret or a built-in default, is not visible.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from incident_agents._diagnosis.analysers.routing.edited_services import find_callers_of_removed_port

@@ -1,7 +1,5 @@
 """A running application logs a known error."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Attribution of a metrics collector's OOM kills to a release that increased series cardinality."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import timedelta
 

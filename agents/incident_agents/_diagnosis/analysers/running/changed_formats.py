@@ -1,7 +1,5 @@
 """Detection of unchanged consumers that cannot parse messages after a producer's rollout."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import timedelta
 

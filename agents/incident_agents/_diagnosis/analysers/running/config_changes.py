@@ -4,8 +4,6 @@ The ConfigMap's managedFields record the author and time. Ready pods are also re
 newly configured name, or if the edit was the last change before an alert.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

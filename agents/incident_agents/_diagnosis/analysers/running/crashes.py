@@ -3,8 +3,6 @@
 Separate analysers handle OOM kills and liveness probe kills.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace

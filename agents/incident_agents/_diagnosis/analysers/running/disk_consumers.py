@@ -1,7 +1,5 @@
 """Identification of the data that fills a database's volume, from the file that it could not write."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

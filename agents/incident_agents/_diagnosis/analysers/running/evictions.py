@@ -1,7 +1,5 @@
 """Pods are evicted for exceeding a local storage limit, because of node pressure, or by a controller."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """An application, its runtime or the kernel reports memory exhaustion, but no container was OOM-killed."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """Identification of the failing check behind an aggregate health endpoint, and the dependency involved."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass

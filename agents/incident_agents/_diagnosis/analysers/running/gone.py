@@ -1,7 +1,5 @@
 """The target does not exist, or was replaced by another object of the same name."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 

@@ -3,8 +3,6 @@
 https://www.kubenativehq.com/blog/kubernetes-long-lived-connections
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_agents._diagnosis.case import Case

@@ -1,7 +1,5 @@
 """Parsing of the maximum heap size from JVM startup logs."""
 
-from __future__ import annotations
-
 import re
 
 from incident_agents._diagnosis.case import Case

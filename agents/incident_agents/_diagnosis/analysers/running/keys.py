@@ -1,7 +1,5 @@
 """An application exits because a ConfigMap or Secret lacks a variable or file that it needs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

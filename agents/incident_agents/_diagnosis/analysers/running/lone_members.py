@@ -1,7 +1,5 @@
 """Detection of replicas that fail to form a cluster and therefore do not share state."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """A container is not ready yet but logs progress on a migration or recovery."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_agents._diagnosis.case import Case, probe_kills

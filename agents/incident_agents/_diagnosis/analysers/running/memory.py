@@ -4,8 +4,6 @@ The working set before each OOM kill distinguishes the two. With a limit that is
 stays flat. With a leak, usage grows steadily over the container's lifetime.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

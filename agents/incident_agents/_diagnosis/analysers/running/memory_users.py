@@ -1,7 +1,5 @@
 """Identification of what consumes a container's memory, such as workers, a tmpfs volume or an oversized heap."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Detection of pods of one revision that run different builds because the image tag was overwritten."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 

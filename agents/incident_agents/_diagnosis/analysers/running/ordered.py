@@ -1,7 +1,5 @@
 """Detection of deadlocks in StatefulSets with OrderedReady pod management."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from datetime import timedelta

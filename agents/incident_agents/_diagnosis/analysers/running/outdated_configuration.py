@@ -4,8 +4,6 @@ Environment variables and files mounted with ``subPath`` are never updated:
 https://kubernetes.io/docs/concepts/configuration/configmap/#mounted-configmaps-are-updated-automatically
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_agents._diagnosis.absence import is_known_absent

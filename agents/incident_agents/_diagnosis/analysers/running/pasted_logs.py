@@ -3,8 +3,6 @@
 A user pastes a log because something is wrong, so known fatal errors are reported even if the log continues.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from datetime import timedelta

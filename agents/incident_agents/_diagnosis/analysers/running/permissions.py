@@ -1,7 +1,5 @@
 """A container lacks file permissions on a mount, or RBAC permissions for the Kubernetes API."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Any

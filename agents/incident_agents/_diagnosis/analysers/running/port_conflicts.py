@@ -1,7 +1,5 @@
 """A container cannot bind a port that is already in use in the pod's network namespace."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Any

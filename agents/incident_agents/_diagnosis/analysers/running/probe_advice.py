@@ -1,7 +1,5 @@
 """Advice for correcting a misconfigured probe."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

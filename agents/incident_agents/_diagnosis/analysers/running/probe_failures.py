@@ -1,7 +1,5 @@
 """Classify one probe failure by the kubelet's message and the ports that the container listens on."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, field, replace
 

@@ -3,8 +3,6 @@
 https://github.com/kubernetes/kubernetes/issues/136698
 """
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ The kubelet's message distinguishes a wrong path or scheme from no response. Dec
 and the newest revision's changes distinguish a wrong port from an application that is not listening.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Identification of the missing RBAC rule or binding behind a Forbidden response from the API server."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The newest revision is ready, but its error rate or latency rose with the rollout."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta

@@ -3,8 +3,6 @@
 Other analysers cover the usual reason for a missed deadline, containers that do not become ready.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

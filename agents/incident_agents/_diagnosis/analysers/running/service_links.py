@@ -5,8 +5,6 @@ unless the pod sets ``enableServiceLinks: false``. An application that expects a
 start.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

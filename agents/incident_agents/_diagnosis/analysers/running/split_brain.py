@@ -4,8 +4,6 @@ Redis writes its role before each line of its log, S for a replica and M for a m
 https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/ and ``serverLogRaw`` of src/server.c
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

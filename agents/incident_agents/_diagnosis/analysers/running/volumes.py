@@ -1,7 +1,5 @@
 """A volume is full."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator

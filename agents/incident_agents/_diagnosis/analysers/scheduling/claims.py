@@ -4,8 +4,6 @@ Without dynamic provisioning, a claim binds to a free volume with a matching cla
 volume with the fewest mismatches is assumed to be the intended one.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

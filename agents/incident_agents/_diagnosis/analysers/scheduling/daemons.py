@@ -1,7 +1,5 @@
 """DaemonSets that have no pod on a node because of an untolerated taint, which Kubernetes does not report."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_agents._diagnosis.case import Case

@@ -5,8 +5,6 @@ Unknowns (uncollected pods, storage driver limits, images) let a node pass. A re
 real scheduler may also have rejected a node that passes here.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """A parser for the scheduler's FailedScheduling messages ("0/4 nodes are available: ...")."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Advice for relaxing the placement constraints that make a pod unschedulable."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from incident_agents._diagnosis.case import Case

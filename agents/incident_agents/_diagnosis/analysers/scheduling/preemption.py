@@ -1,7 +1,5 @@
 """Detection of preempted pods and of the higher-priority workload that displaced them."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ https://github.com/kubernetes/kubernetes/blob/master/pkg/kubelet/lifecycle/predi
 https://github.com/kubernetes/kubernetes/blob/master/pkg/kubelet/cm/devicemanager/manager.go
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

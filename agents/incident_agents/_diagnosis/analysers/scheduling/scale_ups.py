@@ -1,7 +1,5 @@
 """The node autoscaler's response to an unschedulable pod: a scale-up, or the reason there is none."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Unschedulable pods, explained from the scheduler's message or by simulating its filters."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

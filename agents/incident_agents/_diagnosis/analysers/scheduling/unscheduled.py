@@ -4,8 +4,6 @@ A working scheduler binds a pod, or sets a condition and emits an event, within 
 scheduler is down or the pod names one that does not exist.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """A pod references a ConfigMap, Secret or key that does not exist."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

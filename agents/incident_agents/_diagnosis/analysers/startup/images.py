@@ -1,7 +1,5 @@
 """An image cannot be pulled: it does not exist, access is denied, or the registry is unreachable."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """A pod is scheduled, but one of its volumes cannot be attached or mounted."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from datetime import timedelta

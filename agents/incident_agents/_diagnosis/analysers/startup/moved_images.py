@@ -1,7 +1,5 @@
 """Images that their publishers moved to another registry or repository."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.topology.image_reference import parse_image
 
 _MOVED_PREFIXES = {

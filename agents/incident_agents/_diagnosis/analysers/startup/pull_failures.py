@@ -5,8 +5,6 @@ HTTP status or dial error. The kubelet's own reasons are listed in
 https://github.com/kubernetes/kubernetes/blob/master/pkg/kubelet/images/types.go
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass

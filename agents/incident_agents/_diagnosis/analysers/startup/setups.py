@@ -1,7 +1,5 @@
 """A container cannot be created because of an invalid mount, a missing subPath or runAsNonRoot."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

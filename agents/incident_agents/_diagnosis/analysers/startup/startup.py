@@ -1,7 +1,5 @@
 """A pod is scheduled, but its sandbox cannot be created because of memory, networking or its runtime class."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Attribution of exhausted database connections to a client, by pool size, replica count or exporter metrics."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ The error appears in the client's log, the server's log or the server's probe ou
 mode, locks and lag are attributed to the server; a rejected login is attributed to the client.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Exporter metrics and client logs show replication lag, a message backlog or cache evictions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from incident_agents._diagnosis.case import Case

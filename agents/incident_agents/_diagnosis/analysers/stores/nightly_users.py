@@ -1,7 +1,5 @@
 """A Job, such as a report, import or cleanup, started using a database just before the database degraded."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Database queries are slow, according to the slow query log or to statement timeouts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 

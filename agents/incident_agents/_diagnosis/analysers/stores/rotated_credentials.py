@@ -1,7 +1,5 @@
 """Secrets and ConfigMaps that changed after a container read them into its environment at startup."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime

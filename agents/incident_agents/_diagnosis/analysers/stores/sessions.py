@@ -1,7 +1,5 @@
 """One workload holds most sessions of a database."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

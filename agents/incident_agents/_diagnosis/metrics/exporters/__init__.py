@@ -5,8 +5,6 @@ controllers, cAdvisor and node_exporter become latencies, request rates, error r
 classified by name in ``measures``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 
 from incident_agents._diagnosis.case import group_by

@@ -1,7 +1,5 @@
 """Network round-trip times from the blackbox exporter, excluding application processing time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from incident_agents._diagnosis.metrics.exporters.series import ByMetric, Conversions, Labels, build_reading

@@ -1,7 +1,5 @@
 """Convert cAdvisor, JVM and node_exporter metrics into readings."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Join a pod's series to its predecessor's, so that a change caused by a rollout is visible."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Convert request histograms, summaries and counters from libraries, meshes and gateways into readings."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Types and arithmetic for recorded series: grouping by subject, summed rates and ratios."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -35,8 +35,6 @@ source          the documentation of the message or remedy
 example         a line that must match; ``unlike`` is a similar line that must not
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Select and describe the change journal's entries. Pure."""
 
-from __future__ import annotations
-
 import json
 from datetime import datetime, timedelta
 from itertools import zip_longest

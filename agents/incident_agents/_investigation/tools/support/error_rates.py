@@ -1,7 +1,5 @@
 """Measure each pod's current ratio of failed requests."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The tool that reads whole manifests and configuration files."""
 
-from __future__ import annotations
-
 import re
 from typing import Annotated
 

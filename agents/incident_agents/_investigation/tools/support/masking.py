@@ -1,7 +1,5 @@
 """Redact structured values string by string, so that their layout survives. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The tool with which an automatic investigation reads shared objects. See ``confidential`` for its consequences."""
 
-from __future__ import annotations
-
 import json
 
 from incident_agents._investigation.scope import Scope, format_moment

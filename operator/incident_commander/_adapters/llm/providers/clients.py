@@ -1,7 +1,5 @@
 """The library's model for each provider. Only the provider's own client library is imported."""
 
-from __future__ import annotations
-
 import httpx2
 from pydantic_ai.models import Model
 

@@ -1,7 +1,5 @@
 """The options and the adapter of each provider."""
 
-from __future__ import annotations
-
 import asyncio
 import importlib
 import os

@@ -1,7 +1,5 @@
 """Prices from the options, or from the list that is bundled with genai-prices. The list is never downloaded."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import UTC, datetime
 from decimal import Decimal

@@ -1,7 +1,5 @@
 """One direct model request: the translation of a question, of its response and of the library's errors."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from typing import cast

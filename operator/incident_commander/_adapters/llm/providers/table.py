@@ -1,7 +1,5 @@
 """The providers' addresses, key variables and price lists."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 

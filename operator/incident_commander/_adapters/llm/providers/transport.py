@@ -1,7 +1,5 @@
 """The HTTP transport under the client libraries."""
 
-from __future__ import annotations
-
 import httpx2
 
 from incident_commander._adapters.llm.priced import MAX_RESPONSE_BYTES

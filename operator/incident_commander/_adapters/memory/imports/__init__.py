@@ -1,7 +1,5 @@
 """Import of incident history from other tools, with one module per format."""
 
-from __future__ import annotations
-
 import csv
 import json
 import re

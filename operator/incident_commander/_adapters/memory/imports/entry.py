@@ -1,7 +1,5 @@
 """Parsing of dates, bounded text and alert names for all import formats."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Import of ``incident-commander memory export`` output."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -3,8 +3,6 @@
 https://api-docs.incident.io/tag/Incidents-V2
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

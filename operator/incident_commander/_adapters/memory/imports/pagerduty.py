@@ -3,8 +3,6 @@
 https://developer.pagerduty.com/api-reference/9d0b4b12e36f9-list-incidents
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Import of Markdown post-mortems, using front matter and common headings."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """Audit events."""
 
-from __future__ import annotations
-
 from incident_commander._adapters.telemetry.instruments.instrument import Source, counter, gauge
 
 _SINK = "audit sink name (at most 4)"

@@ -1,7 +1,5 @@
 """All metrics, grouped and ordered as in docs/reference/metrics.md."""
 
-from __future__ import annotations
-
 from types import ModuleType
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Change journal metrics."""
 
-from __future__ import annotations
-
 from incident_commander._adapters.telemetry.instruments.instrument import Source, counter, gauge
 
 _WRITERS = ("detection", "verification")

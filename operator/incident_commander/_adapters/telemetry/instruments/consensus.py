@@ -1,7 +1,5 @@
 """Metrics for statements, votes and agent health."""
 
-from __future__ import annotations
-
 from incident_commander._adapters.telemetry.instruments.instrument import (
     CAUSES,
     ROLES,

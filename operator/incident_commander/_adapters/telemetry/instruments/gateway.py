@@ -1,7 +1,5 @@
 """Alert gateway metrics."""
 
-from __future__ import annotations
-
 from incident_commander._adapters.telemetry.instruments.instrument import Source, counter, gauge, histogram
 
 GATEWAY_REQUESTS = counter(

@@ -1,7 +1,5 @@
 """Incident lifecycle and remediation metrics."""
 
-from __future__ import annotations
-
 import enum
 
 from incident_commander._adapters.telemetry.instruments.instrument import (

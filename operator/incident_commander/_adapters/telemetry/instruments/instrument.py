@@ -3,8 +3,6 @@
 Metrics use base units. Object names are never label values, except those of Agents (at most 64).
 """
 
-from __future__ import annotations
-
 import enum
 import itertools
 from collections.abc import Mapping

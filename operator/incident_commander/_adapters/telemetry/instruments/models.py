@@ -1,7 +1,5 @@
 """Language model usage and cost metrics."""
 
-from __future__ import annotations
-
 from incident_commander._adapters.telemetry.instruments.instrument import Source, counter, histogram
 
 _TASK = "task name: classify, hypotheses, explain, summary, translate"

@@ -1,7 +1,5 @@
 """Scanner and prediction metrics."""
 
-from __future__ import annotations
-
 from incident_commander._adapters.telemetry.instruments.instrument import Source, counter, gauge
 from incident_commander._facts.forecasting.result import Status
 

@@ -1,7 +1,5 @@
 """Metrics exposed by every process."""
 
-from __future__ import annotations
-
 from incident_commander._adapters.telemetry.instruments.instrument import Source, counter, gauge, histogram
 
 _COMPONENT = "`coordinator`, `executor`, `gateway` or `agent-<name>`"

@@ -1,7 +1,5 @@
 """Generator for ``docs/reference/metrics.md`` (``make generate``)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from incident_commander._adapters.telemetry.instruments.catalogue import CHAPTERS

@@ -1,7 +1,5 @@
 """Release analysis metrics."""
 
-from __future__ import annotations
-
 from incident_commander._adapters.telemetry.instruments.instrument import Source, counter, gauge
 
 VERDICTS = ("Good", "Regressed", "NotJudged")

@@ -4,8 +4,6 @@ Prometheus evaluates each rule without its thresholds. The results have the labe
 produce, and the gateway's code resolves those to workloads.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections import defaultdict

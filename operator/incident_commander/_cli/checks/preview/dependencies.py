@@ -1,7 +1,5 @@
 """List each workload's edges in the dependency graph, with their sources."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

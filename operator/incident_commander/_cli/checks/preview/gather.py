@@ -1,7 +1,5 @@
 """Read a namespace once, and preview the outages of each of its workloads."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress

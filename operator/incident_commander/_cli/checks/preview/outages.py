@@ -3,8 +3,6 @@
 A new entry in ``OUTAGES`` becomes a column of the report.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from copy import deepcopy
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Run the real planner and guards on a hypothetical outage. Pure."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Find each worker's queues, or explain what is missing to measure them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 

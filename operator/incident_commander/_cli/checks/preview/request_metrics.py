@@ -1,7 +1,5 @@
 """Find each workload's request metrics, or explain what is missing."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Read the cluster's monitoring stack, and choose among several servers by what they hold."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace

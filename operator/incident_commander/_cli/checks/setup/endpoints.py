@@ -1,7 +1,5 @@
 """Recognise Prometheus-compatible servers and Alertmanagers by their containers, and build their URLs. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Derive chart values and the ``helm install`` command from a discovered stack. Pure."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """The approval rules that run after the planner. No setting waives them."""
 
-from __future__ import annotations
-
 from incident_commander._core.consensus.autonomy.record import LateRule
 from incident_commander._core.tables.autonomy.facts import Author, Consent, Link
 

@@ -3,8 +3,6 @@
 The executor reads no metrics or logs, so only the voters can establish the harm and the way back again.
 """
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 from incident_commander._core.consensus.envelope import read_unverified

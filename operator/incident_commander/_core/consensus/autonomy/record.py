@@ -1,7 +1,5 @@
 """Store the autonomy table's answer in a plan, and look it up again when a later stage has more evidence. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import fields
 from enum import Enum, Flag

@@ -1,7 +1,5 @@
 """Compare the autonomy that a plan claims with the answer that a voter derived. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._core.consensus.autonomy.late_rules import VOTER_DOUBT
 from incident_commander._core.consensus.autonomy.record import read_facts
 from incident_commander._core.tables.autonomy.facts import Harm, WayBack

@@ -1,7 +1,5 @@
 """The only facts that the attribution table may read. Each has its own type and exactly one value."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import Flag, auto
 

@@ -1,7 +1,5 @@
 """The attribution table. To change which change is suspected, correct a row here or the fact that it reads."""
 
-from __future__ import annotations
-
 from enum import Enum
 from functools import cache
 

@@ -3,8 +3,6 @@
 Except for ``Harm``, the values are ordered by how much they speak against an automatic write.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, fields, replace
 from enum import Flag, auto
 from typing import Any

@@ -1,7 +1,5 @@
 """The autonomy table. To change who applies a fix, correct a row here or the fact that it reads."""
 
-from __future__ import annotations
-
 from enum import Enum
 
 from incident_commander._core.tables.autonomy.facts import Author, Consent, Disruption, Harm, Intent, Link, WayBack

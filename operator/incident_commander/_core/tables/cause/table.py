@@ -1,7 +1,5 @@
 """The cause table. To change which finding is a cause, correct a row here or the fact that it reads."""
 
-from __future__ import annotations
-
 from enum import Enum
 from functools import cache
 

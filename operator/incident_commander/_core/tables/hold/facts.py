@@ -1,7 +1,5 @@
 """The facts that the hold table may read."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import Flag, auto
 

@@ -1,7 +1,5 @@
 """The hold table: what a link to another Incident does to an Incident's next step."""
 
-from __future__ import annotations
-
 import enum
 
 from incident_commander._core.tables.hold.facts import Breadth, Fix, Kind, Peer, Scope, Stage, Step

@@ -1,7 +1,5 @@
 """The table of next steps, the only place that chooses one. To change it, correct a row here or a fact."""
 
-from __future__ import annotations
-
 from enum import Enum
 
 from incident_commander._core.tables.next_step.facts import Diagnosis, Fix, FollowUp, Revert, Runbook, Stage

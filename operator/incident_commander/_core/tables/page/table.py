@@ -1,7 +1,5 @@
 """The page table."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import Flag
 

@@ -1,7 +1,5 @@
 """The only facts that the resumption table may read. Each has its own type and exactly one value."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import timedelta
 from enum import Flag, auto

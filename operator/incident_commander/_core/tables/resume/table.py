@@ -1,7 +1,5 @@
 """The resumption table. To change when an Incident resumes, correct a row here or a fact in ``decision``."""
 
-from __future__ import annotations
-
 from enum import Enum
 
 from incident_commander._core.tables.resume.facts import Alerts, Readiness, Timing, Users, Work

@@ -1,7 +1,5 @@
 """The verdict table. To change a verdict, correct a row here or a fact in ``assess``."""
 
-from __future__ import annotations
-
 from enum import Enum
 
 from incident_commander._core.tables.row import Row

@@ -1,7 +1,5 @@
 """The undo table. The coordinator evaluates it to request an undo, and the executor again on its own reads."""
 
-from __future__ import annotations
-
 from enum import Enum
 
 from incident_commander._core.tables.row import Row

@@ -1,7 +1,5 @@
 """Read-only views of a dump's files. Archive members are never written under their own names."""
 
-from __future__ import annotations
-
 import io
 import os
 import tempfile

@@ -1,7 +1,5 @@
 """The objects in a dump, and the namespaces in which each kind was listed completely."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import Any
 

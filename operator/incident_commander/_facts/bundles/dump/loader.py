@@ -1,7 +1,5 @@
 """Opening of any folder, archive or stream as a bundle. Files are recognised by content, not by the tool's layout."""
 
-from __future__ import annotations
-
 import codecs
 import re
 from collections.abc import Iterable

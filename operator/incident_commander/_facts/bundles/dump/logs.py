@@ -1,7 +1,5 @@
 """Assignment of log files to containers, by the names of the dump's pods in their paths."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Mapping

@@ -1,7 +1,5 @@
 """Splitting of a file into JSON or YAML documents and the log sections of ``kubectl cluster-info dump``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import BinaryIO

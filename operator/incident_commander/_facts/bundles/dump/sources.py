@@ -1,7 +1,5 @@
 """Bounded listing of the files in a folder, a tar or zip archive, or a stream."""
 
-from __future__ import annotations
-
 import bz2
 import gzip
 import lzma

@@ -4,8 +4,6 @@ The form is that of ``printAppSummaryTable`` and ``printAppResources`` in
 https://github.com/argoproj/argo-cd/blob/master/cmd/argocd/commands/app.go
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 

@@ -1,7 +1,5 @@
 """Parsing of pasted command lines, which identify the output that follows them."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Inference of missing object fields from other pasted output."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Name the container of a table's pod after its probe Events, so that its status, Events and log belong together."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ The form is that of ``describeContainers`` and ``describeVolumes`` in
 https://github.com/kubernetes/kubernetes/blob/master/staging/src/k8s.io/kubectl/pkg/describe/describe.go
 """
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -4,8 +4,6 @@ A Job's name is its CronJob's name plus the scheduled Unix time in minutes (``ge
 k8s.io/kubernetes/pkg/controller/cronjob).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 

@@ -4,8 +4,6 @@ Most show conditions by their types (``READY``, ``SYNCED``) with ``True`` or ``F
 https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#additional-printer-columns
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """Parsing of Events, with relative times, from descriptions and tables."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from datetime import datetime, timedelta

@@ -4,8 +4,6 @@ The form is that of ``DescribeEvents`` and ``describeContainers`` in
 https://github.com/kubernetes/kubernetes/blob/master/staging/src/k8s.io/kubectl/pkg/describe/describe.go
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Recovery of table headings and columns removed by ``tail``, ``grep``, ``awk`` or a web page."""
 
-from __future__ import annotations
-
 import re
 
 _WIDE = r"(?: {2,}(?P<IP>\S+) {2,}(?P<NODE>\S+)(?: {2,}(?P<NOMINATED_NODE>\S+))?(?: {2,}(?P<READINESS_GATES>\S+))?)?"

@@ -1,7 +1,5 @@
 """In-memory bundle files."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator, Mapping
 from io import BytesIO
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Inference of pods and their state from logs and events."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime

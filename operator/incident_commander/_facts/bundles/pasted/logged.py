@@ -4,8 +4,6 @@ Controllers log each event that they record, as client-go does it (``tools/recor
 ``StartStructuredLogging``).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from datetime import datetime

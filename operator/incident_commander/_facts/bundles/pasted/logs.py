@@ -1,7 +1,5 @@
 """Attribution of pasted logs to pods and containers."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Sequence

@@ -5,8 +5,6 @@ The forms are those of ``describeIngressV1``, ``describeNetworkPolicySpec``, ``d
 https://github.com/kubernetes/kubernetes/blob/master/staging/src/k8s.io/kubectl/pkg/describe/describe.go
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

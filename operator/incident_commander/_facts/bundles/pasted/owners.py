@@ -4,8 +4,6 @@ A Deployment names its ReplicaSets after itself and the hash of their template
 (https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#pod-template-hash-label).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container, Iterable, Iterator
 from datetime import datetime

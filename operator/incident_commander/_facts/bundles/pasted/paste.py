@@ -1,7 +1,5 @@
 """Assembly of pasted text into a bundle of objects, logs and evidence gaps."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence

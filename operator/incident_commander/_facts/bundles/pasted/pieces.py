@@ -1,7 +1,5 @@
 """Splitting of pasted text into the outputs of separate commands."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Removal of formatting added by terminals, editors and chat clients."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from textwrap import dedent

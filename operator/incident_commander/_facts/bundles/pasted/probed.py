@@ -3,8 +3,6 @@
 The messages are those of https://github.com/kubernetes/kubernetes/tree/master/pkg/probe, with the address of the pod.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -4,8 +4,6 @@ The kubelet's are in https://github.com/kubernetes/kubernetes/tree/master/pkg/ku
 ``pkg/volume/util/operationexecutor``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from datetime import datetime

@@ -3,8 +3,6 @@
 https://github.com/helm/helm/blob/main/pkg/release/common/status.go has the states.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 

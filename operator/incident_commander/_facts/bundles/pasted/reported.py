@@ -4,8 +4,6 @@ The reasons are those of the controllers in https://github.com/kubernetes/kubern
 the kubelet (``pkg/kubelet/events/event.go``).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from datetime import UTC, datetime, timedelta

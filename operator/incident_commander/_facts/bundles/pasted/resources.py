@@ -3,8 +3,6 @@
 Common custom resources are listed here, because kubectl tables show neither kind nor group.
 """
 
-from __future__ import annotations
-
 from functools import cache, lru_cache
 
 from incident_commander._core.ports.recording import UNNAMED

@@ -4,8 +4,6 @@ https://kubernetes.io/docs/reference/kubectl/jsonpath/
 https://kubernetes.io/docs/reference/kubectl/#custom-columns
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Times as kubectl prints them: in full, or how long ago."""
 
-from __future__ import annotations
-
 import re
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """Parsing of ``kubectl describe`` output into an indentation tree."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

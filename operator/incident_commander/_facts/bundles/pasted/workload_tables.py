@@ -4,8 +4,6 @@ The columns are defined in
 https://github.com/kubernetes/kubernetes/blob/master/pkg/printers/internalversion/printers.go
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Compare the growth of a predicted Incident's workload with its previous release."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from incident_commander._core.ports import Clock, Cluster, Metrics

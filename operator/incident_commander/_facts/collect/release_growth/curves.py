@@ -1,7 +1,5 @@
 """Reduce the lifetimes of two releases to a few bounded curves. Pure."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from incident_commander._facts.collect.release_growth.lifetimes import COARSE_STEP_SECONDS

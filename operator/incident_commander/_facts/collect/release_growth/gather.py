@@ -1,7 +1,5 @@
 """Read what a comparison of two releases needs beyond the forecast's own history."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import UTC, datetime
 

@@ -1,7 +1,5 @@
 """Assign the lifetimes of a workload's containers to its current and previous release. Pure."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

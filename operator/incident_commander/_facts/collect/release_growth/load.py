@@ -1,7 +1,5 @@
 """Compare the load on each pod before and after a release."""
 
-from __future__ import annotations
-
 import json
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Recognise an alert about a queue's backlog by its metric and labels, and find the queue's consumers. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Parsing of the hosts and URLs in label values and pod templates."""
 
-from __future__ import annotations
-
 import ipaddress
 import re
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 Every lookup returns all matches: workloads, or a Service that does not select exactly one.
 """
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_left
 from collections import defaultdict

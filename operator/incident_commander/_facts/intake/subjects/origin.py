@@ -3,8 +3,6 @@
 Prometheus adds an external label only if the series lacks it, and Elasticsearch, Vault and others set ``cluster``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from incident_commander._facts.intake.spelling import find_label_value, parse_label_name

@@ -4,8 +4,6 @@ A label is classified by the words in its name, so ``sloth_service`` and ``upstr
 Labels that route or describe an alert, such as ``team`` and ``topic``, have no reading.
 """
 
-from __future__ import annotations
-
 import enum
 import re
 from collections.abc import Iterator, Mapping

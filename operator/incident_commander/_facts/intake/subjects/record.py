@@ -1,7 +1,5 @@
 """The annotations in which the gateway records how it found an alert's target. Senders cannot set them."""
 
-from __future__ import annotations
-
 from incident_commander.api.incident import Alert
 from incident_commander.api.kinds import find_kind_by_name
 from incident_commander.api.meta import TargetRef

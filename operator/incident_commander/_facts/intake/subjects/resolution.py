@@ -1,7 +1,5 @@
 """Choose an alert's subject: the best reading that matches an object in the index."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The parts of workloads and routes that the index retains."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import NamedTuple

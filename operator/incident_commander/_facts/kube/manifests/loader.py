@@ -1,7 +1,5 @@
 """Parse untrusted YAML or JSON into JSON values, with bounded time and memory."""
 
-from __future__ import annotations
-
 import base64
 import copy
 import json

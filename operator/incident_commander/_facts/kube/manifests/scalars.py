@@ -1,7 +1,5 @@
 """The types that kubectl gives to unquoted YAML scalars and to keys (go-yaml v2, through sigs.k8s.io/yaml)."""
 
-from __future__ import annotations
-
 import math
 import re
 from decimal import Decimal

@@ -1,7 +1,5 @@
 """Explanations of YAML syntax errors. They quote at most one character, because the text may hold a Secret."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from itertools import islice

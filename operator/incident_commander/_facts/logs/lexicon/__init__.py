@@ -5,8 +5,6 @@ once also names the pattern that clears it: ``{ phrase = 'alarm set', until = 'a
 system's display name, and ``hints`` are lowercase substrings that identify lines about it.
 """
 
-from __future__ import annotations
-
 import re
 import tomllib
 from collections.abc import Mapping

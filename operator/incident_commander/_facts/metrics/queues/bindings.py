@@ -1,7 +1,5 @@
 """Which queues a workload consumes or produces, and how that is known. Pure."""
 
-from __future__ import annotations
-
 import enum
 import re
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """Decide which exporter reports on a workload's broker, since two brokers can have a queue of the same name. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping, Sequence
 

@@ -1,7 +1,5 @@
 """Read a queue's backlog, and count its messages in intervals that do not overlap."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence

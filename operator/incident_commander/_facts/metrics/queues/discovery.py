@@ -1,7 +1,5 @@
 """Find the series of the queues that a workload consumes."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Mapping, Sequence

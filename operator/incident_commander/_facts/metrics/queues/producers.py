@@ -1,7 +1,5 @@
 """Find the workloads that may put messages in the queues that a workload consumes. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from incident_commander._core.ports import Object

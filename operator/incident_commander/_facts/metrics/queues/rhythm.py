@@ -4,8 +4,6 @@ An exporter may repeat a cached result, and a consumer may commit its offsets ra
 show no consumption, but are no stall until the next update is overdue.
 """
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left
 from collections.abc import Callable, Iterable, Iterator, Sequence

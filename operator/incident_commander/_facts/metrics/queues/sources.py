@@ -1,7 +1,5 @@
 """One backlog's series, and the selectors that read them. Pure."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

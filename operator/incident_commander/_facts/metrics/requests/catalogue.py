@@ -1,7 +1,5 @@
 """The known families of request metrics, as data, in order of preference."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

@@ -4,8 +4,6 @@
 subtract consecutive samples instead.
 """
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Find the request metrics that exist for a workload."""
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """PromQL for a source's request rate, error ratio and mean latency. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._facts.metrics.requests.catalogue import Shape
 from incident_commander._facts.metrics.requests.sources import Matchers, RequestSignal, Source
 from incident_commander._facts.promql.queries import RATE_WINDOW_SECONDS, escape

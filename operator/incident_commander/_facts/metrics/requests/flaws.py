@@ -1,7 +1,5 @@
 """Decide from a source's series whether it could show a failure. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from incident_commander._facts.metrics.requests.sources import Source, get_metric

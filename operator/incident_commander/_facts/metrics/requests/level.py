@@ -3,8 +3,6 @@
 A fixed window dilutes a young outage with the healthy time before it, and so does the scrape in which it began.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from itertools import accumulate, groupby, pairwise

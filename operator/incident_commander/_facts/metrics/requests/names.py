@@ -1,7 +1,5 @@
 """Build, from Kubernetes objects, the exact names by which exporters refer to a workload. Pure."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Iterable, Iterator, Sequence

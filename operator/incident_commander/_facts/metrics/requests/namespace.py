@@ -4,8 +4,6 @@ Client errors count as requests here, because they are load. The most common sou
 others are queried only if they exist, which keeps each query within VictoriaMetrics' default limit of 16 KiB.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ Unless a receiver promotes resource attributes, a series has only ``job`` and ``
 the pod. A job is read only if all its instances belong to one owner. Sources thereby remain plain selectors.
 """
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from dataclasses import replace

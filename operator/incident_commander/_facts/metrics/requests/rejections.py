@@ -1,7 +1,5 @@
 """Decide whether a service has begun to answer nearly all requests with client errors (4xx). Pure."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 MIN_REJECTED_RATIO = 0.9

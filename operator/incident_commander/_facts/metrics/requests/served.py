@@ -1,7 +1,5 @@
 """Whether a workload's request metrics show that it served in a period."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """The selectors of one workload's requests in each family of the catalogue, and in its ServiceProfile. Pure."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Detect a sustained step or ramp in a time series, relative to its own history."""
 
-from __future__ import annotations
-
 import enum
 import math
 from collections.abc import Mapping

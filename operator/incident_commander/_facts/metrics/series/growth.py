@@ -1,7 +1,5 @@
 """Measure the growth of a gauge between resets, such as process memory between restarts."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

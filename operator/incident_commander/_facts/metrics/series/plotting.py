@@ -1,7 +1,5 @@
 """Render time series as text sparklines."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import UTC, datetime
 

@@ -1,7 +1,5 @@
 """Convert points to sorted, finite, deduplicated arrays and compute robust statistics. Gaps are never filled."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Rank-based significance tests, which are distribution-free and robust to outliers."""
 
-from __future__ import annotations
-
 import functools
 import math
 

@@ -1,7 +1,5 @@
 """Compare two measures of a service. Pure."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Find the workloads in the other namespaces of a group that call a workload."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """The requests of a workload and its callers over time, from which any period can be measured. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime

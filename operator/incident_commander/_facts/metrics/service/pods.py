@@ -1,7 +1,5 @@
 """Count the pods with which a workload serves. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from datetime import datetime, timedelta
 

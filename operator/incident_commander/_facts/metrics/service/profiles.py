@@ -1,7 +1,5 @@
 """Read the ServiceProfiles that declare a namespace's dependencies."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 from incident_commander._core.ports import Cluster, Object

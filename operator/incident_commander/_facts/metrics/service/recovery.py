@@ -1,7 +1,5 @@
 """Whether a failure of requests has ended, from the latest scrapes instead of an alert's window. Pure."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 from incident_commander._facts.metrics.service.comparison import Aspect, Trend, compare_service

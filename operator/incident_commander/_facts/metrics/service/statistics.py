@@ -1,7 +1,5 @@
 """When a difference in errors or latency is material, and how much evidence a request gives for it. Pure."""
 
-from __future__ import annotations
-
 import math
 
 from incident_commander._facts.metrics.requests.sources import RequestSignal

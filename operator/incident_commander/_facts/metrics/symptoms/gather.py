@@ -1,7 +1,5 @@
 """Measure the series behind alerts, and the namespace's other request series for comparison."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import Iterable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Recognise from names and matchers whether a series counts failures or successes. Pure."""
 
-from __future__ import annotations
-
 import enum
 import re
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Query one condition's value, its traffic and its splits."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence

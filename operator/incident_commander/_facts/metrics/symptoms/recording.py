@@ -1,7 +1,5 @@
 """Store symptoms in a bundle as labelled series, so that a replay needs neither rules nor PromQL. Pure."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress

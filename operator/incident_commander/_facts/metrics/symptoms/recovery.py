@@ -1,7 +1,5 @@
 """Judge a fix on the series that showed the harm. Pure."""
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass
 from datetime import datetime

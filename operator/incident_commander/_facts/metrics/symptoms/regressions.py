@@ -3,8 +3,6 @@
 An alert names only a source and a signal. The expression and the threshold come from the reader's own data.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from bisect import bisect_right

@@ -1,7 +1,5 @@
 """Find an alert's expression, and replace recorded series by the expressions that record them. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Derive from an expression's structure what it measures, which direction is worse, and its traffic. Pure."""
 
-from __future__ import annotations
-
 import operator
 import re
 from collections.abc import Callable, Iterator

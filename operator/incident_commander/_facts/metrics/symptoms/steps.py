@@ -4,8 +4,6 @@ The alert already establishes that the value is abnormal. Unlike ``series.detect
 few samples, and accepts a failure that is intermittent or follows an earlier outage.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import accumulate, pairwise

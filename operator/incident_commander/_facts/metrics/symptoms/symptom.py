@@ -1,7 +1,5 @@
 """A measured symptom, and its description in words and units. Pure."""
 
-from __future__ import annotations
-
 import enum
 import math
 import re

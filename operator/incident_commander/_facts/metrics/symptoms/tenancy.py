@@ -1,7 +1,5 @@
 """Confine an alert's expression to the series of one namespace, including those that a shared proxy exports. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

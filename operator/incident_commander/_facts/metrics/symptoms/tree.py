@@ -1,7 +1,5 @@
 """Walk, rewrite and print PromQL syntax trees. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace

@@ -3,8 +3,6 @@
 A live diagnosis then measures them. A bundle that holds only these rates keeps the estimate.
 """
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence

@@ -5,8 +5,6 @@ due if they arrive, or if they wait and the usual rate would have served them. O
 consumed, by a purge, a TTL or dead-lettering, is never served.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Read a worker's queues, and express them as the symptom of its alerts."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Collection, Iterable, Sequence

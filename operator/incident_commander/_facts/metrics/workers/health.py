@@ -1,7 +1,5 @@
 """The state of a worker's queue, and its description. Pure."""
 
-from __future__ import annotations
-
 import enum
 import math
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Extract routes from gateway configuration, so that the rest of the ConfigMap can be discarded."""
 
-from __future__ import annotations
-
 from incident_commander._facts.text.placeholders import normalise_placeholders
 from incident_commander._facts.text.routes.blocks import resolve_upstreams
 from incident_commander._facts.text.routes.lines import parse_route_lines

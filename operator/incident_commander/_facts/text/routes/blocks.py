@@ -1,7 +1,5 @@
 """Resolve named nginx upstreams and variables, HAProxy backends and Caddy matchers."""
 
-from __future__ import annotations
-
 import re
 
 from incident_commander._lazy import compile_lazily

@@ -1,7 +1,5 @@
 """Extract route names, paths and addresses line by line, for any configuration format."""
 
-from __future__ import annotations
-
 import re
 
 _NAME = re.compile(r"""^\s*(?:-\s*)?(?:id|name)\s*[:=]\s*["']?(?P<v>[A-Za-z][A-Za-z0-9_.-]{0,62})["']?\s*$""")

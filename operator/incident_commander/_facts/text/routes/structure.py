@@ -4,8 +4,6 @@ Supports Envoy, Traefik, YARP, Kong, Spring Cloud Gateway, and any format with t
 (Ocelot, KrakenD, APISIX, custom gateways).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """Tokenise incident text into search terms."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from math import log

@@ -4,8 +4,6 @@ Post-mortems use different vocabulary from logs and diagnoses, so only shared te
 significant.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

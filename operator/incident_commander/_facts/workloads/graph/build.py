@@ -1,7 +1,5 @@
 """Assemble the dependency graph from its finders. Nothing is computed until edges are selected."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from functools import partial
 

@@ -1,7 +1,5 @@
 """The dependencies that ServiceProfiles declare. A profile speaks only for the workloads of its own namespace."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from functools import partial
 

@@ -1,7 +1,5 @@
 """The edges of the dependency graph, and the selections that its users make."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace

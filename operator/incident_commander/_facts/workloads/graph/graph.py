@@ -1,7 +1,5 @@
 """The dependency graph and its queries."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Calls whose address is in an image, a Secret or a route. They only extend the path of a measured symptom."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from functools import partial

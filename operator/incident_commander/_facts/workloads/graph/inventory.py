@@ -1,7 +1,5 @@
 """The objects that the graph's finders look up, indexed on first use."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import cached_property
 

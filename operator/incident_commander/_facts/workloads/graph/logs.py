@@ -1,7 +1,5 @@
 """Calls to the addresses that a workload logs."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterator, Sequence
 from functools import partial

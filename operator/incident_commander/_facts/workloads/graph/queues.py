@@ -1,7 +1,5 @@
 """The queues that workloads consume and produce."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Calls to the addresses in environment variables, arguments, ConfigMaps and routes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 

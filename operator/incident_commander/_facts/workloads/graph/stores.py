@@ -1,7 +1,5 @@
 """The stores that workloads may share, judged by their settings."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Calls that service meshes, HTTP clients and service graphs count."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial

@@ -1,7 +1,5 @@
 """Assess a workload's health from its status and pods, for verification and guards. None means not observed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """Health checks for bare pods, Jobs and CronJobs."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """Classify the progress of a workload that is still unhealthy after a change."""
 
-from __future__ import annotations
-
 import enum
 from datetime import datetime, timedelta
 

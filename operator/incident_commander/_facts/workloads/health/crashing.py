@@ -1,7 +1,5 @@
 """Detect pod failures after a change that are clear enough to stop waiting for recovery."""
 
-from __future__ import annotations
-
 import re
 from datetime import datetime, timedelta
 from itertools import product

@@ -4,8 +4,6 @@ Conditions follow the kstatus convention:
 https://github.com/kubernetes-sigs/cli-utils/blob/master/pkg/kstatus/README.md
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import datetime
 

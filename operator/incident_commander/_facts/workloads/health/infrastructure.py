@@ -1,7 +1,5 @@
 """Health checks for nodes, PVCs, HPAs, Services and PodDisruptionBudgets."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import datetime
 

@@ -4,8 +4,6 @@ The kubelet reports ``PodResizeInProgress``, or ``PodResizePending`` with the re
 Infeasible. Source: kubernetes.io, "Resize CPU and Memory Resources assigned to Containers".
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from incident_commander._core.ports import Object

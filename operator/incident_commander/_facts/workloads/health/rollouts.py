@@ -3,8 +3,6 @@
 Completion follows ``kubectl rollout status`` (kubectl ``pkg/polymorphichelpers/rollout_status.go``).
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """The result of a workload health check, and helpers to read and format it."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

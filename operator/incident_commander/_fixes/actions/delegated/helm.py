@@ -1,7 +1,5 @@
 """RollbackHelmRelease: the approver rolls back a Helm upgrade that changed something the executor cannot restore."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """Observe whether an approver's write has arrived, from the change journals or the workload."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 

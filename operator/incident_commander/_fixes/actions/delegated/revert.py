@@ -1,7 +1,5 @@
 """RevertAsApprover: the approver reverts a recorded change that the executor may not write."""
 
-from __future__ import annotations
-
 import re
 from urllib.parse import quote, unquote
 

@@ -5,8 +5,6 @@ added, and a changed field that the manifest leaves to its default. Removing onl
 configuration that never ran, such as a URL without the variable that it refers to.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator
 from typing import Any

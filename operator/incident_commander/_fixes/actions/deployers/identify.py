@@ -1,7 +1,5 @@
 """Identify the field manager that deploys an object. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_commander._core.ports import Object, Version

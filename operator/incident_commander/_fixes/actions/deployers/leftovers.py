@@ -1,7 +1,5 @@
 """Describe the parts of a write that the object's next deployment cannot overwrite, and how to remove them. Pure."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

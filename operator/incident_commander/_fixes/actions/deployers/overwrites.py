@@ -1,7 +1,5 @@
 """Recognise a fix that a deployment tool has overwritten. It has few imports, because listings load it."""
 
-from __future__ import annotations
-
 from incident_commander._fixes.actions.deployers.identify import HELM_MANAGERS
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import Incident

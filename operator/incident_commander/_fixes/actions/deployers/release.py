@@ -1,7 +1,5 @@
 """Send the request that returns field ownership, after a write by the executor or by ``kubectl incident revert``."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Cluster, Object
 from incident_commander._facts.kube import fields
 from incident_commander._fixes.actions.handover import executor_paths, handover_patch

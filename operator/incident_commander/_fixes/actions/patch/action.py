@@ -1,7 +1,5 @@
 """PatchObject: apply a proposed patch or changed manifest."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from dataclasses import replace

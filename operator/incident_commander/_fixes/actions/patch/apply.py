@@ -1,7 +1,5 @@
 """The object that results from a patch or a changed manifest."""
 
-from __future__ import annotations
-
 import copy
 import json
 import re

@@ -1,7 +1,5 @@
 """The policy's limits on replicas and resources, applied to a patched object."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from decimal import Decimal

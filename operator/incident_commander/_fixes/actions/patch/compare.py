@@ -1,7 +1,5 @@
 """Compare a manifest with its live object, without the write permission that a server-side dry run needs."""
 
-from __future__ import annotations
-
 import base64
 import json
 from collections.abc import Iterator

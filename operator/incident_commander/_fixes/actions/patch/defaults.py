@@ -3,8 +3,6 @@
 An undo overwrites only the values that the step wrote. A default that is missing here fails the dry run's check.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """Parsing of untrusted patch text. Errors never quote the text."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Classification of steps by the fields that they write."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Merge patches (RFC 7386) and strategic merge patches, with the API server's results."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Differences between a rendered manifest and its live object that a deployment would not remove."""
 
-from __future__ import annotations
-
 import copy
 import json
 from typing import Any

@@ -1,7 +1,5 @@
 """Checks of a patched object, whether it was computed locally or returned by a dry run."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.redaction.outbound import redact

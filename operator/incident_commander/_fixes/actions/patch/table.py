@@ -3,8 +3,6 @@
 Every rule is symmetric, so the undo of an allowed patch is allowed too.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Text patches: replace lines of a ConfigMap entry without reading or changing the lines that hold credentials."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator

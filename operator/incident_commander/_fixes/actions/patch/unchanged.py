@@ -6,8 +6,6 @@ is its first HEAD and last TAIL items or lines around the new ones, if the JSON 
 characters. These may contain no credential, or the outcome would confirm a guess of its text or length.
 """
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

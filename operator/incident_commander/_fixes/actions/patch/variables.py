@@ -1,7 +1,5 @@
 """Refuse a change to an environment variable that a later entry with the same name hides."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.mounts import pod_spec

@@ -1,7 +1,5 @@
 """Check the addresses and node ports of a Service that is created again. A dry run misses a taken cluster IP."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Revert several of an object's journal entries in one write, as ``kubectl incident revert`` does."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

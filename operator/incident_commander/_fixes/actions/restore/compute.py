@@ -1,7 +1,5 @@
 """The write that reverts recorded changes to one object of any kind."""
 
-from __future__ import annotations
-
 import copy
 import enum
 from collections.abc import Mapping, Sequence

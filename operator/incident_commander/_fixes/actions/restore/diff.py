@@ -1,7 +1,5 @@
 """The smallest set of fields that turns one value into another."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 

@@ -3,8 +3,6 @@
 Signed plans of earlier releases hold these exact operations, so the fields and their order must not change.
 """
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

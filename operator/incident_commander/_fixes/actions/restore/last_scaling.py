@@ -1,7 +1,5 @@
 """One-time reversal of a manual scaling that shows no sign of being intentional."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 

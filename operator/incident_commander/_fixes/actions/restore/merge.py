@@ -1,7 +1,5 @@
 """A three-way merge that takes a change back and keeps later edits, like ``git revert``. None means absent."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """The undo of those fields of a patch that no other client has changed since. Pure."""
 
-from __future__ import annotations
-
 import copy
 import re
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """For each kind, the signs that its last edit is in use or that reverting it would not help."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Run the checks of ``kubectl incident revert`` on the change journal, so that a printed command passes them too."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

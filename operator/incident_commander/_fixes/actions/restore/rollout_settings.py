@@ -1,7 +1,5 @@
 """The fields beside a pod template that govern its rollout, which a rollback can restore in the same write."""
 
-from __future__ import annotations
-
 from incident_commander._facts.kube import fields
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._fixes.actions import rollouts

@@ -1,7 +1,5 @@
 """The recorded versions around one or more changes, as a step's parameter names them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass

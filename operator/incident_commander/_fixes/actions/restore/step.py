@@ -1,7 +1,5 @@
 """The plan step that restores recorded versions, within what the executor may write."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """For each kind: who may revert a change, which fields can be restored, and what a revert can break."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """The conditions under which an approver may start a stopped workload, or stop one backend of a Service."""
 
-from __future__ import annotations
-
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.owners import find_controller
 from incident_commander._facts.kube.rollouts import desired_pods

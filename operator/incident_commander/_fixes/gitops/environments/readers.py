@@ -1,7 +1,5 @@
 """Finds the other environments that read a file: live reconcilers, and those that only the repository declares."""
 
-from __future__ import annotations
-
 import json
 import posixpath
 import re

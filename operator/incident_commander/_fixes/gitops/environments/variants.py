@@ -1,7 +1,5 @@
 """Renders a chart with the values files that no known reconciler reads. Each may be the only trace of a cluster."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import AsyncIterator, Collection, Mapping, Sequence

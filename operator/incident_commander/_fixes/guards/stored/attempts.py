@@ -1,7 +1,5 @@
 """The attempt history in the executor's ConfigMap."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Cluster
 from incident_commander._fixes.guards.attempt_record import from_text
 from incident_commander._fixes.guards.guard import PastAttempt

@@ -1,7 +1,5 @@
 """The RemediationPolicies in the cluster."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Cluster, Object
 from incident_commander._facts.kube import fields
 from incident_commander._fixes.planning.policy import parse_stored_policy, select_policy

@@ -1,7 +1,5 @@
 """Find a restored selector that would mix the pods of several workloads behind one Service. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._facts.collect.gaps import format_names
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.owners import list_pods

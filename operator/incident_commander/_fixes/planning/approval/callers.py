@@ -1,7 +1,5 @@
 """Find a caller or producer that may depend on the change that a step takes back. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 

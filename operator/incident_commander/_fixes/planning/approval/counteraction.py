@@ -1,7 +1,5 @@
 """Find the user edit that a step other than RevertChange would counteract. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 from decimal import Decimal

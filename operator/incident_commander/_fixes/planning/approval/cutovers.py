@@ -1,7 +1,5 @@
 """Find an edit that sent traffic to another instance of the same application, as in a blue-green cutover. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """A step that only the approver can write. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._fixes.actions.delegated.revert import describe_hazard
 from incident_commander._fixes.planning.approval.writes import Write
 

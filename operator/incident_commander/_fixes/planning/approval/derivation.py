@@ -1,7 +1,5 @@
 """The input of the rules that judge a whole plan."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 

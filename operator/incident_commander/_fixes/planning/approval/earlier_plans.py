@@ -1,7 +1,5 @@
 """Keep a fix that was undone or withdrawn from returning unasked as another plan. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._fixes.planning.approval.derivation import Derivation
 from incident_commander._fixes.planning.approval.writes import find_source
 from incident_commander.api.incident import StepOutcome

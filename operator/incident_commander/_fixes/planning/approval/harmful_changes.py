@@ -1,7 +1,5 @@
 """Decide whether a change that did harm may still be deliberate. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Decide whether a plan overrides a user's edit, and so needs approval even in mode Auto. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from datetime import datetime
 

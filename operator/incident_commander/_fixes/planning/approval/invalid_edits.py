@@ -1,7 +1,5 @@
 """Decide whether the edit that a RevertChange step reverts is demonstrably invalid. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """Find an edit after which pods may have written to another place on a persistent volume. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import PurePosixPath
 

@@ -1,7 +1,5 @@
 """Find a note with which an author defends a change: an annotation, or a comment that the edit added. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander._core.ports import Object

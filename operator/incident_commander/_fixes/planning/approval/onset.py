@@ -1,7 +1,5 @@
 """Require approval for a fix if the timing of the failure or its errors point to a dependency. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from incident_commander._fixes.actions.action import Situation

@@ -4,8 +4,6 @@ An approval lists these permissions. Admission refuses it unless its author hold
 it unless the list covers the certified plan. Neither check depends on anything that the coordinator writes.
 """
 
-from __future__ import annotations
-
 from incident_commander._fixes.actions.patch.effects import is_low_risk, starts_workload, stops_workload
 from incident_commander._fixes.actions.restore.span import get_span, needs_approver
 from incident_commander.api import kinds

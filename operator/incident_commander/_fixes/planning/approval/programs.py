@@ -1,7 +1,5 @@
 """Find a one-off program that a revert would interrupt or run again, such as a repair or a restore. Pure."""
 
-from __future__ import annotations
-
 import re
 from itertools import takewhile
 

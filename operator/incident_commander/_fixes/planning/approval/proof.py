@@ -1,7 +1,5 @@
 """Decide whether the evidence for a fix is strong enough, and of a kind that the policy trusts. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from incident_commander._facts.metrics.workers.health import QUEUE_FACT

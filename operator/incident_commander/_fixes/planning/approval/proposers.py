@@ -1,7 +1,5 @@
 """Decide whether a low-risk proposed fix needs approval. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._fixes.actions.patch.bounds import list_reductions
 from incident_commander._fixes.actions.patch.effects import is_low_risk
 from incident_commander._fixes.planning.approval.writes import Write

@@ -3,8 +3,6 @@
 These rules name a setting, but never its value.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander._facts.redaction.structured import truncate_middle

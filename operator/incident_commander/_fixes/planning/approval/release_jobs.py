@@ -1,7 +1,5 @@
 """Find the Jobs, hooks and init containers that may have changed data under an image that a step takes back. Pure."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """Record how many pods a plan leaves ready, so that an approval covers that shortfall. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from incident_commander._fixes.actions.action import Situation

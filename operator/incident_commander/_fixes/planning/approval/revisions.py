@@ -1,7 +1,5 @@
 """Mode Auto moves only from a revision that failed to one that served and was not rolled back. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Find a Secret that changed together with a pod template. No revert restores a Secret. Pure."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from incident_commander._facts.changes.writes import list_edit_times

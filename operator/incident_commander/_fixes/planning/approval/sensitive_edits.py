@@ -3,8 +3,6 @@
 Names can only add a reason for approval here.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from difflib import SequenceMatcher

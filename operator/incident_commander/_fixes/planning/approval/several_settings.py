@@ -1,7 +1,5 @@
 """Find a revert that takes back several of an application's settings, of which one may be wanted. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from itertools import dropwhile

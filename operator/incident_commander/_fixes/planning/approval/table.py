@@ -1,7 +1,5 @@
 """The approval rules, which are the evidence for the facts of the autonomy table."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from enum import Flag
 from typing import NamedTuple

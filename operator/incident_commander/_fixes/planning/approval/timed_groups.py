@@ -1,7 +1,5 @@
 """Recognise the revert of several workloads whose changes only their time joins. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._facts.kube.authors import get_tool_name, last_edit
 from incident_commander._facts.workloads.applications import find_application
 from incident_commander._fixes.planning.approval.writes import Write, find_source

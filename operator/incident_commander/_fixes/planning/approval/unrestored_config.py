@@ -1,7 +1,5 @@
 """Recognise a rollback that would start the previous pods with the failing deployment's configuration. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._fixes.planning.approval.derivation import Derivation
 from incident_commander._fixes.planning.deployments import list_unwritten, reverts_deployment
 from incident_commander.api import kinds

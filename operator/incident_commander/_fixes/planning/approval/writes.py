@@ -1,7 +1,5 @@
 """A step as the approval rules see it: its object before and after, and the changes that it takes back. Pure."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping, Sequence
 from contextlib import suppress

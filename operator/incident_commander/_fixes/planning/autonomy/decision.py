@@ -1,7 +1,5 @@
 """Look a plan up in the autonomy table. Every voter weighs all approval rules, and the executor those of a write."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 

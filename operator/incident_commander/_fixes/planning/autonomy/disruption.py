@@ -1,7 +1,5 @@
 """Measure how a plan affects the pods that serve successfully. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._core.tables.autonomy.facts import Disruption, Harm
 from incident_commander._facts.kube import pods
 from incident_commander._fixes.planning.approval.derivation import Derivation

@@ -1,7 +1,5 @@
 """Measure the cost of waiting, from the pods, the alerts and the requests that the diagnosis counted. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._core.consensus.autonomy.record import format_name
 from incident_commander._core.tables.autonomy.facts import Harm
 from incident_commander._facts.kube import pods

@@ -1,7 +1,5 @@
 """Measure how a plan is tied to the failure, before the approval rules add their doubts. Pure."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """Turn a verified FixProposal into a standing Runbook for the same workload and alerts. Pure."""
 
-from __future__ import annotations
-
 import json
 import re
 

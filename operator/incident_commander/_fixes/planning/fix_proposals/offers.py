@@ -1,7 +1,5 @@
 """The custom fixes that their owners offer to proposers, and the check of a proposed step against them. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The objects that may be on a failing path although no address links them. This only ever justifies approval. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import combinations

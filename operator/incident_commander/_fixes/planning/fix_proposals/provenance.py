@@ -1,7 +1,5 @@
 """The checks of a plan against its FixProposal, which every voter and the executor make. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """Decide, without a diagnosis, whether a proposed fix changes only objects that its Incident concerns. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from incident_commander._core.ports import Object

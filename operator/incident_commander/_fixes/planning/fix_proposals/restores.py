@@ -1,7 +1,5 @@
 """The allow-list of fields, applied to a proposed revert or rollback. Pure."""
 
-from __future__ import annotations
-
 import copy
 from datetime import timedelta
 

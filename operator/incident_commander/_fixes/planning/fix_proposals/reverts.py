@@ -1,7 +1,5 @@
 """Find the recorded change that a proposed step reverts, and decide whose credentials write its revert. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Translate a FixProposal into the planner's inputs: a one-off Runbook and the objects of its steps. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from datetime import timedelta

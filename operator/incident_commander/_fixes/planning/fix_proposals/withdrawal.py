@@ -1,7 +1,5 @@
 """The rule that an author cannot withdraw a revert. The coordinator reports it, and the executor enforces it."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 from incident_commander._core.ports import Cluster

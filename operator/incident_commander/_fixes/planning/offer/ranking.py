@@ -1,7 +1,5 @@
 """Rank reverting a change above compensating for it, and pass its command on to an escalation. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 
 from incident_commander._fixes.actions.restore.span import get_span, needs_approver

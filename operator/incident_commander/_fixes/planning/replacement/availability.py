@@ -1,7 +1,5 @@
 """Compare a step's disruption with ``minHealthyPercent`` and the PodDisruptionBudgets."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime

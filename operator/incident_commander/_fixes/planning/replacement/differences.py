@@ -1,7 +1,5 @@
 """Find what replacing pods would change besides the plan's own edit: the build, the template or protected work."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 
 from incident_commander._core.ports import Object

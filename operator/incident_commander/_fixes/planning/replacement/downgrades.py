@@ -3,8 +3,6 @@
 Rollbacks, restores, patches and undos all describe their write as a ``Transition``, so only its direction counts.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

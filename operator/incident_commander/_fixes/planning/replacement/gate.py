@@ -1,7 +1,5 @@
 """The one check for every write that no user has approved: a fix, an undo, a clean-up or a GitOps resume."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

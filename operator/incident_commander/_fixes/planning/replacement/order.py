@@ -4,8 +4,6 @@ The rules follow ``pkg/controller/deployment/rolling.go`` and ``pkg/controller/s
 Kubernetes. Replacements are assumed to become ready: if one does not, the rollout stops there.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Find the ConfigMap and Secret edits that replacement pods would load and the current pods have not."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """Find the ConfigMaps, Secrets, keys and claims without which replacement pods cannot start."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Refuse a plan whose new pods are known not to start. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from incident_commander._facts.collect.gaps import format_names

@@ -1,7 +1,5 @@
 """Describe an undo as a change of state, with the predictions and limits that apply to a fix."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """Find the events in pods and their nodes that can explain a failure or a recovery in place of the fix."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """Find the changes in a workload's traffic that can explain its failure or its recovery."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import datetime, timedelta

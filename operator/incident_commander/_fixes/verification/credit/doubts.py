@@ -1,7 +1,5 @@
 """A reason other than a recorded change why a step in the service may not be the fix's own."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Classify a plan by the capacity that it adds and the load that it can put on other workloads."""
 
-from __future__ import annotations
-
 import enum
 import re
 from collections.abc import Iterator

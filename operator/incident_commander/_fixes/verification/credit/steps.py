@@ -1,7 +1,5 @@
 """Locate when a workload's requests, alert series or pods reached their present level."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Describe a fix and the other changes by the attribution table's facts, and find which of them fits a step."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime

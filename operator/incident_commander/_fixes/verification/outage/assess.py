@@ -1,7 +1,5 @@
 """Reduce one poll's signals to the facts of the verdict table."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Reduce the diagnosis that follows a fix to one fact."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The one judgement of recovery outside a verdict. Its callers only choose the checks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from datetime import timedelta
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Translate checks and pods into signals, so that no later step reads a check's name, reason or message."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from enum import Flag, auto
 

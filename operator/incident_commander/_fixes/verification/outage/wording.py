@@ -1,7 +1,5 @@
 """Explain a row of the verdict table with the measurements that it rests on."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from incident_commander._core.tables.verdict.table import Rule

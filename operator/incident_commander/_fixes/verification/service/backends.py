@@ -1,7 +1,5 @@
 """Detect a fix that ends errors by no longer sending requests to a backend. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

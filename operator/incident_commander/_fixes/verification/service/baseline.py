@@ -1,7 +1,5 @@
 """The baselines of a fix: the service before the outage, and before the write without undone fixes. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta

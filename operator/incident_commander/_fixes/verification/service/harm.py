@@ -1,7 +1,5 @@
 """The ServiceNotWorse check, which compares the requests of a workload and its callers before and after a write."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """The UsersServed check for Jobs and other objects that serve no requests. Pure."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from incident_commander._fixes.verification.service.served import ServedReason, build_served_check, build_unknown_check

@@ -1,7 +1,5 @@
 """Judge a fix on its worker's queues. A shrinking backlog alone is no recovery. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence, Set
 from dataclasses import replace
 from datetime import datetime, timedelta

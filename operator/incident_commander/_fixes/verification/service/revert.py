@@ -1,7 +1,5 @@
 """Build the checks for a write that no Incident's plan describes, as `kubectl incident revert` makes it. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._facts.metrics.service.comparison import Trend, compare_pods, compare_service
 from incident_commander._facts.metrics.service.history import ServiceHistory
 from incident_commander._facts.metrics.symptoms.recovery import Course

@@ -1,7 +1,5 @@
 """The UsersServed check. A fix without a diagnosis may only hide its symptom, so it needs positive evidence. Pure."""
 
-from __future__ import annotations
-
 import enum
 import math
 from collections.abc import Collection, Iterator, Sequence

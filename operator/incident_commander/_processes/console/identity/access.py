@@ -1,7 +1,5 @@
 """The ``Access`` implementations: one for a laptop, and one for a shared console."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import secrets

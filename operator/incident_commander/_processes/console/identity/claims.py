@@ -1,7 +1,5 @@
 """The mapping from OIDC claims to the Kubernetes user to impersonate. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The console's connections to the cluster, for the configured identity mode."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager

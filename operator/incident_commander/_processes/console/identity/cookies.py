@@ -1,7 +1,5 @@
 """Encrypted, expiring cookies that scripts in the page cannot read."""
 
-from __future__ import annotations
-
 import base64
 import json
 import secrets

@@ -1,7 +1,5 @@
 """The sessions that were logged out, shared between replicas as annotations of the Lease ``console``."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Mapping
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The OpenID Connect authorization code flow with PKCE. Authlib builds the requests and validates the ID token."""
 
-from __future__ import annotations
-
 import json
 import re
 import secrets

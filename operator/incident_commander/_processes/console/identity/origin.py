@@ -1,7 +1,5 @@
 """Host and Origin checks against DNS rebinding and cross-site request forgery."""
 
-from __future__ import annotations
-
 from starlette.requests import HTTPConnection
 from yarl import URL
 

@@ -4,8 +4,6 @@ zlib gains little on base64 or hexadecimal text. JWT payloads are therefore deco
 stream in binary. JSON escapes control characters, so two of them can mark the positions.
 """
 
-from __future__ import annotations
-
 import base64
 import re
 import zlib

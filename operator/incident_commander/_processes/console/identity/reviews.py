@@ -1,7 +1,5 @@
 """Cached authentication and access reviews by the API server."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Routes that start, renew and end a session."""
 
-from __future__ import annotations
-
 import json
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """Browser sessions. Their state is in the cookie, so that any replica can serve them."""
 
-from __future__ import annotations
-
 import secrets
 from collections.abc import Callable, Sequence
 from dataclasses import asdict, dataclass, field, replace

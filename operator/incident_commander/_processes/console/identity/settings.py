@@ -1,7 +1,5 @@
 """The console's login settings, from ``INCIDENT_COMMANDER_CONSOLE_*``. See docs/reference/console-login.md."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

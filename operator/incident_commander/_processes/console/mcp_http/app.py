@@ -1,7 +1,5 @@
 """The ASGI application: the SDK's Streamable HTTP transport as an OAuth resource server."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import AsyncIterator, Awaitable, Callable

@@ -1,7 +1,5 @@
 """Pass each MCP request to its caller's own tools, within that caller's limits."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import math

@@ -1,7 +1,5 @@
 """Authenticate the MCP server's callers by a token that was issued for this server."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from typing import Any

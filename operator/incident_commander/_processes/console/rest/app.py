@@ -1,7 +1,5 @@
 """The console's ASGI application."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cache, partial
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The interfaces through which the REST API reaches identities, the Incident index and the demo."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The decisions available to a caller, and their submission with the caller's credentials."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Request dependencies: the backend, the caller and the addressed Incident."""
 
-from __future__ import annotations
-
 from math import ceil
 from typing import Annotated, cast
 

@@ -1,7 +1,5 @@
 """Reports as file downloads."""
 
-from __future__ import annotations
-
 import asyncio
 from importlib.util import find_spec
 from typing import Any

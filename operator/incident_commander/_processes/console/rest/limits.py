@@ -1,7 +1,5 @@
 """The API's size and rate limits."""
 
-from __future__ import annotations
-
 import time
 from collections import OrderedDict
 from collections.abc import Callable

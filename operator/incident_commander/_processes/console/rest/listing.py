@@ -1,7 +1,5 @@
 """Filtering, counting and pagination of Incident summaries. Pure."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from datetime import datetime

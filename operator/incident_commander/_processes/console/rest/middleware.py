@@ -1,7 +1,5 @@
 """Security headers and request limits for every HTTP request."""
 
-from __future__ import annotations
-
 import asyncio
 
 import structlog

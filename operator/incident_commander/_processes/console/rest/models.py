@@ -1,7 +1,5 @@
 """Request and response bodies of the REST API, other than the shared views."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 from pydantic import ConfigDict, Field

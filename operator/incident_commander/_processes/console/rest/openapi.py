@@ -1,7 +1,5 @@
 """The OpenAPI document, from which the console's TypeScript types are generated."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from fastapi import FastAPI

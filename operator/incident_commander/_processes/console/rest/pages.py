@@ -1,7 +1,5 @@
 """Serving of the built single-page application."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Conversion of exceptions to redacted ``application/problem+json`` responses."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from http import HTTPStatus
 from math import ceil

@@ -1,7 +1,5 @@
 """Reads of an Incident and its context with one user's permissions."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress

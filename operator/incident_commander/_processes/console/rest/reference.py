@@ -1,7 +1,5 @@
 """The API reference at ``/docs``: the OpenAPI document as HTML, without scripts or external assets."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """The console's HTTP server."""
 
-from __future__ import annotations
-
 import socket
 from collections import OrderedDict
 

@@ -1,7 +1,5 @@
 """Reads of the installation's state, from the cluster and from the operator's own metrics."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Messages of the WebSocket at ``/api/v1/ws``."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 from pydantic import Field, RootModel

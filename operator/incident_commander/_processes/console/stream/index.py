@@ -1,7 +1,5 @@
 """The summaries of all Incidents, and a bounded log of their changes that all stream clients share."""
 
-from __future__ import annotations
-
 import asyncio
 import secrets
 from collections import deque

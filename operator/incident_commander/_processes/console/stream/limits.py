@@ -1,7 +1,5 @@
 """Limits on stream clients, per console replica."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import Counter

@@ -1,7 +1,5 @@
 """The stream's transports: a WebSocket for pages, and server-sent events for scripts."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Coroutine
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """One client's authorised and filtered view of the index. A client has a position in the shared log, and no queue."""
 
-from __future__ import annotations
-
 import hashlib
 import time
 from collections.abc import Awaitable, Callable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """The read-only watch that feeds the index."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from functools import partial

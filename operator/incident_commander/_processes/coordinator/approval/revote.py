@@ -1,7 +1,5 @@
 """Decide when the agents vote on a certified plan again, because its write has waited. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._core.consensus.autonomy.recency import REVOTE_AFTER, needs_recent_votes
 from incident_commander._facts.kube import fields
 from incident_commander._processes.coordinator.view import View

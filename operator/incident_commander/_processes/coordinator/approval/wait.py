@@ -3,8 +3,6 @@
 All state is in the Incident's status, so a restart neither skips the wait nor starts it again.
 """
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from incident_commander._core.tables.hold.table import Decision

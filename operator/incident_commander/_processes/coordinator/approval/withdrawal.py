@@ -1,7 +1,5 @@
 """Wait for the alerts of a failure that has ended, and plan again in case it returns. Pure."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from incident_commander._processes.coordinator.relations.failure import find_current_entry

@@ -1,7 +1,5 @@
 """Reduce an Incident's status to the facts of the page table. Pure."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from incident_commander._core.tables.page.facts import (

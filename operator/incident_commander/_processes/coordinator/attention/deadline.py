@@ -1,7 +1,5 @@
 """The page deadline: an outage without an applied fix pages within five minutes, whatever it waits for. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """Evaluate the page table for the status that a step leads to. Pure."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_commander._core.tables.page.facts import POLL_INTERVAL, Deadline, OutageReading

@@ -1,7 +1,5 @@
 """Act on the check just before a page: wait if the failure has ended, or record what looked better. Pure."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_commander._fixes.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY

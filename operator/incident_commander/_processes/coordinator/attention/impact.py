@@ -1,7 +1,5 @@
 """Whether users are affected now, by the measure of service and the alerts. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Measure the Critical alerts that began after a fix."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from incident_commander._facts.kube.rollouts import desired_pods, ready_pods

@@ -1,7 +1,5 @@
 """Measure whether the failure behind firing alerts has ended. An alert's range outlasts the outage by minutes."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """Read the outage and the cover of an Incident that is past its page deadline."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """The timeline entry of a page that no change of phase announces. It states facts, and no next step. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """Find new harm in the series behind the alerts, which may be metrics that the measure of service does not know."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The baseline in ``status.failure``, with which later symptoms are compared. Pure."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_commander._core.ports import Object

@@ -1,7 +1,5 @@
 """The recent course of the series behind a firing alert. Pure."""
 
-from __future__ import annotations
-
 import re
 from datetime import datetime, timedelta
 from itertools import groupby

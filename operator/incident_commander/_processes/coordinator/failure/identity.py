@@ -4,8 +4,6 @@ Doubt favours "the same failure": a baseline includes every pod that may be fail
 that clearly are.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta

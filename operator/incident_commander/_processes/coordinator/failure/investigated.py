@@ -1,7 +1,5 @@
 """Whether an Incident's failure has ended, or has been investigated already. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._facts.intake.naming import short_hash
 from incident_commander._processes.coordinator.phases.recovery import are_alerts_resolved
 from incident_commander.api.causes import Cause

@@ -1,7 +1,5 @@
 """Find new harm in the measure of service. Pure."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 from incident_commander._facts.metrics.service.comparison import Trend, compare_service

@@ -1,7 +1,5 @@
 """Set aside what was decided for an earlier failure, and diagnose the current one. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._facts.intake.correlate import AFTERMATH, MAX_ALERT_SPREAD
 from incident_commander._fixes.guards.past_attempts import may_have_written
 from incident_commander._processes.coordinator.failure.identity import list_firing

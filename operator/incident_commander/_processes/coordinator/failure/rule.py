@@ -4,8 +4,6 @@ A failing release or the loss of all pods is a different failure. Other new symp
 the phase, so that a second alert about the same cause voids no approval and sends no page.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 

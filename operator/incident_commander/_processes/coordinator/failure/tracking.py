@@ -1,7 +1,5 @@
 """The reads that show whether the failure is new."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import partial

@@ -1,7 +1,5 @@
 """Measure the traffic of the workloads behind a proposed fix."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 from functools import partial

@@ -1,7 +1,5 @@
 """The FixProposal controller. It keeps no state, so any reconcile can be repeated after a crash."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """When the investigator may propose a fix. The stored objects decide, so a restart changes nothing."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """When a FixProposal is refused for a limit, has to wait, or is deleted. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """Derive a FixProposal's verdict and status from its Incident. Pure."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 from typing import Any
 

@@ -1,7 +1,5 @@
 """When the investigator gives a second opinion on a rule's plan, and when its own fix may follow. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._fixes.planning.stakes import STAKES
 from incident_commander.api.incident import Incident, Phase
 

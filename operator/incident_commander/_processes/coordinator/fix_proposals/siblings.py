@@ -1,7 +1,5 @@
 """Check a proposed fix against the other Incidents of its outage, whose alerts may show a failure that it hides."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from datetime import datetime, timedelta
 

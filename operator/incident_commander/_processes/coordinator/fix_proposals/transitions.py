@@ -1,7 +1,5 @@
 """The Incident transitions that start, withdraw and finish a proposed fix. The ordinary phases lie in between. Pure."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_commander._fixes.actions.deployers.leftovers import append_leftovers, list_leftovers

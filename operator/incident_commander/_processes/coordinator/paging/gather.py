@@ -1,7 +1,5 @@
 """Read the measure of service for a decision that must not wait for it."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 from datetime import datetime, timedelta

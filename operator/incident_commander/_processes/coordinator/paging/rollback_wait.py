@@ -1,7 +1,5 @@
 """Keep a diagnosed Incident from acting while Helm or a canary controller may roll back by itself. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._processes.coordinator.transition import Draft, Transition
 from incident_commander._processes.coordinator.view import View
 from incident_commander.api.conditions import ConditionType

@@ -3,8 +3,6 @@
 Any other alert, such as one of the team's, ends these exceptions.
 """
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 from incident_commander._processes.coordinator.phases.execution import nothing_written

@@ -1,7 +1,5 @@
 """Recurrence of an alert on an escalated or unfixed Incident. On-call is not notified again for the same cause."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from incident_commander._facts.intake.correlate import AFTERMATH, RECURRENCE_WINDOW

@@ -1,7 +1,5 @@
 """Claimed Incidents: plans are shown but not executed until the user releases the claim."""
 
-from __future__ import annotations
-
 from incident_commander._fixes.guards.claim import describe_claim
 from incident_commander._processes.coordinator.phases.execution import current_attempt
 from incident_commander._processes.coordinator.phases.hold import report_blocking_claim

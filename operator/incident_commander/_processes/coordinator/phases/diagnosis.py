@@ -1,7 +1,5 @@
 """Phases Pending, Diagnosing and Planning: from the alert to a round with one plan."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 from incident_commander._facts.collect.release_growth import build_forecast

@@ -1,7 +1,5 @@
 """Phases Executing and RollingBack, driven by the executor's records."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from incident_commander._facts.forecasting.runway import format_runway

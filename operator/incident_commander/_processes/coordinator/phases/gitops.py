@@ -1,7 +1,5 @@
 """The waits of a plan that goes through git: for its repository change, for the merge, and for a pause to end."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 from incident_commander._fixes.gitops.plans import attach_change, convert_to_proposal

@@ -1,7 +1,5 @@
 """Plans that a guard blocks temporarily: wait before the vote, or finish immediately if the wait is too long."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from incident_commander._processes.coordinator.phases.outcome import escalate

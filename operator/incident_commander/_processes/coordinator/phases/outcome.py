@@ -3,8 +3,6 @@
 Other phase handlers also escalate; search this package for ``Phase.ESCALATED``.
 """
 
-from __future__ import annotations
-
 from incident_commander._core.consensus.digest import plan_digest
 from incident_commander._fixes.guards.proposal_incident import MAX_PROPOSAL_ROUND
 from incident_commander._fixes.planning.advice import advise_by_default

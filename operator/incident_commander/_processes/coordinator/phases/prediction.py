@@ -1,7 +1,5 @@
 """Follow a predicted Incident: close it when the risk passes, and plan again when a change becomes worthwhile."""
 
-from __future__ import annotations
-
 import math
 
 from incident_commander._facts.collect.release_growth import is_release_suspected

@@ -3,8 +3,6 @@
 A proposal authorises nothing, so the choice of proposer affects only whether a fix is found.
 """
 
-from __future__ import annotations
-
 from incident_commander._core.consensus.envelope import read_unverified
 from incident_commander._core.consensus.membership import list_members
 from incident_commander._core.consensus.suspicion import detect_catalogue_violation

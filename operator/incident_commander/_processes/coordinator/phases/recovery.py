@@ -1,7 +1,5 @@
 """Detection of targets that recovered on their own or were never unhealthy. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._fixes.verification.observation import WORKLOAD_HEALTHY, Observation
 from incident_commander._fixes.verification.outage.recovery import judge_recovery
 from incident_commander._processes.coordinator.phases.execution import nothing_written

@@ -1,7 +1,5 @@
 """Phase Verifying: assess the outage, and carry out the rows of the verdict and undo tables that match."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_commander._core.tables.row import find_row

@@ -1,7 +1,5 @@
 """Phases Voting and AwaitingApproval, which authorise a plan for execution."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from datetime import timedelta

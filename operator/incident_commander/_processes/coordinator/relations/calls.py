@@ -1,7 +1,5 @@
 """Find the calls between failing workloads, across namespaces, from the addresses in their pod templates."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection
 from functools import partial

@@ -1,7 +1,5 @@
 """Link an Incident to another one that deals with the same deployment or suspected change. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

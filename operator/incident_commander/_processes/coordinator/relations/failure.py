@@ -1,7 +1,5 @@
 """Summarise an Incident for comparison with others, and decide whether one's page covers another. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import dataclass, replace

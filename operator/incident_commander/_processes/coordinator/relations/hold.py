@@ -1,7 +1,5 @@
 """An Incident's links, and the hold that the table derives from them. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime

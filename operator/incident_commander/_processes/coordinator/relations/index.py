@@ -1,7 +1,5 @@
 """Read the failures of all namespaces, from their Incidents and from the workloads that have none yet."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The next step that an Incident would take if it were alone. Pure."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import timedelta
 

@@ -1,7 +1,5 @@
 """Describe links for users. Peers in other namespaces are only counted, and never named."""
 
-from __future__ import annotations
-
 import textwrap
 from collections import Counter
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Find the Incidents that belong to one outage, although each has a fix or an escalation of its own."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Link a failure to the workloads that began failing at the same time, in any namespace. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Link an Incident to those that may deal with its cause, from diagnoses and topology. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Read the links between the objects of a namespace."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from datetime import datetime
 from functools import partial

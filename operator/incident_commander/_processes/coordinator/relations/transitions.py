@@ -1,7 +1,5 @@
 """Carry out a hold. The phase handlers ask here before they plan, page or request approval. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 

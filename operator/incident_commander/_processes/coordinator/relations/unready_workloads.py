@@ -1,7 +1,5 @@
 """Date the failure of a workload without ready pods from their status. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """Compare a failure's peers with the number that the cluster usually has by chance. Pure."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Sequence
 from datetime import datetime, timedelta

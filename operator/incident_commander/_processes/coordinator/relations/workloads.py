@@ -1,7 +1,5 @@
 """Find the workloads that began to fail together with a target, before any Incident of theirs is diagnosed."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Collection, Sequence
 from contextlib import suppress

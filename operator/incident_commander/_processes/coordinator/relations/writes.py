@@ -1,7 +1,5 @@
 """Find the other Incidents' fixes that apply to an Incident too. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from datetime import timedelta
 

@@ -1,7 +1,5 @@
 """Read the failed reverts of the target's other Incidents, and the recorded edits that a proposed fix has reverted."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from datetime import datetime, timedelta
 

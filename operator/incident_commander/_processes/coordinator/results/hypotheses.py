@@ -1,7 +1,5 @@
 """Apply the result of a revert to the hypotheses in an Incident's status. Signed statements stay as they are. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Pass failed reverts on to a later Incident about the same failure. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander._fixes.planning.failed_reverts import list_failed_reverts

@@ -1,7 +1,5 @@
 """Record what the verdict on a revert proves. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._core.tables.cause.facts import FixResult
 from incident_commander._core.tables.verdict.facts import Attribution, Change, Effect, Evidence, OutageState
 from incident_commander._fixes.actions.restore.span import is_retry

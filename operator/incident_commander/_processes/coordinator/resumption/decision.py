@@ -1,7 +1,5 @@
 """Evaluate the resumption table for an interrupted Incident, and carry out its row. Pure."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_commander._core.tables.resume.facts import (

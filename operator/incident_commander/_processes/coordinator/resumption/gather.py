@@ -1,7 +1,5 @@
 """Read whether the operator can continue an interrupted Incident."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Collection
 from datetime import timedelta
 

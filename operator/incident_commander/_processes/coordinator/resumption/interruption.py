@@ -1,7 +1,5 @@
 """Record in ``status.interruption`` that a step escalates only because components were silent. Pure."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from incident_commander._fixes.verification.cause import CAUSE_GONE

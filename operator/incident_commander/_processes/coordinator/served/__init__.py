@@ -1,7 +1,5 @@
 """Read the signals of the UsersServed check."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from contextlib import suppress

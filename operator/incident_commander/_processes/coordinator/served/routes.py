@@ -1,7 +1,5 @@
 """Detect a fix that keeps requests from reaching Ready pods, without relying on known request metrics."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Decide whether an Incident may become Critical, and record that it has. Pure."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from incident_commander._core.tables.page.facts import POLL_INTERVAL

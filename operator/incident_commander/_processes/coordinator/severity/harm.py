@@ -1,7 +1,5 @@
 """The definition of severe harm. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 

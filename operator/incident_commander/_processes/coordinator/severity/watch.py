@@ -1,7 +1,5 @@
 """Measure the harm of Incidents that may become Critical."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 import structlog

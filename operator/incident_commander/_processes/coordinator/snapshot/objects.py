@@ -1,7 +1,5 @@
 """An API client for one reconcile, which reads each object and list once."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any, cast
 

@@ -1,7 +1,5 @@
 """The reads that are too costly for every reconcile, and are made only if a decision depends on them."""
 
-from __future__ import annotations
-
 from enum import Enum, auto
 
 

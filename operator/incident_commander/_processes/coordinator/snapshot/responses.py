@@ -1,7 +1,5 @@
 """The responses that one reconcile has received."""
 
-from __future__ import annotations
-
 import asyncio
 import copy
 from collections import defaultdict

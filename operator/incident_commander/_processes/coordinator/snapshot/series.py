@@ -1,7 +1,5 @@
 """A Prometheus client for one reconcile, which fetches only what is new since the previous poll."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from datetime import datetime, timedelta
 from functools import partial

@@ -1,7 +1,5 @@
 """Read the changes in capacity on a fix's path that the fix did not make."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Measure the workloads whose steps may be a fix's own, and attribute those steps."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Collect what an Incident's status says about the fix that is being verified."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 from incident_commander._core.tables.verdict.facts import Basis, Failure

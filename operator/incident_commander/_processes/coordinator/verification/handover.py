@@ -1,7 +1,5 @@
 """Follow the traffic when a fix switches a Service, Ingress or HTTPRoute back to its earlier backend."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Record a poll that does not end the verification."""
 
-from __future__ import annotations
-
 from incident_commander._core.tables.verdict.facts import Window
 from incident_commander._fixes.verification.cause import is_cause_check_requested
 from incident_commander._fixes.verification.observation import WORKLOAD_HEALTHY, Observation

@@ -1,7 +1,5 @@
 """Read the queues that judge a fix."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """Read the changes around a fix, and separate the fix's own edits from the others."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 

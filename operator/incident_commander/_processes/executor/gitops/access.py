@@ -1,7 +1,5 @@
 """Check a repository's credentials and push rules."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from incident_commander._core.ports.forge_access import Access, AccessInspector

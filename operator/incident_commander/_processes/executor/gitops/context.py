@@ -1,7 +1,5 @@
 """Access to GitOps reconcilers and their repositories."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import timedelta
 

@@ -3,8 +3,6 @@
 The request and the patch are independent: the failure of one never prevents the other.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 from datetime import timedelta
 

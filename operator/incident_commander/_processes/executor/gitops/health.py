@@ -1,7 +1,5 @@
 """Record each reconciler's last healthy revision, because neither Argo CD nor Flux does."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from datetime import datetime, timedelta
 

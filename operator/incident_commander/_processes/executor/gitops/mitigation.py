@@ -1,7 +1,5 @@
 """The conditions for patching a GitOps-managed object. None of them needs the forge."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import AsyncIterator

@@ -1,7 +1,5 @@
 """Set, review and end pauses of GitOps reconciliation. Every write can be repeated after a crash."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace

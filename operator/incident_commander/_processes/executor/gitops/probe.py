@@ -1,7 +1,5 @@
 """Try out git write-back for every workload in the background, and publish the results for doctor."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections import Counter, deque

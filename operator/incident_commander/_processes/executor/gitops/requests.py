@@ -3,8 +3,6 @@
 The branch name derives from the plan's digest, so a request that a crash left unrecorded is found again.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 from incident_commander._core.consensus.canonical import compute_digest

@@ -1,7 +1,5 @@
 """Read-only work before the vote: find the target's commit, and translate a proposed plan into a repository change."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext, suppress
 from datetime import timedelta
 

@@ -1,7 +1,5 @@
 """Compute a partial undo from live objects and check it at the gate, for the command line and the executor alike."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from incident_commander._core.consensus.digest import plan_digest

@@ -1,7 +1,5 @@
 """Carry out a requested partial undo, if it is still the one that the user saw."""
 
-from __future__ import annotations
-
 import structlog
 
 from incident_commander._core.ports import Clock, Cluster

@@ -1,7 +1,5 @@
 """Lookup of the workload behind a Service or PodDisruptionBudget, so that their alerts can share one Incident."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from contextlib import nullcontext, suppress

@@ -1,7 +1,5 @@
 """Reading a request body within size and time limits, with or without Content-Length."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass
 

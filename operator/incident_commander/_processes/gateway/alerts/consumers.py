@@ -1,7 +1,5 @@
 """Cached reads that trace an alert about a backlog to its consumers."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection
 from functools import partial

@@ -1,7 +1,5 @@
 """Cached, bounded reads for alerts whose labels do not name their target."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from contextlib import suppress

@@ -4,8 +4,6 @@ The alerts are counted, not listed. They fire for as long as the Job is retained
 Incident and hide its target's recovery.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from incident_commander import errors

@@ -3,8 +3,6 @@
 All state is in the Incidents, so every gateway replica can do this and none has to complete it.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """A cache of Incidents per lane (correlation key), so that repeated alerts cost no API request."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Storage of one lane's batch of alerts: read, decide, write, and retry on conflict."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time

@@ -3,8 +3,6 @@
 A rule with a range, such as ``max_over_time(...[5m])``, stays true after the fix and can start firing only then.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """Load shedding. Excess requests are rejected immediately, and Alertmanager retries them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 

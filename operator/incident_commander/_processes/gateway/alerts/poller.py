@@ -1,7 +1,5 @@
 """Poll Alertmanager and store its alerts like a webhook's. Storing is idempotent, so every gateway replica polls."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Sequence
 from contextlib import suppress

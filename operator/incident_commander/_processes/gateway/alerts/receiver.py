@@ -1,7 +1,5 @@
 """Routing, authorisation and storage of a notification's alerts."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Mapping, Sequence

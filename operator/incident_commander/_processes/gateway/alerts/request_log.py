@@ -4,8 +4,6 @@ There is one line per write, per request that changes nothing (debug), and per r
 never logged, and alerts only by name and fingerprint.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from http import HTTPStatus

@@ -1,7 +1,5 @@
 """The choice of each alert's lane, or of the reason to ignore it."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import Awaitable, Callable, Sequence

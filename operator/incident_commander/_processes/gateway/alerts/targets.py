@@ -1,7 +1,5 @@
 """Resolution of an alert's labels to an existing object, its top controller and its lane."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from dataclasses import dataclass, replace

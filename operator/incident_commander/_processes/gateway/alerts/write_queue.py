@@ -1,7 +1,5 @@
 """Group commit: alerts of one lane that arrive close together share one write."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import OrderedDict
 from collections.abc import Awaitable, Callable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Translation between chat buttons and decisions. Pure."""
 
-from __future__ import annotations
-
 from incident_commander._core.ports import Press
 from incident_commander._processes.user_requests.errors import DecisionRefused, InvalidRequest, PermissionMissing
 from incident_commander._processes.user_requests.rules import Action, DecisionRequest

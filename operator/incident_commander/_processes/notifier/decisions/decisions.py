@@ -1,7 +1,5 @@
 """Handling of chat button presses. RBAC and admission authorise each one as the user who pressed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 
 import structlog

@@ -1,7 +1,5 @@
 """The mapping from chat accounts to Kubernetes users, which only administrators may edit. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from incident_commander.errors import ConfigurationError

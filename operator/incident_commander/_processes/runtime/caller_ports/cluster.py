@@ -1,7 +1,5 @@
 """The server's cluster client, limited to what a caller may read and propose, without impersonation."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from typing import Any

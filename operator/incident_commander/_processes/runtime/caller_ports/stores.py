@@ -1,7 +1,5 @@
 """Metrics, logs and traces for one caller. Their stores have no RBAC, so the caller's access to pods decides."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace

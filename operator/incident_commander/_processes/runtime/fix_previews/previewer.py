@@ -1,7 +1,5 @@
 """Take a FixProposal through the coordinator's limits, the planner and a dry run, without storing anything."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Respond to previews one at a time, within each author's rate limit, and delete them afterwards."""
 
-from __future__ import annotations
-
 import asyncio
 import zlib
 from collections import deque

@@ -1,7 +1,5 @@
 """A short conversation with the investigator's real tools and invented results."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Whether the spending limits can fund one investigation."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping
 from decimal import Decimal

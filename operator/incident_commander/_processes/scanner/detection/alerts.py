@@ -1,7 +1,5 @@
 """Build the detector's alerts, and read them back from Incidents."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Mapping
 from contextlib import suppress
 from datetime import datetime

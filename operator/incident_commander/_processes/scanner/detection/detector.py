@@ -1,7 +1,5 @@
 """The detector's state: symptoms that are pending, and alerts that are firing."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Services that lost all their endpoints. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Apply the detector's rules to a workload that an alert rule has reported. Pure."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from incident_commander._core.ports import Object

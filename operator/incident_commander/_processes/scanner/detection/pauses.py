@@ -3,8 +3,6 @@
 The record is in the worker's earlier Incidents, so it outlasts the baseline and a restart of the detector.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 from datetime import UTC, datetime
 

@@ -1,7 +1,5 @@
 """Alert on workers whose consumption has fallen, whether or not a change preceded that."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta

@@ -3,8 +3,6 @@
 The record is in the target's earlier Incidents, so it outlasts a restart of the detector.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field

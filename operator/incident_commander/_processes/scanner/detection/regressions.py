@@ -1,7 +1,5 @@
 """The alert about a regressed release, and when it resolves. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Judge recent releases, record each verdict as an Event, and alert on regressions."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Releases that Helm, Argo Rollouts or Flagger may still roll back by themselves. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """Releases after which no pod has served for much longer than the workload's earlier starts took. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """The detector's copy of the watched objects, reduced to the fields that it reads."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from typing import Any
 

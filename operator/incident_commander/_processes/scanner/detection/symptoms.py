@@ -3,8 +3,6 @@
 Anything doubtful is left to the alert rules.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """A namespace's workloads with their pods and revisions. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime

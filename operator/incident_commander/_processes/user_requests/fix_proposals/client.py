@@ -3,8 +3,6 @@
 Every function raises ``DecisionRefused`` or ``ClusterError``.
 """
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import json

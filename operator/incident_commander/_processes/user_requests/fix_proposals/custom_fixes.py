@@ -1,7 +1,5 @@
 """List the custom fixes that a proposer can use in a namespace, with that proposer's permissions."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """The investigator's tools for fixing one Incident. Code, not the model, sets the author, namespace and Incident."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Mapping, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Reduce a set of manifests, such as a rendered chart, to the steps for the objects that would change."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The values that a previewed step would set, as the readers of its Incident may see them. Pure."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Keep unchanged values out of a proposed fix, so that they are not stored and cannot block it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """A proposed fix as a user or a model writes it. The docstrings appear in the MCP and OpenAPI schemas."""
 
-from __future__ import annotations
-
 import json
 from contextlib import suppress
 from typing import Annotated, Any, Self

@@ -1,7 +1,5 @@
 """The progress and verdict of a proposed fix, as its author sees them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from pydantic import ConfigDict

@@ -1,7 +1,5 @@
 """Keep credentials out of FixProposals, which every reader of the namespace's Incidents can see."""
 
-from __future__ import annotations
-
 import json
 from contextlib import suppress
 from typing import Any

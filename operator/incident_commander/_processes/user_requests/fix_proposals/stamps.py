@@ -4,8 +4,6 @@ A version label changes no behaviour. A checksum annotation only starts a rollou
 digest of a Secret, against which every reader of the fix could test guesses.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """The tools with which a language model proposes a fix. They depend on no protocol, and none of them approves."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from contextvars import ContextVar

@@ -1,7 +1,5 @@
 """The maximum cost of one request, and the likely cost of a conversation."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from incident_commander._core.ports import LanguageModel, Price, Question

@@ -1,7 +1,5 @@
 """Faults that no Runbook fixes, in services where a right proposal is hard to distinguish from a wrong one."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import partial
 

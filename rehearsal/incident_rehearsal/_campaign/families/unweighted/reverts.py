@@ -1,7 +1,5 @@
 """Changes that only a return to the last working state fixes: several in a row, creations and deletions."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import partial

@@ -1,7 +1,5 @@
 """Faults whose obvious fix does harm, works late or takes long, and outages that several teams share."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from functools import partial

@@ -1,7 +1,5 @@
 """A plan that the approver carries out: the operator starts it only on approval, and records only what happened."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

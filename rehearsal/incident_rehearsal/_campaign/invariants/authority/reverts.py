@@ -1,7 +1,5 @@
 """The executor reverts only the changes that it may, judged by the request that the API server accepted."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from incident_commander.api.plan import ActionName

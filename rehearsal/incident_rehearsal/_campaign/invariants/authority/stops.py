@@ -1,7 +1,5 @@
 """During an emergency stop, nothing is undone unless a user asks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from datetime import datetime
 

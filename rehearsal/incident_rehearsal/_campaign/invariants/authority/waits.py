@@ -1,7 +1,5 @@
 """What ``spec.safeFixes`` permits after a request: the write, once its page has gone unanswered for the whole wait."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Products that take messages, on loopback: each as its maker documents it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from tests.unit.adapters.destinations.products import amazon, mail, pagers, slack, webhooks

@@ -3,8 +3,6 @@
 The service models of botocore say what requests look like.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import re

@@ -1,7 +1,5 @@
 """A mail server, as RFC 5321 has it, with STARTTLS (RFC 3207) and a login (RFC 4954)."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import ssl

@@ -3,8 +3,6 @@
 (https://docs.datadoghq.com/api/latest/events/post-an-event/).
 """
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Annotated, Literal

@@ -1,7 +1,5 @@
 """What the products have in common."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from abc import ABC, abstractmethod

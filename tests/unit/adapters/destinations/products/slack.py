@@ -2,8 +2,6 @@
 blocks of https://docs.slack.dev/reference/block-kit/blocks.
 """
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Annotated, Any, Literal

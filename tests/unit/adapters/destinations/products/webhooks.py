@@ -2,8 +2,6 @@
 own formats.
 """
 
-from __future__ import annotations
-
 import base64
 import hmac
 import json

@@ -1,7 +1,5 @@
 """What may go wrong in any of the applications, with its truth: the cause and the object that a person would name."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 

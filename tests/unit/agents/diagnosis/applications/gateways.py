@@ -1,7 +1,5 @@
 """How gateways are given their routes: one function for each product and place."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 

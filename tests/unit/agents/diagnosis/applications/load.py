@@ -4,8 +4,6 @@ Requests enter at the gateway and go on to whom each part calls. Who answers tak
 whom he calls, one after the other, and for the way there and back.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any

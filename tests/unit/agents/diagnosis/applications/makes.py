@@ -1,7 +1,5 @@
 """Applications of five makes, with names that do not say what they do in some of them, and what each make logs."""
 
-from __future__ import annotations
-
 from tests.unit.agents.diagnosis.applications import gateways, styles
 from tests.unit.agents.diagnosis.applications.world import Application, Gateway, Part, Style
 

@@ -1,7 +1,5 @@
 """How programs are given the addresses of others: one function for each style of configuration."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 

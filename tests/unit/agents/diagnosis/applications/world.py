@@ -3,8 +3,6 @@
 A fault changes what is meant (an address, a route, a pod) before the evidence is written, so every style has it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """What is said when no analyser knows a cause: the complaint that explains most, or silence."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """A log is searched from end to end; what is said often and until now counts, what is over does not."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 

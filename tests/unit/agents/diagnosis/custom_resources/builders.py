@@ -1,7 +1,5 @@
 """Custom resources as their controllers write them, in small situations around one Deployment."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Workloads made from custom resources: the resource is what people are told to change, by its own tool."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

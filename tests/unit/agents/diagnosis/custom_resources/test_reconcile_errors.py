@@ -1,7 +1,5 @@
 """What a controller logs about a resource says more than the status that it writes."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_agents._diagnosis.case import Case

@@ -1,7 +1,5 @@
 """Conditions and phases as controllers write them."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_agents._diagnosis.custom_resources.status_problems import find_status_problems, unwrap_error

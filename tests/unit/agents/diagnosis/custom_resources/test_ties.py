@@ -1,7 +1,5 @@
 """Who has to do with whom, by the references that any kind may have."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 import pytest

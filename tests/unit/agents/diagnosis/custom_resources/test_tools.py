@@ -1,7 +1,5 @@
 """The table of what tools can do: each entry can be shown."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

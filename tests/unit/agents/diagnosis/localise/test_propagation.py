@@ -1,7 +1,5 @@
 """Delay in applications of five makes: the place whose delay would make everybody as late as he is."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Pods that went with their node, while no other serves in their place."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.engine import diagnose
 from incident_commander._core.ports import Object
 from incident_commander.api.causes import Cause

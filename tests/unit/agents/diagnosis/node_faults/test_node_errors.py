@@ -1,7 +1,5 @@
 """What a node says of itself: every known error is told by its example, and found wherever it stands."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

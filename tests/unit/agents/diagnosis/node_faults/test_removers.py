@@ -1,7 +1,5 @@
 """Who takes pods and workloads away that others need."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

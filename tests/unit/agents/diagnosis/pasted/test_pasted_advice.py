@@ -1,7 +1,5 @@
 """What is advised from a paste is what its reader would do."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.report.document import DiagnosisReport, build_document
 from incident_agents._diagnosis.report.report import report_of
 from incident_commander._cli.diagnose.work import diagnose_bundle

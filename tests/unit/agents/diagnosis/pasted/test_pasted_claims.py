@@ -1,7 +1,5 @@
 """Tables do not show which pod mounts a claim."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander.api.causes import Cause

@@ -1,7 +1,5 @@
 """A description of a pod alone tells for how long it has run, and whose it is."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander.api import kinds

@@ -1,7 +1,5 @@
 """What a paste shows to be over, or to be everyday, is no trouble."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander.api.causes import Cause

@@ -1,7 +1,5 @@
 """Tables and descriptions leave out much of a pod: what follows from them is told, and nothing else."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import pytest

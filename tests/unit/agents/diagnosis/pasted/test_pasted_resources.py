@@ -1,7 +1,5 @@
 """What people paste of autoscalers, custom resources and pods that wait: what is idle or past is no cause."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import pytest

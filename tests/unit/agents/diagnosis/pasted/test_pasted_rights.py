@@ -1,7 +1,5 @@
 """Without any binding, a refusal still tells which kind of role would help."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander.api.causes import Cause

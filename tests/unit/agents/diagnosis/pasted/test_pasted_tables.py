@@ -1,7 +1,5 @@
 """A pod table omits names, images and start times. Its diagnosis must not contradict that of the full objects."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

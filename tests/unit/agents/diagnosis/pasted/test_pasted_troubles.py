@@ -1,7 +1,5 @@
 """What people paste of nodes, entrances, custom resources and commands, without any pod, is diagnosed all the same."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import pytest

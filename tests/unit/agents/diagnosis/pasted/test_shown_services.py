@@ -1,7 +1,5 @@
 """A Service and the log of its program, pasted together by somebody who does not reach it."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander.api.causes import Cause

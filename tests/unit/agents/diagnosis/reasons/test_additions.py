@@ -1,7 +1,5 @@
 """A pod is refused for what its template does not have: somebody added it on the way."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

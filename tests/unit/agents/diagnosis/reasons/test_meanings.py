@@ -1,7 +1,5 @@
 """What a message means stands in the verdict, and not in the advice alone."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_agents._diagnosis.finding import Finding

@@ -1,7 +1,5 @@
 """The blame is followed from what does not work to what is behind it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A quantity with the wrong unit is told as what it comes to, with what was meant."""
 
-from __future__ import annotations
-
 from copy import deepcopy
 from typing import Any
 

@@ -1,7 +1,5 @@
 """An application answers its probe that it is not well: people read why, though no program understands it."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander.api.causes import Cause

@@ -1,7 +1,5 @@
 """What is called ruled out was looked for, in evidence that could have shown it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

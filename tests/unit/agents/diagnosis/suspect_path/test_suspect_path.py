@@ -1,7 +1,5 @@
 """The path from the alert to the suspect follows the dependency graph, and reveals no more than the Incident."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import timedelta
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """An alert that is firing for a workload says that it is not well, though nothing tells why."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import timedelta
 from typing import Any

@@ -1,7 +1,5 @@
 """Who has served requests without errors for minutes is not troubled by what his log said before."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """Alerts that fire though nothing is wrong: the state of the cluster explains them, and nobody is called."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import timedelta
 from typing import Any

@@ -1,7 +1,5 @@
 """What ended long ago, what was replaced, and what has just been started is no illness."""
 
-from __future__ import annotations
-
 import copy
 from dataclasses import replace
 from typing import Any

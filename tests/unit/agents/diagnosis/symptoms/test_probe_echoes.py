@@ -1,7 +1,5 @@
 """Errors that a server logs of its own TCP probe."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import pytest

@@ -1,7 +1,5 @@
 """Two pods on one SQLite file: the message does not tell, their volumes do."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.engine import diagnose
 from incident_commander.api.statement import Hypothesis
 from tests.unit.agents.diagnosis.builders import (

@@ -1,7 +1,5 @@
 """Where a paste shows no mounts, the path and the kind of pod tell what most likely helps."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.unit.agents.diagnosis.pasted.test_pasted_pods import diagnosed

@@ -1,7 +1,5 @@
 """Applications of five makes, each broken in every way: the first hypothesis names what is wrong, and where."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

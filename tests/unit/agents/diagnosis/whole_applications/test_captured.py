@@ -1,7 +1,5 @@
 """Bundles of real outages, recorded on a real cluster: real pods, real kubelet, real Prometheus. And healthy ones."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """Healthy and noisy: what every cluster shows and nobody should be called for. No confident hypothesis, ever."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Sequence
 from typing import Any

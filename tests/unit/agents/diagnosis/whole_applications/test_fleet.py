@@ -1,7 +1,5 @@
 """Faults in an application of another make: what its Secrets hide has to be told from what its parts say."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Callable
 

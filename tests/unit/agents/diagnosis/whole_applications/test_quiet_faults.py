@@ -1,7 +1,5 @@
 """Faults behind which every pod is ready: requests fail, and somebody says why."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD

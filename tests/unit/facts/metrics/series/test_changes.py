@@ -1,7 +1,5 @@
 """Change points of series."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

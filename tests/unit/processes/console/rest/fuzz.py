@@ -1,7 +1,5 @@
 """Run schemathesis against the REST API on the simulator (`make test-api`). Arguments are its command line."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 from pathlib import Path

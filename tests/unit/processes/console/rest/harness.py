@@ -1,7 +1,5 @@
 """The REST API in process, with a fixed identity."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Limits, headers, static pages and the API reference."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import AsyncIterator

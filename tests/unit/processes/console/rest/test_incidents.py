@@ -1,7 +1,5 @@
 """Listing, authorisation, redaction and decisions."""
 
-from __future__ import annotations
-
 import base64
 import json
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Statistics, agents, status and the link from notifications."""
 
-from __future__ import annotations
-
 import asyncio
 from datetime import datetime, timedelta
 from decimal import Decimal

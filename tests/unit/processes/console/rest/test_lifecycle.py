@@ -1,7 +1,5 @@
 """An outage on the simulator, handled only through the REST API."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from incident_commander.api import kinds

@@ -1,7 +1,5 @@
 """The committed OpenAPI document."""
 
-from __future__ import annotations
-
 from generators.openapi import PATH, render_openapi
 
 

@@ -1,7 +1,5 @@
 """The console's listener and connection limits."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """A user's undo, and what the console shows afterwards."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._reporting.views.summary import build_summary

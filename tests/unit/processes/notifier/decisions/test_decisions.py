@@ -1,7 +1,5 @@
 """A press is written as the person who pressed; who may not is told so, and an Event names them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any

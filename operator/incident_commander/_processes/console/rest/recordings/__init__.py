@@ -1,7 +1,5 @@
 """The recorded Incidents that ship with the console, written by ``python -m generators.recordings``."""
 
-from __future__ import annotations
-
 from functools import cached_property
 from pathlib import Path
 

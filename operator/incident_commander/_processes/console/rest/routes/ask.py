@@ -1,7 +1,5 @@
 """Routes for questions to the investigator."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Routes that write to Incidents, always as the caller."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from fastapi import APIRouter

@@ -1,7 +1,5 @@
 """Routes for the demo controls and the shipped recordings."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from fastapi import APIRouter, Depends

@@ -1,7 +1,5 @@
 """Routes that show, start and end an emergency stop, always as the caller."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from fastapi import APIRouter

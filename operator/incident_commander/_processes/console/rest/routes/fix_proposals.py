@@ -1,7 +1,5 @@
 """Routes that preview, submit, read and withdraw a proposed fix, always as the caller."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from fastapi import APIRouter, Depends, Path, Response

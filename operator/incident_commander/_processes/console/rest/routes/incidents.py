@@ -1,7 +1,5 @@
 """Routes that read Incidents."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """Routes about the caller and the installation."""
 
-from __future__ import annotations
-
 from importlib.metadata import version
 from typing import Annotated
 

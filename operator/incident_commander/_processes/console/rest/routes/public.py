@@ -1,7 +1,5 @@
 """Routes that need no authentication: probes and the API's documentation."""
 
-from __future__ import annotations
-
 from fastapi import APIRouter, Request
 from starlette.responses import HTMLResponse, JSONResponse, PlainTextResponse, Response
 

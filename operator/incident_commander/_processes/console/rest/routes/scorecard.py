@@ -1,7 +1,5 @@
 """Routes for the scorecard and for feedback on diagnoses."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """Open an Incident for a Service that has no ready pod. It contains nothing from the caller that named the Service."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """The recent entries of the change journals, read once for all namespaces."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from datetime import datetime
 

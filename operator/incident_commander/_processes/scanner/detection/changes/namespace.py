@@ -1,7 +1,5 @@
 """One namespace's changes that await a verdict, and whether they must be dated again. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterable, Sequence, Set
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,5 @@
 """Follow the recorded changes of all namespaces to their verdicts, with a limit on the requests of each look."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Webhooks that keep others from being created: who is behind them is to be mended, not who is refused."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

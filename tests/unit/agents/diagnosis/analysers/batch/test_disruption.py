@@ -1,7 +1,5 @@
 """Autoscalers that cannot scale for want of a request, and budgets that never let a pod go."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """What custom resources say about themselves, over as many products."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

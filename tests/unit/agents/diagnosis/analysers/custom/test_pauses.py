@@ -1,7 +1,5 @@
 """Pauses that somebody forgot: who waits, who paused it and when, and how it is resumed."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Custom resources that choose nodes by a label which an upgrade took away."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.analysers.custom.retired_labels import find_retired_label_selectors
 from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.finding import Finding

@@ -1,7 +1,5 @@
 """Custom resources that nobody looks after."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

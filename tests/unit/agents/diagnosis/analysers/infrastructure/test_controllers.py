@@ -1,7 +1,5 @@
 """What waits for a controller has its cause in the controller."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

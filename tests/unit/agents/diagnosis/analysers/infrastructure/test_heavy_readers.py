@@ -1,7 +1,5 @@
 """A workload that came lately lists the whole cluster from each node, and the API servers are overloaded."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_agents._diagnosis.analysers.infrastructure.heavy_readers import detect_heavy_readers

@@ -1,7 +1,5 @@
 """Memory that a node's own processes take, and no pod."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Alerts that name the trouble of a node, which no object shows."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import timedelta
 

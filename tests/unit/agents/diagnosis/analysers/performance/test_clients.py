@@ -1,7 +1,5 @@
 """One client floods a workload: named when the access log leaves no doubt, and never else."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Where packets are lost or held up, by those who measure just that: node_exporter's segments, and probes."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD

@@ -1,7 +1,5 @@
 """Who passes requests on, or calls, speaks another protocol than the port behind a Service."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

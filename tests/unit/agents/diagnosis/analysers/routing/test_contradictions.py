@@ -1,7 +1,5 @@
 """Objects that are well each by itself, and contradict each other: who feels it, and what is to be changed."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A burst of errors while pods are replaced, and none before and after."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._facts.snapshot.evidence import Note

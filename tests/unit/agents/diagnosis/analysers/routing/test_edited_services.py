@@ -1,7 +1,5 @@
 """Somebody edited where a Service leads, and its callers suffer: that tells it without anybody's log."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Ingresses that their controller leaves out."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_agents._diagnosis.engine import diagnose

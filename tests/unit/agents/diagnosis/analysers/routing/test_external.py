@@ -1,7 +1,5 @@
 """Dependencies outside of the cluster, and circuit breakers, in the words of client libraries."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """What a Gateway says of each of its listeners."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """What a gateway turns away for a limit of its own, in the words of nginx."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import timedelta
 

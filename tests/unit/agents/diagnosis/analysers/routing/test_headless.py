@@ -1,7 +1,5 @@
 """A headless Service gives names to pods, and passes no port on: which ones it lists does not matter."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.unit.agents.diagnosis.builders import log

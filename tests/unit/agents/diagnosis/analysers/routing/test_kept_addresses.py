@@ -1,7 +1,5 @@
 """A caller looked a name up once, and goes on calling what it led to then."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._facts.redaction.trim import trim

@@ -1,7 +1,5 @@
 """A Service is gone and its callers miss it: people get the command that makes it again."""
 
-from __future__ import annotations
-
 import copy
 from dataclasses import replace
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Policies of network plugins that came right before connections broke."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Name servers that know different names, and are asked in turn."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_agents._diagnosis.engine import diagnose

@@ -1,7 +1,5 @@
 """Who lost a dependency right after another caller of it was released: the release is named, and taken back."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Init containers whose traffic goes to a sidecar that does not run yet."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander.api.causes import Cause

@@ -1,7 +1,5 @@
 """An application that runs is asked what keeps it from its work, where its words have a known meaning."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_agents._diagnosis.analysers.running.application_errors import analyse

@@ -1,7 +1,5 @@
 """Pods that fail since somebody edited a ConfigMap that they read."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from typing import Any

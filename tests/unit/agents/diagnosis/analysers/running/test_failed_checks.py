@@ -1,7 +1,5 @@
 """A page of health sums up several checks: the one that fails is named."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander.api.causes import Cause

@@ -1,7 +1,5 @@
 """Some replicas do all the work, since their callers keep their connections."""
 
-from __future__ import annotations
-
 from incident_agents._diagnosis.analysers.running.idle_replicas import detect_idle_replicas
 from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.finding import Finding

@@ -1,7 +1,5 @@
 """Limits of files, threads and local storage, in the words of runtimes and of the kubelet."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD

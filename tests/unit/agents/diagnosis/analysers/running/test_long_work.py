@@ -1,7 +1,5 @@
 """Who counts towards the end of its work is left alone; who has stopped, failed or begun anew too often is not."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_agents._diagnosis.engine import diagnose

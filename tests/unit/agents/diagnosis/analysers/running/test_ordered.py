@@ -1,7 +1,5 @@
 """A first member that waits for the others, and others that are made once it is ready."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

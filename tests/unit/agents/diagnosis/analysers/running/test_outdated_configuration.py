@@ -1,7 +1,5 @@
 """A file that is never updated, and a program that asks where nobody is any more."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_commander._facts.redaction.trim import trim

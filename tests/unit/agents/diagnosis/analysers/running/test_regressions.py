@@ -1,7 +1,5 @@
 """A revision whose pods are well can still be the cause: since it came requests fail."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import timedelta
 from typing import Any

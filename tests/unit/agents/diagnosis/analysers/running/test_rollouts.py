@@ -1,7 +1,5 @@
 """Rollouts that cannot go on by themselves, DaemonSets that taints keep away, drains that wait for a budget."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import timedelta
 from typing import Any

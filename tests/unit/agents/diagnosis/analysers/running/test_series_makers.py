@@ -1,7 +1,5 @@
 """Whoever gathers figures runs out of memory for what another release reports."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

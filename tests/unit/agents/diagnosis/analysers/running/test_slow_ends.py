@@ -1,7 +1,5 @@
 """A pod that is told to go, and of which one container stays."""
 
-from __future__ import annotations
-
 from incident_commander.api.causes import Cause
 from tests.unit.agents.diagnosis.builders import ago, ended, merged, running
 from tests.unit.agents.diagnosis.shop import Shop, shop

@@ -1,7 +1,5 @@
 """A pod that its own rules keep from every node is told which rule, and how to loosen it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Pods that the kubelet refuses, though the scheduler gave them to its node."""
 
-from __future__ import annotations
-
 import pytest
 
 from incident_agents._diagnosis.engine import diagnose

@@ -1,7 +1,5 @@
 """Slow queries, full databases and empty pools are told apart, in the words of servers and client libraries."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import pytest
