@@ -1,15 +1,19 @@
 """No freeze window is active for the target or for a direct dependant."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta, tzinfo
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
+from cronsim import CronSim, CronSimError
+from dateutil.tz import datetime_exists
+
 from incident_commander._facts.kube.fields import parse_moment
-from incident_commander._fixes.guards import cron
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander.api.policy import FreezeWindow
 from incident_commander.api.reasons import Reason
+
+_MAX_CLOCK_CHANGE = timedelta(hours=3)
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,15 +60,33 @@ def _find_active_end(window: FreezeWindow, now: datetime) -> datetime | None:
             raise ValueError(f"freeze window {window.name}: a schedule needs durationMinutes")
         length = timedelta(minutes=window.duration_minutes)
         try:
-            schedule = cron.parse(window.schedule)
-        except ValueError as error:
-            raise ValueError(f"freeze window {window.name}: schedule: {error}") from error
-        start = cron.latest_start(schedule, _load_timezone(window), now, length)
-        return None if start is None else start + length
+            starts = list(_list_starts(window.schedule, _load_timezone(window), now - length, now))
+        except CronSimError as error:
+            raise ValueError(
+                f"freeze window {window.name}: schedule {window.schedule!r}: {error}; write five-field cron"
+                " (minute hour day-of-month month day-of-week), such as 0 22 * * 5"
+            ) from error
+        return max(starts) + length if starts else None
     start, end = _parse_timestamp(window, "from", window.from_), _parse_timestamp(window, "until", window.until)
     if end <= start:
         raise ValueError(f"freeze window {window.name}: until is not after from")
     return end if start <= now < end else None
+
+
+def _list_starts(schedule: str, zone: tzinfo, after: datetime, until: datetime) -> Iterator[datetime]:
+    """Yield the starts of a cron schedule in ``(after, until]``, in UTC.
+
+    A start that daylight saving skips moves to the clock change, and a repeated one starts twice. Cron would drop some
+    of these and so shorten the freeze, which is why the schedule is evaluated on wall-clock times without a zone.
+    """
+    first, last = (moment.astimezone(zone).replace(tzinfo=None) for moment in (after, until))
+    for local in CronSim(schedule, first - _MAX_CLOCK_CHANGE):
+        if local > last + _MAX_CLOCK_CHANGE:
+            return
+        while not datetime_exists(local, zone):
+            local += timedelta(minutes=1)
+        starts = {local.replace(tzinfo=zone, fold=fold).astimezone(UTC) for fold in (0, 1)}
+        yield from (start for start in starts if after < start <= until)
 
 
 def _load_timezone(window: FreezeWindow) -> tzinfo:

@@ -7,7 +7,6 @@ from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.pods import all_containers
 from incident_commander._facts.redaction.trim import LAST_APPLIED
-from incident_commander._fixes.guards import cron
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.errors import Invalid
@@ -15,7 +14,9 @@ from incident_rehearsal._campaign.inputs.manifests import Manifest, format_refer
 from incident_rehearsal._campaign.inputs.placeholders import DEFAULT_STORAGE_CLASS, add_placeholders
 from incident_rehearsal._campaign.inputs.secrets import mask_secrets
 from incident_rehearsal._campaign.inputs.validation import validate_object
+from incident_rehearsal._simulator.clock import EPOCH
 from incident_rehearsal._simulator.objects import copy_json
+from incident_rehearsal._simulator.schedules import is_scheduled
 from incident_rehearsal._simulator.validation import validate
 
 MAX_PODS = 500
@@ -111,7 +112,7 @@ def _find_skip_reason(manifest: Manifest) -> str:
         return "Helm hooks are skipped"
     if kind == kinds.CRON_JOB:
         try:
-            cron.parse(fields.text(manifest.body, "spec", "schedule"))
+            is_scheduled(fields.text(manifest.body, "spec", "schedule"), EPOCH)
         except ValueError:
             return "CronJobs with an unsupported schedule are skipped"
     return ""
