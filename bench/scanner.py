@@ -13,8 +13,8 @@ from typing import Any
 
 import numpy as np
 
-from incident_commander._adapters.prometheus.answers import parse_result
 from incident_commander._core.ports import Query, Series
+from incident_commander._facts.promql.results import parse_result
 from incident_commander._processes.scanner.config import ScannerConfig
 from incident_commander._processes.scanner.sampling import SCAN_SECONDS
 from incident_commander._processes.scanner.scan import Scanner

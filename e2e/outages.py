@@ -20,7 +20,7 @@ from e2e.harness.stage import Stage
 from e2e.harness.suite import Suite, prepare
 from e2e.harness.waiting import Failure, NotYet, Teller, wait_for
 from incident_commander._facts.kube.revisions import FIRST_ROLLOUT
-from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
+from incident_commander._fixes.guards.stops import BREAKER_CONFIG_MAP
 from incident_commander.api.names import OPERATOR_NAMESPACE
 
 POLICY = ROOT / "e2e" / "outage-policy.yaml"

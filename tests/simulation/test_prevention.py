@@ -14,9 +14,9 @@ from incident_commander._processes.coordinator.accounts import ImpactRecorder
 from incident_commander._processes.notifier.policies import build_default_policy
 from incident_commander._processes.notifier.schedule import Rules
 from incident_commander._reporting.formatting.forecast import build_forecast_rows
+from incident_commander._reporting.history.current import list_blocking_reasons
 from incident_commander._reporting.history.records import format_month, read_records
 from incident_commander._reporting.reports.month import month_report
-from incident_commander._reporting.views.blockers import list_blocking_reasons
 from incident_commander._reporting.views.detail import build_detail
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause

@@ -4,7 +4,7 @@ from datetime import timedelta
 
 import pytest
 
-from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
+from incident_commander._fixes.guards.stops import BREAKER_CONFIG_MAP
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.kinds import DEPLOYMENT

@@ -4,7 +4,7 @@ import copy
 
 import pytest
 
-from incident_commander._fixes.guards.gather import read_stored_attempts
+from incident_commander._fixes.guards.stored.attempts import read_stored_attempts
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome, Phase

@@ -10,9 +10,10 @@ from functools import cache
 
 from incident_agents._diagnosis.analysers import ALL
 from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.confidence import MAX_CONFIDENCE
 from incident_agents._diagnosis.engine import build_case, build_hypothesis, rank_findings, run_analysers
 from incident_agents._diagnosis.onset import add_onset
-from incident_agents._diagnosis.ranking import MAX_CONFIDENCE, TIE_MARGIN, list_explaining_causes
+from incident_agents._diagnosis.ranking import TIE_MARGIN, list_explaining_causes
 from incident_commander._facts.kube.owners import custom_owner
 from incident_commander._facts.logs.webhooks import find_webhook_namespaces
 from incident_commander._facts.snapshot.evidence import Evidence

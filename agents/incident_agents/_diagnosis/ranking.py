@@ -2,7 +2,6 @@
 
 from collections.abc import Mapping, Sequence
 
-from incident_agents._diagnosis.confidence import MAX_CONFIDENCE as MAX_CONFIDENCE
 from incident_agents._diagnosis.finding import Finding
 from incident_commander._facts.text.reachability import find_reachable
 from incident_commander.api.causes import Cause

@@ -14,8 +14,7 @@ from incident_agents._investigation.assessment import Context, Row, assess_row, 
 from incident_agents._investigation.citations import find_cited_rows
 from incident_agents._investigation.prompt import Answer, Cause, Claim
 from incident_agents._investigation.rendering import render_row
-from incident_agents._investigation.screening import disarm as disarm
-from incident_agents._investigation.screening import find_instruction
+from incident_agents._investigation.screening import disarm, find_instruction
 from incident_agents._investigation.shared_links import is_shared_ref
 from incident_commander._facts.kube import fields
 from incident_commander._facts.rules.draft import draft_rule

@@ -13,13 +13,14 @@ from pydantic import ValidationError
 from incident_agents._diagnosis.verdict import Verdict
 from incident_agents._investigation.assessment import assess_row
 from incident_agents._investigation.briefing import build_briefing
-from incident_agents._investigation.checks import SYMPTOMS_ID, check_answer, complete_transcript, disarm
+from incident_agents._investigation.checks import SYMPTOMS_ID, check_answer, complete_transcript
 from incident_agents._investigation.confidential import WITHHELD_ERROR, restrict_answer, restrict_fix_call
 from incident_agents._investigation.connections import connect_to_symptoms
 from incident_agents._investigation.context import build_context, list_engine_objects, list_suspects
 from incident_agents._investigation.prompt import INVESTIGATE, INVESTIGATE_AND_FIX, Answer
 from incident_agents._investigation.refresh import refresh_scope
 from incident_agents._investigation.scope import Scope, format_moment
+from incident_agents._investigation.screening import disarm
 from incident_agents._investigation.tools import TOOLS
 from incident_agents._investigation.tools.support.changes import list_entries
 from incident_agents._investigation.tools.support.shared import CONTENT_FIELD, list_shared_entries, read_shared_changes

@@ -21,9 +21,10 @@ from incident_commander._fixes.planning.deployments import SIBLING_FACTS
 from incident_commander._fixes.planning.provenance import same_object
 from incident_commander._fixes.planning.replacement.downgrades import merge_migration_facts
 from incident_commander.api import kinds
+from incident_commander.api.approval_reason import LOG_APPROVAL_REASON
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.plan import LOG_APPROVAL_REASON, Plan
+from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import CitationKind, Diagnosis, Hypothesis
 

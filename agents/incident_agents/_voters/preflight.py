@@ -28,7 +28,7 @@ from incident_commander._core.ports.freshness import may_reuse, stamp_new_reads
 from incident_commander._facts.collect.remote_callers import RemoteCalls, list_remote_calls, read_remote_callers
 from incident_commander._facts.collect.situation import read_situation
 from incident_commander._facts.snapshot.evidence import build_target_ref
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.restore.rollout_settings import WITH_SETTINGS
 from incident_commander._fixes.actions.restore.span import VERSIONS, reads_journal
 from incident_commander._fixes.guards.enabled import how_to_enable
@@ -36,11 +36,11 @@ from incident_commander._fixes.guards.gather import (
     list_recorded_attempts,
     read_breaker,
     read_history,
-    read_policies,
     read_proposed_fix,
 )
 from incident_commander._fixes.guards.guard import Breaker, PastAttempt, deny
 from incident_commander._fixes.guards.rejections import apply_rejections
+from incident_commander._fixes.guards.stored.policies import read_policies
 from incident_commander._fixes.planning.approval.callers import list_reverted_services
 from incident_commander._fixes.planning.approval.writes import list_writes
 from incident_commander._fixes.planning.change_steps import list_restored_targets
@@ -78,7 +78,7 @@ _MAX_CONCURRENT_VOTES = 8
 """The number of votes whose reads are cached, equal to an agent's worker count."""
 
 
-_log = structlog.get_logger("incident_agents.refusals")
+_log = structlog.get_logger(__name__)
 
 
 class RulebookReader:

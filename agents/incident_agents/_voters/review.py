@@ -27,7 +27,7 @@ from incident_commander._core.ports import Object
 from incident_commander._core.tables.autonomy.facts import Link
 from incident_commander._facts.snapshot.evidence import Evidence, reference
 from incident_commander._facts.workloads.relevance import assess_relevance
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.gitops.plans import attach_change
 from incident_commander._fixes.planning.approval.invalid_edits import REJECTED_IN_LOGS
 from incident_commander._fixes.planning.blast_radius import find_unrecorded

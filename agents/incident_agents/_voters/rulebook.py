@@ -9,7 +9,7 @@ from incident_commander._core.consensus.log_readers import mark_unconfirmed
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.snapshot.evidence import build_target_ref
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.guards.chain import BEFORE_APPROVAL, evaluate
 from incident_commander._fixes.guards.enabled import explain_disabled_action
 from incident_commander._fixes.guards.guard import Breaker, GuardInput, GuardVerdict, PastAttempt, deny

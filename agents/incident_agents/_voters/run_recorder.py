@@ -58,7 +58,7 @@ _REVISION_KINDS = {
 }
 _OWNER_KINDS = frozenset({kinds.REPLICA_SET, *_REVISION_KINDS})
 _REDACTOR = Redactor()
-_log = structlog.get_logger("incident_commander.agents.runs")
+_log = structlog.get_logger(__name__)
 
 
 class PodLister(Protocol):

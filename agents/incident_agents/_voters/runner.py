@@ -49,7 +49,7 @@ _VOTE_RETRY_SECONDS = 1.0
 _ANNOTATIONS = "/metadata/annotations"
 MAX_CACHED_VOTES = 256
 
-_log = structlog.get_logger("incident_agents.runtime")
+_log = structlog.get_logger(__name__)
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,7 +11,7 @@ from incident_commander.api.kinds import AGENT
 _CACHE_TTL_SECONDS = 10.0
 """Old and new keys overlap during rotation, so a slightly stale list is safe."""
 
-_log = structlog.get_logger("incident_agents.roster")
+_log = structlog.get_logger(__name__)
 
 
 class Roster:

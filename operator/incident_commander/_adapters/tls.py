@@ -11,7 +11,7 @@ from typing import Any
 
 _SETTINGS = ("verify_mode", "check_hostname", "verify_flags", "options", "minimum_version", "maximum_version")
 """The attributes that a reloaded context inherits."""
-_log = logging.getLogger("incident_commander.adapters.tls")
+_log = logging.getLogger(__name__)
 
 
 class ClientTls(ssl.SSLContext):

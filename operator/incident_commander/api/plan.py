@@ -11,7 +11,7 @@ from typing import Annotated
 
 from pydantic import Field
 
-from incident_commander.api.approval_reason import LOG_APPROVAL_REASON as LOG_APPROVAL_REASON
+from incident_commander.api.approval_reason import LOG_APPROVAL_REASON
 from incident_commander.api.autonomy import Autonomy, AutonomyDecision
 from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.causes import Cause

@@ -8,7 +8,7 @@ from datetime import datetime
 from starlette.requests import HTTPConnection
 
 from incident_commander._core.ports import Query, Series
-from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
+from incident_commander._fixes.guards.stops import BREAKER_CONFIG_MAP
 from incident_commander._processes.console.identity.origin import check_origin
 from incident_commander._processes.console.rest.backend import Caller
 from incident_commander._processes.console.rest.models import AuthMode

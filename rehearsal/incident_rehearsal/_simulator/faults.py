@@ -4,7 +4,7 @@ import math
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from incident_commander._fixes.guards.gather import ATTEMPTS_CONFIG_MAP
+from incident_commander._fixes.guards.stored.attempts import ATTEMPTS_CONFIG_MAP
 from incident_rehearsal._simulator.store import WatchEvent
 
 

@@ -18,7 +18,7 @@ from incident_commander._core.consensus.envelope import sign
 from incident_commander._core.consensus.keys import SigningKey
 from incident_commander._core.consensus.membership import list_members, quorum, tolerated_faults
 from incident_commander._fixes.guards.breaker import parse_breaker
-from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
+from incident_commander._fixes.guards.stops import BREAKER_CONFIG_MAP
 from incident_commander._processes.user_requests.emergency_stop import STOP_ROLE
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import ApprovalState, Consensus, Phase, RoundDecision

@@ -24,7 +24,8 @@ from incident_commander._core.ports import Object, Version
 from incident_commander._facts.changes.edited import ObjectChange
 from incident_commander._facts.kube.authors import last_edit
 from incident_commander._facts.kube.content import compute_digest, get_content
-from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Bounds
 from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander._fixes.actions.deployers.leftovers import describe_step_leftovers
 from incident_commander._fixes.actions.patch.apply import normalize

@@ -8,7 +8,8 @@ import pytest
 import yaml
 
 from charts.helm import template
-from incident_commander._fixes.guards.gather import ATTEMPTS_CONFIG_MAP, BREAKER_CONFIG_MAP
+from incident_commander._fixes.guards.stops import BREAKER_CONFIG_MAP
+from incident_commander._fixes.guards.stored.attempts import ATTEMPTS_CONFIG_MAP
 from incident_commander._fixes.journal.watched import WRITERS, store_names
 from incident_commander._reporting.history import imported, records
 from incident_commander._reporting.llm import ledger

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
+from incident_commander._fixes.guards.stops import BREAKER_CONFIG_MAP
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import LABEL_MANAGED, OPERATOR_NAMESPACE

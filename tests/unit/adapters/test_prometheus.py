@@ -13,9 +13,9 @@ from aiohttp import web
 from aiohttp.test_utils import TestServer
 
 from incident_commander._adapters.prometheus.access import PrometheusAccess
-from incident_commander._adapters.prometheus.answers import parse_result
 from incident_commander._adapters.prometheus.metrics import PrometheusMetrics
 from incident_commander._core.ports import Query
+from incident_commander._facts.promql.results import parse_result
 from incident_commander.errors import ConfigurationError, MetricsUnavailable, QueryRefused
 from incident_commander.settings import Settings
 from tests.controlplane.pki import Authority

@@ -21,7 +21,8 @@ from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTrace
 
 from incident_commander._adapters.llm import DRIVERS
 from incident_commander._adapters.telemetry import otlp
-from incident_commander._adapters.telemetry.tracing import IncidentRef, get_tracer, trace_call, trace_incident
+from incident_commander._adapters.telemetry.span_types import IncidentRef
+from incident_commander._adapters.telemetry.tracing import get_tracer, trace_call, trace_incident
 from incident_commander._processes.runtime.tracing import IncidentTraces, configure_tracing
 from incident_commander._processes.runtime.workqueue import Key, WorkQueue
 from incident_commander.errors import Unavailable

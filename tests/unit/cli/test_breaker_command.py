@@ -1,6 +1,7 @@
 """breaker: seen by everybody, closed by a person under the person's own name."""
 
-from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP, read_breaker
+from incident_commander._fixes.guards.gather import read_breaker
+from incident_commander._fixes.guards.stops import BREAKER_CONFIG_MAP
 from incident_commander.errors import Forbidden, NotFound
 from tests.unit.cli.stage import HOSTILE, FakeCluster, Stage, words
 

@@ -11,7 +11,7 @@ from incident_commander._cli.work.session import Connection, Session
 from incident_commander._facts.bundles.bundle import Bundle
 from incident_commander._facts.changes.differences import Difference
 from incident_commander._fixes.guards.attempt_record import to_text
-from incident_commander._fixes.guards.gather import ATTEMPTS_CONFIG_MAP
+from incident_commander._fixes.guards.stored.attempts import ATTEMPTS_CONFIG_MAP
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.kinds import CLUSTER_ROLE, CLUSTER_ROLE_BINDING, CONFIG_MAP, DEPLOYMENT, INCIDENT
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR as EXECUTOR

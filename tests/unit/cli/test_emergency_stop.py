@@ -6,9 +6,9 @@ from datetime import timedelta
 import pytest
 
 from incident_commander._fixes.guards.breaker import parse_breaker
-from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
 from incident_commander._fixes.guards.guard import Breaker
 from incident_commander._fixes.guards.permission import covers, format_allow_command
+from incident_commander._fixes.guards.stops import BREAKER_CONFIG_MAP
 from incident_commander._processes.executor.breaker import trip
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE, OPERATOR_NAMESPACE

@@ -8,7 +8,8 @@ import pytest
 
 from incident_commander import errors
 from incident_commander._fixes.guards.attempt_record import to_text
-from incident_commander._fixes.guards.gather import ATTEMPTS_CONFIG_MAP, BREAKER_CONFIG_MAP
+from incident_commander._fixes.guards.stops import BREAKER_CONFIG_MAP
+from incident_commander._fixes.guards.stored.attempts import ATTEMPTS_CONFIG_MAP
 from incident_commander.api import kinds
 from incident_commander.api.incident import CheckResult, Incident, Phase, StepOutcome, Verification
 from incident_commander.api.plan import ActionName

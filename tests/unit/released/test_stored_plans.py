@@ -7,7 +7,8 @@ from pathlib import Path
 import pytest
 
 from incident_commander._core.consensus.digest import plan_digest
-from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Bounds
 from incident_commander._fixes.guards.approval import check_approval
 from incident_commander._fixes.planning.recompute import confirm_step
 from incident_commander.api.plan import Plan

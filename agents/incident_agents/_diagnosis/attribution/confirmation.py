@@ -10,7 +10,7 @@ from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.finding import Finding
 from incident_commander._facts.changes.workload_changes import Change, list_all_changes
 from incident_commander._fixes.planning.change_steps import SUSPECTED_CHANGE
-from incident_commander._reporting.formatting.plans import get_written_object
+from incident_commander._reporting.formatting.writes import get_written_object
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import CitationKind, Diagnosis, Hypothesis
 

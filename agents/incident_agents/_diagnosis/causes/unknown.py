@@ -10,7 +10,8 @@ from incident_agents._diagnosis.attribution.stage import (
 from incident_agents._diagnosis.brief import build_unknown_brief
 from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.causes.explanation import explain_unknown
-from incident_agents._diagnosis.complaints.lead import find_lead, is_unrelated_node
+from incident_agents._diagnosis.complaints.lead import find_lead
+from incident_agents._diagnosis.complaints.relevance import is_unrelated_node
 from incident_agents._diagnosis.failure.background import (
     describe_chronic_error,
 )

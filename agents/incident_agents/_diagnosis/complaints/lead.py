@@ -9,8 +9,6 @@ from incident_agents._diagnosis.complaints.relevance import (
     DUPLICATE_KEY,
     score_message,
 )
-from incident_agents._diagnosis.complaints.relevance import is_routine_database_message as is_routine_database_message
-from incident_agents._diagnosis.complaints.relevance import is_unrelated_node as is_unrelated_node
 from incident_agents._diagnosis.complaints.settings import find_mentioned_setting
 from incident_agents._diagnosis.complaints.signs import find_affected_refs
 from incident_agents._diagnosis.failure.errors import choose_error

@@ -37,7 +37,7 @@ _CAPACITY_ACTIONS = frozenset({ActionName.SCALE_WORKLOAD, ActionName.SET_RESOURC
 _PAGE_SIZE = 250
 _RECENT_CRASH_WINDOW = timedelta(minutes=10)
 
-_log = structlog.get_logger("incident_agents.prediction.agent")
+_log = structlog.get_logger(__name__)
 
 
 class PredictionAgent:

@@ -6,7 +6,7 @@ from datetime import datetime, timedelta
 from incident_commander._core.ports import Cluster, Metrics
 from incident_commander._facts.collect.service import read_service
 from incident_commander._facts.snapshot.evidence import build_target_ref
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.patch.effects import stops_workload
 from incident_commander.api.plan import Plan
 from incident_commander.errors import MetricsUnavailable, Refusal, Unavailable

@@ -53,7 +53,7 @@ from incident_commander.errors import Unavailable
 
 _NEEDS_JOURNAL = ("NothingRemembered", "ChangedByOthers")
 
-_log = structlog.get_logger("incident_agents.resolution.agent")
+_log = structlog.get_logger(__name__)
 
 
 class ResolutionAgent:

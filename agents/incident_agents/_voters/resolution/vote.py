@@ -6,7 +6,8 @@ from incident_agents._voters.agent import Ballot, Case
 from incident_agents._voters.rulebook import Rulebook
 from incident_commander._core.consensus.autonomy.review import is_more_automatic
 from incident_commander._core.consensus.digest import with_digest
-from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Bounds
 from incident_commander._fixes.gitops.plans import attach_change
 from incident_commander._fixes.guards.guard import GuardVerdict
 from incident_commander._fixes.planning.policy import get_bounds

@@ -36,7 +36,7 @@ _MAX_CONCURRENT_CLICKS = 8
 _MAX_BLOCK_LENGTH = 3000
 _RECONNECT_TIMEOUT_SECONDS, _POLL_SECONDS = 60.0, 5.0
 
-_log = structlog.get_logger("incident_commander.chat.slack")
+_log = structlog.get_logger(__name__)
 
 
 class SlackButtons:

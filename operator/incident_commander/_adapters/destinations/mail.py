@@ -37,7 +37,7 @@ _SETTINGS = {
     "to": "one address or several, separated by commas or semicolons",
 }
 _COLOURS = {Tone.URGENT: "#b91c1c", Tone.PRESSING: "#b45309", Tone.CALM: "#2563eb", Tone.GOOD: "#15803d"}
-_log = structlog.get_logger("incident_commander.notifier")
+_log = structlog.get_logger(__name__)
 
 
 @dataclass(frozen=True, slots=True)

@@ -41,7 +41,7 @@ _POLL_SECONDS = 0.4
 _CONFIRM_SECONDS = 2.0
 """Short, because other pages may be queued behind this one."""
 
-_log = structlog.get_logger("incident_commander.notifier")
+_log = structlog.get_logger(__name__)
 
 
 def build_alert_driver(name: str, key_of: str, url: str, url_for: str) -> Driver[Poster]:

@@ -6,7 +6,7 @@ import structlog
 
 SLOW_SECONDS = 1.0
 """One failure this slow indicates an outage. A fast failure may be just a closed idle connection."""
-_log = structlog.get_logger("incident_commander.adapters.answering")
+_log = structlog.get_logger(__name__)
 
 
 class ReachabilityMonitor:

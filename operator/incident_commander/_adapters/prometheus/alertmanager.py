@@ -2,7 +2,6 @@
 
 from typing import Any
 
-from incident_commander._facts.intake.alert_list import read_alerts as read_alerts
 from incident_commander._facts.kube import fields
 from incident_commander.errors import ConfigurationError
 

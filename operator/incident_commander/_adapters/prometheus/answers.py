@@ -6,7 +6,6 @@ from collections.abc import Mapping
 from typing import Any
 
 from incident_commander._core.ports.metrics import Rule
-from incident_commander._facts.promql.results import parse_result as parse_result
 from incident_commander.errors import MetricsUnavailable, QueryRefused
 
 _INVALID_QUERY = ("bad_data", "400")

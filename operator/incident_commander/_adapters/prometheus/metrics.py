@@ -10,18 +10,14 @@ import structlog
 
 from incident_commander._adapters.clock import SystemClock
 from incident_commander._adapters.prometheus.access import PrometheusAccess
-from incident_commander._adapters.prometheus.answers import (
-    DENY_PARTIAL_RESPONSE,
-    parse_response,
-    parse_result,
-    parse_rules,
-)
+from incident_commander._adapters.prometheus.answers import DENY_PARTIAL_RESPONSE, parse_response, parse_rules
 from incident_commander._adapters.prometheus.transport import PrometheusHttp
 from incident_commander._adapters.telemetry.tracing import trace_call
 from incident_commander._core.ports import Query, Series
 from incident_commander._core.ports.cache import LoadingCache
 from incident_commander._core.ports.metrics import Rule
 from incident_commander._facts.collect.gaps import OWN_DNS_FAILURE
+from incident_commander._facts.promql.results import parse_result
 from incident_commander._facts.promql.selectors import inject_label_matchers
 from incident_commander.errors import MetricsUnavailable, QueryRefused
 from incident_commander.settings import PREFIX, Settings
@@ -34,7 +30,7 @@ _TRANSIENT_STATUSES = frozenset({502, 503, 504})
 _SHOWN_VALUES = 5
 _RULES_TTL_SECONDS = 60
 
-_log = structlog.get_logger("incident_commander.adapters.prometheus")
+_log = structlog.get_logger(__name__)
 
 
 class PrometheusMetrics:

@@ -7,8 +7,7 @@ from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from typing import TYPE_CHECKING
 
-from incident_commander._adapters.telemetry.span_types import Attributes as Attributes
-from incident_commander._adapters.telemetry.span_types import IncidentRef as IncidentRef
+from incident_commander._adapters.telemetry.span_types import Attributes, IncidentRef
 
 if TYPE_CHECKING:
     from incident_commander._adapters.telemetry.otlp import IncidentTracer

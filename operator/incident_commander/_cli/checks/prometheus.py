@@ -9,10 +9,11 @@ from urllib.parse import quote
 
 from incident_commander._adapters.kubernetes.service_proxy import ServiceClient
 from incident_commander._adapters.prometheus.access import PrometheusAccess
-from incident_commander._adapters.prometheus.answers import explain_partial_response, parse_result, parse_rules
+from incident_commander._adapters.prometheus.answers import explain_partial_response, parse_rules
 from incident_commander._adapters.prometheus.sigv4 import sign_request
 from incident_commander._core.ports.metrics import Rule
 from incident_commander._facts.kube import fields
+from incident_commander._facts.promql.results import parse_result
 from incident_commander._facts.promql.selectors import inject_label_matchers
 from incident_commander.errors import IncidentCommanderError
 

@@ -7,7 +7,7 @@ from incident_commander._cli.checks.finding import Finding, ok, unknown, warn
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.namespace_groups import parse_group_policies
-from incident_commander._fixes.guards.deny_list import SYSTEM_NAMESPACES
+from incident_commander._fixes.actions.restore.table import SYSTEM_NAMESPACES
 from incident_commander.api import kinds
 from incident_commander.api.names import LABEL_MANAGED
 

@@ -32,7 +32,7 @@ def print_policy(
     allows no new one. The matching chart values come from doctor --preset.
     """
     from incident_commander._cli.render.preset_policy import format_label_command, format_policies
-    from incident_commander._fixes.guards.deny_list import SYSTEM_NAMESPACES
+    from incident_commander._fixes.actions.restore.table import SYSTEM_NAMESPACES
 
     names = list(dict.fromkeys(name for value in namespace for name in value.split(",")))
     for name in names:

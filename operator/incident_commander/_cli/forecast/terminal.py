@@ -13,7 +13,7 @@ from incident_commander._cli.render.text import styled
 from incident_commander._facts.forecasting.backtest import Backtest, summarise_backtests
 from incident_commander._facts.forecasting.result import Prediction, Reason, Status
 from incident_commander._facts.forecasting.usage import Usage
-from incident_commander._facts.metrics.series.plotting import BLOCKS
+from incident_commander._facts.text.sparklines import BLOCKS
 from incident_commander.api.quantity import humanize_bytes
 
 _SPARKLINE_WIDTH = 16

@@ -15,7 +15,7 @@ from incident_commander._cli.render.text import format_time_of_day, styled, wrap
 from incident_commander._core.consensus.certificate import explain_invalid_certificate
 from incident_commander._facts.metrics.series import inline
 from incident_commander._facts.metrics.symptoms.reader import SYMPTOM_QUERY
-from incident_commander._facts.text.phrases import join_sentences, split_camel_case
+from incident_commander._facts.text.phrases import join_sentences
 from incident_commander._reporting.formatting.citations import quote_error
 from incident_commander._reporting.formatting.members import list_members
 from incident_commander._reporting.formatting.plans import describe_votes, plan_rows, undo_rows
@@ -25,6 +25,7 @@ from incident_commander.api.autonomy import AutonomyDecision
 from incident_commander.api.certainty import list_quotable_evidence
 from incident_commander.api.incident import Attempt, Certificate, CheckResult, Consensus, Incident, Phase, StepOutcome
 from incident_commander.api.kinds import AGENT
+from incident_commander.api.phrases import split_camel_case
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import Citation, CitationKind, Decision

@@ -29,9 +29,9 @@ from incident_commander._reporting.formatting.plans import Row, describe_verific
 from incident_commander._reporting.formatting.seen_before import iter_similar_rows
 from incident_commander._reporting.formatting.story import opened_at
 from incident_commander._reporting.history.attempts import AttemptState, get_attempt_state
+from incident_commander._reporting.history.current import list_rejected_plans
 from incident_commander._reporting.reports.verdicts import get_closure
 from incident_commander._reporting.summary import MAX_PART_LENGTH, summarise
-from incident_commander._reporting.views.blockers import list_rejected_plans
 from incident_commander._reporting.views.change_advice import advise_on_change
 from incident_commander._reporting.views.insights import iter_knowledge
 from incident_commander._reporting.views.under_auto import describe_under_auto

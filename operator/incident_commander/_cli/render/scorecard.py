@@ -5,9 +5,10 @@ from rich.padding import Padding
 from rich.text import Text
 
 from incident_commander._cli.render.text import styled
-from incident_commander._facts.text.phrases import format_count, split_camel_case
+from incident_commander._facts.text.phrases import format_count
 from incident_commander._reporting.views.outage_score import OutageScore
 from incident_commander._reporting.views.scorecard import ActionScore, NamespaceScore, Scorecard
+from incident_commander.api.phrases import split_camel_case
 
 _READINESS = {
     "Supported": ("supports Auto", "green"),

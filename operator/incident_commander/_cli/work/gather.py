@@ -9,7 +9,8 @@ from urllib.parse import urlsplit
 
 import typer
 
-from incident_commander._adapters.prometheus.alertmanager import active_alerts, read_alerts
+from incident_commander._adapters.prometheus.alertmanager import active_alerts
+from incident_commander._facts.intake.alert_list import read_alerts
 from incident_commander.api.incident import Alert
 from incident_commander.errors import Unavailable
 

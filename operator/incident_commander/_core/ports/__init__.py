@@ -8,14 +8,23 @@ as the API server sends them.
 from incident_commander._core.ports.change_history import ChangeHistory, Version
 from incident_commander._core.ports.chat import Chat, Press, PressHandler
 from incident_commander._core.ports.clock import Clock
-from incident_commander._core.ports.cluster import Cluster, Extended, Immediate, Object, Paged, PatchType, Propagation
+from incident_commander._core.ports.cluster import (
+    Cluster,
+    Extended,
+    Immediate,
+    LogRef,
+    Object,
+    Paged,
+    PatchType,
+    Propagation,
+)
 from incident_commander._core.ports.destination import Destination, File, Notice, Notifier, TakesFiles
 from incident_commander._core.ports.driver import Driver, Options
 from incident_commander._core.ports.event_sink import AuditEvent, EventSink, StoredEvent
 from incident_commander._core.ports.language_model import Guardrail, LanguageModel, Price, Question, Reply
 from incident_commander._core.ports.memory import IncidentMemory, PatternStore, Recalled, Similar
 from incident_commander._core.ports.metrics import Metrics, Query, Series
-from incident_commander._core.ports.recording import LogRef, Recording
+from incident_commander._core.ports.recording import Recording
 from incident_commander._core.ports.telemetry import NullTelemetry, Telemetry
 from incident_commander._core.ports.traces import Span, Traces
 

@@ -5,7 +5,7 @@ from contextlib import AbstractContextManager
 from typing import TYPE_CHECKING, BinaryIO, Protocol
 
 from incident_commander._core.ports.change_history import Version
-from incident_commander._core.ports.cluster import LogRef as LogRef
+from incident_commander._core.ports.cluster import LogRef
 from incident_commander._core.ports.metrics import Series
 
 if TYPE_CHECKING:

@@ -10,7 +10,6 @@ from incident_commander._facts.bundles.encoding import decode_text
 from incident_commander._facts.bundles.folder import BundleFileError
 from incident_commander._facts.intake.alert_list import read_alerts
 from incident_commander._facts.kube.manifests.loader import TYPED_FILE, DocumentError, LimitError, load_documents
-from incident_commander._facts.kube.manifests.syntax import explain_yaml_error as explain_yaml_error
 from incident_commander._facts.promql.results import parse_result
 from incident_commander.api.incident import Alert
 from incident_commander.api.kinds import Kind

@@ -2,15 +2,14 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
 
-Floats: TypeAlias = NDArray[np.float64]
-Indexes: TypeAlias = NDArray[np.intp]
-Mask: TypeAlias = NDArray[np.bool_]
-Points: TypeAlias = Sequence[tuple[float, float]] | Floats
+type Floats = NDArray[np.float64]
+type Indexes = NDArray[np.intp]
+type Mask = NDArray[np.bool_]
+type Points = Sequence[tuple[float, float]] | Floats
 """Pairs of Unix seconds and value."""
 
 MIN_SAMPLES = 15

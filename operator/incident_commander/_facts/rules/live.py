@@ -21,7 +21,7 @@ _MATCH_TIMEOUT = timedelta(seconds=0.5)
 _MAX_DIAGNOSIS_BYTES = MAX_ENVELOPE // 2
 """Leaves space for base64 and the signature, so that advice never makes a diagnosis too large to publish."""
 
-_log = structlog.get_logger("incident_commander.rules")
+_log = structlog.get_logger(__name__)
 
 
 async def list_rules(cluster: Cluster, namespace: str | None) -> list[Object]:

@@ -10,8 +10,6 @@ import unicodedata
 from collections.abc import Iterable
 from datetime import UTC, datetime, timedelta
 
-from incident_commander.api.phrases import split_camel_case as split_camel_case
-
 ASCII_FALLBACKS = {"→": ">", "…": "...", "·": "-", "✓": "+", "✗": "x"}
 """ASCII substitutes for characters that a terminal or font may lack."""
 _UNSAFE_CATEGORIES = frozenset({"Cc", "Cf", "Cs", "Co", "Cn", "Zl", "Zp"})

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._facts.workloads.situation import Situation as Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.restore.span import VERSIONS
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.errors import Refusal

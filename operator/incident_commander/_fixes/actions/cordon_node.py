@@ -3,7 +3,8 @@
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._fixes.actions.action import Action, Bounds, Situation, StepRequest
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Action, Bounds, StepRequest
 from incident_commander._fixes.actions.fields import pointer
 from incident_commander._fixes.actions.steps import build_patch_step, check, require_related
 from incident_commander.api import kinds

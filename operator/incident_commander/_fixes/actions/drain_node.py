@@ -6,7 +6,8 @@ from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.owners import find_controller
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._fixes.actions.action import Action, Situation, StepRequest
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Action, StepRequest
 from incident_commander._fixes.actions.cordon_node import plan_cordon
 from incident_commander._fixes.actions.pods import is_static_pod
 from incident_commander._fixes.actions.steps import build_patch_step, check, require_related

@@ -10,7 +10,8 @@ from incident_commander._facts.kube.authors import last_alteration
 from incident_commander._facts.kube.content import get_content
 from incident_commander._facts.redaction.trim import read_last_applied
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._fixes.actions.action import Situation, StepRequest
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import StepRequest
 from incident_commander._fixes.actions.authorship import FieldManager, last_writer, list_editors
 from incident_commander._fixes.actions.fields import ABSENT, read, same
 from incident_commander.errors import Refusal

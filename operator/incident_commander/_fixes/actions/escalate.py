@@ -3,7 +3,8 @@
 from dataclasses import replace
 
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._fixes.actions.action import Action, Parameters, Situation, StepRequest
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Action, Parameters, StepRequest
 from incident_commander._fixes.actions.steps import build_step, check
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step, Undo, Verb

@@ -5,7 +5,8 @@ from decimal import ROUND_CEILING, Decimal
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._fixes.actions.action import Action, Parameters, Situation, StepRequest
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Action, Parameters, StepRequest
 from incident_commander._fixes.actions.fields import pointer
 from incident_commander._fixes.actions.steps import build_patch_step, check, parse_whole_number, require_related
 from incident_commander._fixes.actions.values import parse_percent

@@ -6,7 +6,8 @@ from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.owners import Owner, find_owner, selects
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._fixes.actions.action import Action, Situation, StepRequest
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Action, StepRequest
 from incident_commander._fixes.actions.fields import pointer
 from incident_commander._fixes.actions.pods import require_replaceable
 from incident_commander._fixes.actions.steps import build_patch_step, require_related

@@ -9,8 +9,9 @@ from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.owners import selects
 from incident_commander._facts.kube.selectors import matches_selector
 from incident_commander._facts.snapshot.evidence import reference
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions import rollouts
-from incident_commander._fixes.actions.action import Action, Parameters, Situation, StepRequest
+from incident_commander._fixes.actions.action import Action, Parameters, StepRequest
 from incident_commander._fixes.actions.objects import (
     MANAGED_BY,
     add_marker,

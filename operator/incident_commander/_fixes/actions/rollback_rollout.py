@@ -8,8 +8,9 @@ from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.revisions import Revision, list_revisions, normalise_template
 from incident_commander._facts.snapshot.evidence import reference
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions import rollouts
-from incident_commander._fixes.actions.action import Action, Parameters, Situation, StepRequest
+from incident_commander._fixes.actions.action import Action, Parameters, StepRequest
 from incident_commander._fixes.actions.fields import pointer, same
 from incident_commander._fixes.actions.restore.compute import format_paths
 from incident_commander._fixes.actions.restore.diff import diff_or_replace

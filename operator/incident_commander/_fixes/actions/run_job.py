@@ -7,8 +7,7 @@ from incident_commander._facts.kube import fields
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._fixes.actions.action import Action, Parameters, StepRequest
 from incident_commander._fixes.actions.job_offer import get_offer_text
-from incident_commander._fixes.actions.job_template import TTL_SECONDS as TTL_SECONDS
-from incident_commander._fixes.actions.job_template import plan_template_job
+from incident_commander._fixes.actions.job_template import TTL_SECONDS, plan_template_job
 from incident_commander._fixes.actions.objects import (
     MANAGED_BY,
     add_marker,

@@ -7,8 +7,9 @@ from functools import partial
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.snapshot.evidence import reference
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions import rollouts
-from incident_commander._fixes.actions.action import Action, Parameters, Situation, StepRequest
+from incident_commander._fixes.actions.action import Action, Parameters, StepRequest
 from incident_commander._fixes.actions.containers import ContainerLocation, find_container
 from incident_commander._fixes.actions.steps import build_patch_step, cap_increase, check
 from incident_commander._fixes.actions.values import parse_amount, parse_memory, parse_percent

@@ -9,7 +9,8 @@ from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.redaction.outbound import redact
 from incident_commander._facts.snapshot.evidence import build_target_ref, reference
-from incident_commander._fixes.actions.action import Parameters, Situation, StepRequest
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Parameters, StepRequest
 from incident_commander._fixes.actions.fields import changes, field_value
 from incident_commander._fixes.actions.values import parse_count
 from incident_commander._fixes.actions.withholding import protect_step

@@ -1,7 +1,7 @@
 """A plan that needs approval has an unexpired approval for its exact digest."""
 
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander._fixes.guards.rejections import explain_rejection
 from incident_commander._fixes.guards.unanswered import explain_cancelled_wait, has_wait_ended

@@ -3,7 +3,7 @@
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.owners import find_controller, list_owner_chain
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._fixes.actions.restore.table import SYSTEM_NAMESPACES as SYSTEM_NAMESPACES
+from incident_commander._fixes.actions.restore.table import SYSTEM_NAMESPACES
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander.api.kinds import find_kind_by_name
 from incident_commander.api.names import GROUP

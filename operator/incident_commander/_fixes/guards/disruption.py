@@ -1,6 +1,6 @@
 """The worst-case number of ready pods during a step."""
 
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.guards.guard import GuardInput
 from incident_commander._fixes.planning.replacement.order import Disruption, Unknown, predict_disruption
 

@@ -1,7 +1,7 @@
 """PodDisruptionBudgets are respected, also where the API server would not enforce them."""
 
 from incident_commander._facts.kube import fields
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.guards.disruption import estimate_disruption
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander._fixes.planning.replacement.availability import find_budget_shortfall, list_budgets

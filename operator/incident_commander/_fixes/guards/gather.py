@@ -16,18 +16,16 @@ from incident_commander._core.ports.cluster import iter_pages
 from incident_commander._facts.changes.edited import list_edits
 from incident_commander._facts.collect.situation import read_situation
 from incident_commander._facts.kube import fields
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.edits import MAX_EDIT_AGE
 from incident_commander._fixes.actions.restore.rollout_settings import WITH_SETTINGS
 from incident_commander._fixes.actions.restore.span import reads_journal
 from incident_commander._fixes.guards.attempt_record import past_attempts
 from incident_commander._fixes.guards.breaker import parse_breaker
 from incident_commander._fixes.guards.guard import Breaker, PastAttempt
-from incident_commander._fixes.guards.stops import BREAKER_CONFIG_MAP as BREAKER_CONFIG_MAP
-from incident_commander._fixes.guards.stored.attempts import ATTEMPTS_CONFIG_MAP as ATTEMPTS_CONFIG_MAP
-from incident_commander._fixes.guards.stored.attempts import read_stored_attempts as read_stored_attempts
-from incident_commander._fixes.guards.stored.policies import read_policies as read_policies
-from incident_commander._fixes.guards.stored.policies import read_policy as read_policy
+from incident_commander._fixes.guards.stops import BREAKER_CONFIG_MAP
+from incident_commander._fixes.guards.stored.attempts import read_stored_attempts
+from incident_commander._fixes.guards.stored.policies import read_policies
 from incident_commander._fixes.planning.fix_proposals.provenance import require_pending
 from incident_commander._fixes.planning.fix_proposals.reverts import list_custom_locations, list_locations
 from incident_commander._fixes.planning.fix_proposals.steps import ProposedFix, translate
@@ -175,7 +173,7 @@ async def list_attempts(cluster: Cluster, labels: str | None = None) -> list[Pas
                     if problem:
                         import structlog  # slow to import, and rarely needed in the CLI
 
-                        structlog.get_logger("incident_commander.surroundings").warning(
+                        structlog.get_logger(__name__).warning(
                             "Incident cannot be parsed",
                             incident=f"{fields.namespace(obj)}/{fields.name(obj)}",
                             problem=problem,

@@ -7,7 +7,7 @@ from datetime import datetime
 from incident_commander._core.ports import Object, Version
 from incident_commander._core.ports.revision_records import RevisionRecords
 from incident_commander._facts.kube import fields
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.guards.stops import StopRecord
 from incident_commander._fixes.planning.blast_radius import StepImpact
 from incident_commander._fixes.planning.policy import select_policy

@@ -13,7 +13,7 @@ from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.incidents import iter_incidents
 from incident_commander._facts.kube.selectors import matches_selector
 from incident_commander._facts.workloads.dependants import WORKLOAD_KINDS, find_dependants
-from incident_commander._fixes.guards.gather import read_policy
+from incident_commander._fixes.guards.stored.policies import read_policy
 from incident_commander._fixes.planning.policy import get_mode
 from incident_commander.api import kinds
 from incident_commander.api.fix_proposal import LABEL_FIX_PROPOSAL, FixProposal, StepTarget

@@ -8,7 +8,7 @@ from incident_commander._core.consensus.autonomy.record import add_evidence
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.revisions import list_revisions, list_skipped_revisions
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.guards.guard import PastAttempt
 from incident_commander._fixes.guards.loop import WINDOW
 from incident_commander._fixes.guards.past_attempts import has_failed, is_of_earlier_revision

@@ -2,7 +2,7 @@
 
 from incident_commander._facts.kube import fields
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander._fixes.planning.approval.writes import Write

@@ -15,7 +15,7 @@ from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.config_state import edited_at, has_started_since
 from incident_commander._facts.workloads.dependants import Dependant, find_dependants, find_operands, group_by_owner
 from incident_commander._facts.workloads.pod_history import may_have_served
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.json_patch import preview_patch
 from incident_commander._fixes.actions.patch.effects import stops_workload
 from incident_commander._fixes.actions.restore.span import get_span

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from incident_commander._facts.kube.revisions import ends_with_restart, list_revisions
 from incident_commander._facts.redaction.trim import iter_annotations
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.planning.approval.revisions import find_rollback_ban, judge_downgrade
 from incident_commander._fixes.planning.approval.writes import list_writes
 from incident_commander._fixes.planning.blast_radius import StepImpact, compute_impact

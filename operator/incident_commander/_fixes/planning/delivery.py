@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from datetime import datetime
 
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander._fixes.actions.ownership import OwnershipKind, causes_drift, find_declared_owner, get_ownership
 from incident_commander._fixes.actions.patch.action import get_replay_parameters

@@ -10,7 +10,7 @@ from incident_commander._facts.changes.reverts import FieldEdit, select_signific
 from incident_commander._facts.changes.writes import list_edit_times
 from incident_commander._facts.intake.correlate import AFTERMATH
 from incident_commander._facts.kube import fields
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.differences import list_unmasked_lines, parse_recorded_value
 from incident_commander._fixes.actions.withholding import digest_text
 from incident_commander._fixes.planning.change_steps import (

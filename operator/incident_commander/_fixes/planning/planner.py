@@ -8,7 +8,7 @@ from functools import partial
 from incident_commander._core.consensus.autonomy.review import is_more_automatic
 from incident_commander._core.ports import Object
 from incident_commander._facts.snapshot.evidence import build_target_ref
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander._fixes.actions.drain_node import pods_to_evict
 from incident_commander._fixes.actions.ownership import find_declared_owner

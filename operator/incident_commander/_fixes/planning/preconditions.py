@@ -8,7 +8,7 @@ from incident_commander._facts.kube.owners import find_controller, list_pods
 from incident_commander._facts.kube.pods import containers
 from incident_commander._facts.kube.storage import local_data
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.rollback_rollout import select_revisions
 from incident_commander._fixes.actions.run_job import require_rerunnable
 from incident_commander.api.causes import Cause

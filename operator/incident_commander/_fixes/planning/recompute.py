@@ -2,7 +2,8 @@
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Bounds
 from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander._fixes.actions.fields import has_recorded_value
 from incident_commander._fixes.actions.patch.action import get_replay_parameters

@@ -10,7 +10,7 @@ from typing import Final
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.storage import has_claims
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.planning.replacement.downgrades import explain_downgrade
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Plan, Risk, Step, Verb

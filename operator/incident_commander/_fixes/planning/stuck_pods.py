@@ -16,7 +16,7 @@ from incident_commander._facts.kube.rollouts import is_generation_observed
 from incident_commander._facts.snapshot.evidence import build_target_ref, reference
 from incident_commander._facts.workloads.config_state import edited_at, has_started_since
 from incident_commander._facts.workloads.pod_history import find_working_container, is_flapping
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.patch.effects import only_resizes
 from incident_commander._fixes.actions.rollback_rollout import select_revisions
 from incident_commander.api import kinds

@@ -7,7 +7,7 @@ from datetime import datetime
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.metrics.service.pods import MEASURED_KINDS, measure_state
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.patch.effects import is_low_risk, stops_workload
 from incident_commander._fixes.actions.restore.span import get_span
 from incident_commander._fixes.actions.restore.zero_replicas import has_other_backends

@@ -11,7 +11,7 @@ from incident_commander._facts.kube.revisions import is_in_newest_revision, list
 from incident_commander._facts.workloads.config_state import has_started_since, readiness_changed_at
 from incident_commander._facts.workloads.dependants import Dependant, find_key_readers
 from incident_commander._facts.workloads.pod_history import may_have_served
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander.api import kinds
 from incident_commander.api.incident import Attempt, StepRecord
 from incident_commander.api.meta import TargetRef

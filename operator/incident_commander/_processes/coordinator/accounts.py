@@ -49,7 +49,7 @@ _RECHECK_SECONDS = 60.0
 _MAX_RECENT_RECORDS = 200
 _UNEXECUTED_OUTCOMES = frozenset({Outcome.RECOMMENDED, Outcome.EXPIRED, Outcome.REJECTED})
 
-_log = structlog.get_logger("incident_commander.coordinator.accounts")
+_log = structlog.get_logger(__name__)
 
 
 def accounts_interest(body: Mapping[str, Any]) -> object:

@@ -14,7 +14,7 @@ _MAX_ENTRIES = 32
 _REFRESH_SECONDS = 3600.0
 """Reading the records is expensive, and one more rarely changes the result."""
 
-_log = structlog.get_logger("incident_commander.coordinator.experience")
+_log = structlog.get_logger(__name__)
 
 
 class Experience:

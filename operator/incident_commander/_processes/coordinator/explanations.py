@@ -43,7 +43,7 @@ RETRY_INTERVAL = timedelta(minutes=5)
 BUSY_SECONDS = 10.0
 """Requeue delay while a model is busy with another Incident. Blocking instead would look like a stalled worker."""
 
-_log = structlog.get_logger("incident_commander.coordinator.explanations")
+_log = structlog.get_logger(__name__)
 
 
 def get_insight_window(body: Mapping[str, Any], now: datetime) -> str | None:

@@ -20,7 +20,7 @@ from incident_commander._fixes.actions.restore.span import VERSIONS, is_target_r
 from incident_commander._fixes.actions.rollouts import require_rolling
 from incident_commander._fixes.actions.send import fetch_object, read_stage_job
 from incident_commander._fixes.actions.write import is_undone, written_address
-from incident_commander._fixes.guards.gather import read_policy
+from incident_commander._fixes.guards.stored.policies import read_policy
 from incident_commander._fixes.guards.unanswered import is_unanswered
 from incident_commander._fixes.planning.policy import get_bounds
 from incident_commander._fixes.planning.recompute import confirm_step, describe_changed_field

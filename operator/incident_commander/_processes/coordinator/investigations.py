@@ -29,7 +29,7 @@ from incident_commander._processes.coordinator.fix_proposals.investigator import
     read_max_attempts,
 )
 from incident_commander._processes.coordinator.fix_proposals.second_opinion import needs_second_opinion
-from incident_commander._processes.coordinator.investigation_due import needs_investigation as needs_investigation
+from incident_commander._processes.coordinator.investigation_due import needs_investigation
 from incident_commander._processes.coordinator.status_patch import status_patch
 from incident_commander._processes.coordinator.triggered import is_awaiting_investigation
 from incident_commander._reporting.history.audience import redact_for_audience
@@ -43,7 +43,7 @@ from incident_commander.errors import ClusterError, NotAnswered, NotFound
 _RECURRENCE_POLL_SECONDS = 60.0
 _NO_ATTEMPT_LEFT = "the policy's limits.maxAttempts is reached, or an earlier proposed fix was applied or rejected"
 _NO_ACTING_POLICY = "no policy in mode Approve or Auto allows a proposed fix for the target"
-_log = structlog.get_logger("incident_commander.coordinator.investigations")
+_log = structlog.get_logger(__name__)
 
 
 class Investigations:

@@ -71,7 +71,8 @@ from incident_commander._processes.coordinator.verification.queues import (
     read_queues,
 )
 from incident_commander._processes.coordinator.verification.timeline import get_write_time, read_surroundings
-from incident_commander._reporting.formatting.plans import describe_manual_undo, get_written_object
+from incident_commander._reporting.formatting.plans import describe_manual_undo
+from incident_commander._reporting.formatting.writes import get_written_object
 from incident_commander._reporting.history.attempts import find_overtaken_step, is_revert
 from incident_commander.api import kinds
 from incident_commander.api.gitops import Delivery, PullRequestState

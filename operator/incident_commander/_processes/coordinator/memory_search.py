@@ -24,7 +24,7 @@ from incident_commander.errors import NotFound, StoreError
 FindNearest = Callable[[str, int], Awaitable[Sequence[Similar]]]
 """``PatternStore.nearest``."""
 
-_log = structlog.get_logger("incident_commander.coordinator.memory_search")
+_log = structlog.get_logger(__name__)
 
 
 class MemorySearcher:

@@ -11,7 +11,7 @@ from incident_commander.errors import AlreadyExists, ClusterError
 
 REASON = "ModelCostsAtLimit"
 
-_log = structlog.get_logger("incident_commander.coordinator.model_caps")
+_log = structlog.get_logger(__name__)
 
 
 class SpendingLimitReporter:

@@ -56,7 +56,7 @@ ALERTMANAGER_GRACE_PERIOD = timedelta(minutes=5)
 """How long recorded silences stay in effect while Alertmanager is unreachable."""
 _ALERTS_ONLY = Recovery("No alert is firing.")
 
-_log = structlog.get_logger("incident_commander.coordinator.problem_monitor")
+_log = structlog.get_logger(__name__)
 
 
 class ProblemMonitor:

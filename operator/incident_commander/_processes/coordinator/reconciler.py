@@ -49,7 +49,7 @@ from incident_commander.api.incident import Incident, IncidentStatus, Phase
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, LABEL_ARCHIVED
 from incident_commander.errors import ClusterError, Conflict, Forbidden, NotFound
 
-_log = structlog.get_logger("incident_commander.coordinator.reconciler")
+_log = structlog.get_logger(__name__)
 
 _MEASUREMENT_INTERVAL, _MAX_MEASURED_INCIDENTS = timedelta(minutes=1), 4096
 MAX_CACHED_VOTES = 4096

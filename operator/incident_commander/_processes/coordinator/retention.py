@@ -14,7 +14,7 @@ from incident_commander._core.ports.cluster import iter_pages
 from incident_commander._facts.intake.restored import has_lost_status
 from incident_commander._facts.kube import fields
 from incident_commander._fixes.gitops.plans import has_git_follow_up
-from incident_commander._fixes.guards.gather import read_stored_attempts
+from incident_commander._fixes.guards.stored.attempts import read_stored_attempts
 from incident_commander._processes.coordinator.accounts import MAX_RECOVERY_WAIT
 from incident_commander._processes.coordinator.archiving import (
     Change,
@@ -41,7 +41,7 @@ PAGE_PAUSE_SECONDS = 0.25
 YIELD_SECONDS, MAX_YIELDS = 2.0, 60
 """A sweep yields to urgent work for at most two minutes, because a list's continue token expires after five."""
 
-_log = structlog.get_logger("incident_commander.coordinator.retention")
+_log = structlog.get_logger(__name__)
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,7 +12,7 @@ from incident_commander.errors import AlreadyExists
 
 _REPORT_INTERVAL_SECONDS = 86400.0
 
-_log = structlog.get_logger("incident_commander.coordinator.unusable_settings")
+_log = structlog.get_logger(__name__)
 
 
 class InvalidSettingsReporter:

@@ -7,10 +7,16 @@ from datetime import datetime, timedelta
 
 from incident_commander._core.ports import Cluster, PatchType
 from incident_commander._facts.kube import fields
-from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
 from incident_commander._fixes.guards.guard import Breaker, PastAttempt
 from incident_commander._fixes.guards.past_attempts import FAILURE_OUTCOMES, has_failed
-from incident_commander._fixes.guards.stops import StopRecord, encode_stop, parse_stops, scope_key, select_scope
+from incident_commander._fixes.guards.stops import (
+    BREAKER_CONFIG_MAP,
+    StopRecord,
+    encode_stop,
+    parse_stops,
+    scope_key,
+    select_scope,
+)
 from incident_commander.api import kinds
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR

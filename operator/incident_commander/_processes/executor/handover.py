@@ -13,7 +13,7 @@ from incident_commander.api.incident import StepRecord
 from incident_commander.api.names import ANNOTATION_MADE_BY
 from incident_commander.api.plan import Step, Verb
 
-_log = structlog.get_logger("incident_commander.executor.handover")
+_log = structlog.get_logger(__name__)
 
 
 async def release_fields(cluster: Cluster, step: Step | StepRecord, current: Object | None) -> str:

@@ -26,7 +26,7 @@ from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import AlreadyExists, Conflict, Forbidden, Invalid, Refusal, Throttled
 
-_log = structlog.get_logger("incident_commander.executor._jobs")
+_log = structlog.get_logger(__name__)
 
 
 @dataclass(frozen=True, slots=True)

@@ -30,15 +30,16 @@ from incident_commander._fixes.guards.attempt_record import (
     past_attempts,
     to_text,
 )
-from incident_commander._fixes.guards.gather import ATTEMPTS_CONFIG_MAP, list_attempts, read_stored_attempts
+from incident_commander._fixes.guards.gather import list_attempts
 from incident_commander._fixes.guards.guard import PastAttempt
+from incident_commander._fixes.guards.stored.attempts import ATTEMPTS_CONFIG_MAP, read_stored_attempts
 from incident_commander.api import kinds
 from incident_commander.api.incident import Attempt, Incident, Phase
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR, LABEL_ARCHIVED, LABEL_TARGET_HASH, NOT_ARCHIVED
 from incident_commander.errors import AlreadyExists, ClusterError, NotFound
 
-_log = structlog.get_logger("incident_commander.executor.ledger")
+_log = structlog.get_logger(__name__)
 
 
 class Ledger:

@@ -17,7 +17,7 @@ from incident_commander._facts.kube.revisions import is_in_newest_revision, list
 from incident_commander._facts.kube.rollouts import is_generation_observed
 from incident_commander._facts.snapshot.evidence import build_target_ref, reference
 from incident_commander._facts.workloads.pod_history import find_working_container
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.rollouts import require_rolling
 from incident_commander._fixes.actions.send import send
 from incident_commander._fixes.actions.write import Write, get_address
@@ -36,7 +36,7 @@ from incident_commander.api.plan import Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import ClusterError, Conflict, NotFound, Refusal
 
-_log = structlog.get_logger("incident_commander.executor.leftovers")
+_log = structlog.get_logger(__name__)
 
 _MAX_TRIES = 10
 

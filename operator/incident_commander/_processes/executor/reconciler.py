@@ -40,7 +40,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Conflict, Refusal, Unavailable
 
-_log = structlog.get_logger("incident_commander.executor.reconciler")
+_log = structlog.get_logger(__name__)
 
 LEDGER_SAVE_SECONDS = 2.0
 """Interval between saves of the ledger."""

@@ -20,7 +20,7 @@ from incident_commander.api.plan import Plan, Step, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Conflict, Refusal
 
-_log = structlog.get_logger("incident_commander.executor.step_writer")
+_log = structlog.get_logger(__name__)
 
 WRITE_TRIES = 5
 """Maximum tries for a write that conflicts. All checks are repeated on each try."""

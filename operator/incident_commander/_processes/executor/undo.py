@@ -32,7 +32,7 @@ from incident_commander.api.plan import ActionName, Verb, VerificationPlan
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import AlreadyExists, Conflict, Forbidden, Invalid, NotFound, Refusal
 
-_log = structlog.get_logger("incident_commander.executor.undo")
+_log = structlog.get_logger(__name__)
 
 UNDO_TRIES = 5
 _SPENT_RESTART = "nothing to undo, because the restart has replaced every pod"

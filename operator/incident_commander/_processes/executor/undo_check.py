@@ -25,7 +25,7 @@ from incident_commander._fixes.actions.json_patch import is_untouched
 from incident_commander._fixes.actions.patch.effects import stops_workload
 from incident_commander._fixes.actions.send import fetch_object
 from incident_commander._fixes.actions.write import is_done, written_address
-from incident_commander._fixes.guards.gather import read_policy
+from incident_commander._fixes.guards.stored.policies import read_policy
 from incident_commander._fixes.planning.change_steps import REQUEST_HARM
 from incident_commander._fixes.planning.replacement.gate import StateChange, explain_unsafe_change
 from incident_commander._fixes.planning.replacement.order import list_active_pods

@@ -7,7 +7,8 @@ from dataclasses import replace
 
 import structlog
 
-from incident_commander._adapters.telemetry.tracing import IncidentRef, trace_incident
+from incident_commander._adapters.telemetry.span_types import IncidentRef
+from incident_commander._adapters.telemetry.tracing import trace_incident
 from incident_commander._core.ports import Clock, Cluster
 from incident_commander._facts.forecasting.catalogue import find_resource
 from incident_commander._facts.intake.predictions import (
@@ -32,7 +33,7 @@ from incident_commander.errors import AlreadyExists
 PREDICTIONS_PATH = "/api/v1/predictions"
 LIMITS_PATH = f"{PREDICTIONS_PATH}/limits"
 
-_log = structlog.get_logger("incident_commander.gateway.predictions")
+_log = structlog.get_logger(__name__)
 
 
 class PredictionReceiver:

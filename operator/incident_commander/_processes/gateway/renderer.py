@@ -12,7 +12,7 @@ from incident_commander._core.ports.renderer import Renderer, RenderRefusal
 
 MAX_PENDING_REQUESTS = 4
 _READ_SECONDS = 10
-_log = structlog.get_logger("incident_commander.renderer")
+_log = structlog.get_logger(__name__)
 
 
 def build_renderer_app(renderer: Renderer) -> web.Application:

@@ -10,7 +10,7 @@ import structlog
 from incident_commander.errors import ConfigurationError
 
 _POLL_SECONDS = 30.0
-_log = structlog.get_logger("incident_commander.gateway.tls")
+_log = structlog.get_logger(__name__)
 
 
 @dataclass(frozen=True, slots=True)

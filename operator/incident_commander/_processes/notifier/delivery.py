@@ -37,7 +37,7 @@ _MAX_CONCURRENCY = 8
 """The number of Incidents read or written concurrently for one digest."""
 
 
-_log = structlog.get_logger("incident_commander.notifier")
+_log = structlog.get_logger(__name__)
 
 
 @dataclass(frozen=True, slots=True)

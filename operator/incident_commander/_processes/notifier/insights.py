@@ -44,7 +44,7 @@ _ADVICE_AT = "adviceAt"
 """An investigation is dated by its start, so a quicker insight would move a shared cursor past it."""
 _SHOWN_PROMPTS = ("explain/", "guidance/", "recall/")
 
-_log = structlog.get_logger("incident_commander.notifier")
+_log = structlog.get_logger(__name__)
 
 
 class InsightDelivery:

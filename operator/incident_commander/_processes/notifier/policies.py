@@ -29,7 +29,7 @@ from incident_commander.errors import Forbidden, NotFound
 
 READ_SECONDS = 5.0
 
-_log = structlog.get_logger("incident_commander.notifier")
+_log = structlog.get_logger(__name__)
 
 
 class Policies:

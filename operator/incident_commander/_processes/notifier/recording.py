@@ -27,7 +27,7 @@ _REJECTED_RETRY_SECONDS = 600.0
 """Retry delay for an event that the sink rejected. It blocks only its own Incident."""
 _MAX_CACHED_CURSORS = 20_000
 
-_log = structlog.get_logger("incident_commander.notifier")
+_log = structlog.get_logger(__name__)
 
 
 class Recorder:

@@ -23,7 +23,7 @@ _MAX_REPORT_AGE = timedelta(days=2)
 """No report is sent for an Incident that ended longer ago than this."""
 _NOT_READY_SECONDS = 1.0
 
-_log = structlog.get_logger("incident_commander.notifier")
+_log = structlog.get_logger(__name__)
 
 
 class Reporting:

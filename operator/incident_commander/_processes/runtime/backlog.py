@@ -23,7 +23,7 @@ PHASES = (Phase.RESOLVED, Phase.CLOSED)
 PAUSE_SECONDS, AGAIN_SECONDS = 0.25, 10.0
 """The delay between pages, and the delay after a failure."""
 
-_log = structlog.get_logger("incident_commander.runtime.backlog")
+_log = structlog.get_logger(__name__)
 
 
 class Backlog:

@@ -29,7 +29,7 @@ from incident_commander._processes.notifier.links import expand_links
 from incident_commander.errors import ConfigurationError
 from incident_commander.settings import Settings
 
-_log = structlog.get_logger("incident_commander.investigator")
+_log = structlog.get_logger(__name__)
 
 
 @asynccontextmanager

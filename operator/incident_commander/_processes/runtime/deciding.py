@@ -26,7 +26,7 @@ _POLL_SECONDS = 1.0
 _PAUSE_SECONDS = 30.0
 """The delay before reconnecting to a chat after a failure."""
 
-_log = structlog.get_logger("incident_commander.decisions")
+_log = structlog.get_logger(__name__)
 
 
 def add_decisions(process: Process, cluster: Cluster, lease: LeaseHold) -> None:

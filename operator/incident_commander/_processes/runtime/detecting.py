@@ -32,7 +32,7 @@ from incident_commander.settings import PREFIX
 _TICK_SECONDS = 0.5
 """Changes within one tick share an evaluation."""
 _RETRY_SECONDS, _MISSING_KIND_SECONDS, _SILENCE_CHECK_SECONDS = 5.0, 300.0, 60.0
-_log = structlog.get_logger("incident_commander.detector")
+_log = structlog.get_logger(__name__)
 
 
 def add_detector(process: Process) -> None:

@@ -17,7 +17,7 @@ from incident_commander.api.fix_proposal import FIX_PROPOSAL
 from incident_commander.errors import ClusterError
 
 _LEASE_POLL_SECONDS = 0.5
-_log = structlog.get_logger("incident_commander.runtime._fix_proposals")
+_log = structlog.get_logger(__name__)
 
 
 def add_fix_proposals(process: Process, cluster: KubernetesCluster, coordinator: Coordinator, lease: LeaseHold) -> None:

@@ -39,7 +39,7 @@ AUDIENCE = "incident-commander-investigator"
 """The API server rejects tokens for this audience, so the investigator cannot act as its callers."""
 _CALLERS = ("coordinator", "console", "all-in-one")
 _MAX_CONCURRENT = 2
-_log = structlog.get_logger("incident_commander.investigator")
+_log = structlog.get_logger(__name__)
 
 
 def add_investigator(process: Process) -> None:

@@ -23,7 +23,7 @@ from incident_commander.settings import Settings
 ASK_PATH = "/ask"
 _COLLECTION_SECONDS = 60
 _MAX_LINE_BYTES = 4 * 1024 * 1024
-_log = structlog.get_logger("incident_commander.investigator")
+_log = structlog.get_logger(__name__)
 
 
 class RemoteInvestigator:

@@ -48,7 +48,7 @@ _MIN_STABLE_WATCH = timedelta(minutes=1)
 
 _packing_thread = ThreadPoolExecutor(1, "journal")
 """glibc retains the compressor's memory for each thread that has used it, and the default pool has up to 32."""
-_log = structlog.get_logger("incident_commander.agents.changes")
+_log = structlog.get_logger(__name__)
 
 
 async def _run_in_packing_thread[Result](work: Callable[[], Result]) -> Result:

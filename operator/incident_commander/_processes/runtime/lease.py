@@ -22,7 +22,7 @@ from incident_commander.api.kinds import LEASE
 from incident_commander.api.meta import format_time
 from incident_commander.errors import AlreadyExists, ClusterError, Conflict, NotFound
 
-_log = structlog.get_logger("incident_commander.operators.lease")
+_log = structlog.get_logger(__name__)
 
 
 @dataclass(frozen=True, slots=True)

@@ -24,9 +24,7 @@ def load_optional_log_store(settings: Settings) -> LogStore | None:
     try:
         return load_log_store(settings)
     except ConfigurationError as error:
-        structlog.get_logger("incident_commander.runtime.log_store").error(
-            "Diagnosing without the log store", problem=str(error)
-        )
+        structlog.get_logger(__name__).error("Diagnosing without the log store", problem=str(error))
         return None
 
 

@@ -24,8 +24,8 @@ from incident_commander.errors import ClusterError, TooFewAgents
 
 POLL_SECONDS = 30.0
 _MAX_CLOCK_SKEW = timedelta(seconds=30)
-_agents_log = structlog.get_logger("incident_commander.operators.roster")
-_breaker_log = structlog.get_logger("incident_commander.operators.breaker")
+_agents_log = structlog.get_logger(__name__)
+_breaker_log = structlog.get_logger(__name__)
 
 
 async def watch_agents(

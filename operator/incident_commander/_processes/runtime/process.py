@@ -54,7 +54,7 @@ NOT_IN_CHARGE_SECONDS = 5.0
 MAX_STARTUP_SECONDS = 30.0
 """The longest time for which a service may delay readiness. The process is useful without any one of them."""
 
-_log = structlog.get_logger("incident_commander.operators.process")
+_log = structlog.get_logger(__name__)
 
 
 class Process:

@@ -23,7 +23,7 @@ def serve_renderer(bind: str, sources: Sequence[str]) -> None:
         )
     app = build_renderer_app(LocalRenderer(tools, sources))
     configure(LogLevel.INFO)
-    structlog.get_logger("incident_commander.renderer").info("Starting", sources=sources, landlock=has_landlock())
+    structlog.get_logger(__name__).info("Starting", sources=sources, landlock=has_landlock())
     try:
         web.run_app(app, host=address.host, port=address.port, print=None, access_log=None, handler_cancellation=True)
     except OSError as error:

@@ -23,7 +23,7 @@ from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.settings import PREFIX, Settings
 
 _TIMEOUT = aiohttp.ClientTimeout(total=10)
-_log = structlog.get_logger("incident_commander.scanner")
+_log = structlog.get_logger(__name__)
 
 
 def add_scanner(process: Process) -> None:

@@ -9,7 +9,8 @@ import structlog
 
 from incident_commander._adapters.kubernetes.transport import Identity, Transport
 from incident_commander._adapters.options import parse_address
-from incident_commander._adapters.telemetry.tracing import IncidentRef, get_tracer, trace_call, use_tracer
+from incident_commander._adapters.telemetry.span_types import IncidentRef
+from incident_commander._adapters.telemetry.tracing import get_tracer, trace_call, use_tracer
 from incident_commander._facts.kube import fields
 from incident_commander.api.incident import Phase
 from incident_commander.errors import ConfigurationError
@@ -18,7 +19,7 @@ _TERMINAL_PHASES = frozenset(phase.value for phase in Phase if phase.terminal)
 _API_PATH = re.compile(r"/(?:api|apis/[^/]+)/[^/]+(?:/namespaces/[^/]+)?/([^/]+)(?:/[^/]+(/[^/]+)?)?")
 """Captures the resource and subresource."""
 
-_log = structlog.get_logger("incident_commander.runtime.tracing")
+_log = structlog.get_logger(__name__)
 
 
 def configure_tracing(environment: Mapping[str, str], service: str, instance: str) -> AbstractContextManager[None]:

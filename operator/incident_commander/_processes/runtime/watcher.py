@@ -54,7 +54,7 @@ _REQUEST_SECONDS, _CONNECT_SECONDS = 30.0, 5.0
 
 _Send = Callable[[aiohttp.ClientRequest], Awaitable[aiohttp.ClientResponse]]
 
-_log = structlog.get_logger("incident_commander.operators.watching")
+_log = structlog.get_logger(__name__)
 
 
 class WatchLiveness:

@@ -17,7 +17,7 @@ from incident_commander._adapters.telemetry.registry import PrometheusTelemetry
 from incident_commander._adapters.telemetry.tracing import record_span_error
 from incident_commander.errors import ClusterError, Throttled
 
-_log = structlog.get_logger("incident_commander.operators.workqueue")
+_log = structlog.get_logger(__name__)
 
 Reconcile = Callable[[str, str], Awaitable[float | None]]
 """Reconciles one object and returns the requeue delay in seconds, or None."""

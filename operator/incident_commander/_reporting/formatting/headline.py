@@ -3,7 +3,7 @@
 import re
 from collections.abc import Sequence
 
-from incident_commander._facts.text.phrases import format_count, split_camel_case
+from incident_commander._facts.text.phrases import format_count
 from incident_commander._fixes.actions.differences import list_changes
 from incident_commander._reporting.formatting.explanation import describe_restart_doubt, name_cause
 from incident_commander._reporting.formatting.plans import describe_changes
@@ -34,6 +34,7 @@ from incident_commander.api.fix_proposal import LABEL_FIX_PROPOSAL
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import CheckResult, Incident, Outcome, Phase, StepOutcome, StepRecord
 from incident_commander.api.names import ANNOTATION_RETRIED_AT
+from incident_commander.api.phrases import split_camel_case
 from incident_commander.api.plan import ACTION_TRAITS, ActionName, Step, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Hypothesis

@@ -8,7 +8,6 @@ import yaml
 from incident_commander._facts.redaction.outbound import redact
 from incident_commander._facts.redaction.settings import HIDDEN_VALUE, mask_field
 from incident_commander._facts.text.excerpts import cut_around_difference, describe_edit, diff_items, shorten
-from incident_commander._facts.text.phrases import split_camel_case
 from incident_commander._fixes.actions import withheld
 from incident_commander._fixes.actions.differences import (
     Change,
@@ -17,10 +16,11 @@ from incident_commander._fixes.actions.differences import (
     parse_recorded_value,
 )
 from incident_commander._reporting.formatting.blast_radius import describe_blast_radius
-from incident_commander._reporting.formatting.writes import get_written_object as get_written_object
+from incident_commander._reporting.formatting.writes import get_written_object
 from incident_commander.api.cautions import list_plan_warnings
 from incident_commander.api.incident import Attempt, Consensus, Member, StepRecord
 from incident_commander.api.jobs import PlannedJob
+from incident_commander.api.phrases import split_camel_case
 from incident_commander.api.plan import (
     ACTION_TRAITS,
     MANUAL_UNDO_NOTE,

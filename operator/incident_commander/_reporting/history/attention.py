@@ -2,10 +2,9 @@
 
 import re
 
-from incident_commander._facts.text.phrases import split_camel_case
 from incident_commander._fixes.actions.deployers.overwrites import is_replaced_by_upgrade
 from incident_commander._fixes.gitops.wording import describe_git_task
-from incident_commander._reporting.formatting.plans import get_written_object
+from incident_commander._reporting.formatting.writes import get_written_object
 from incident_commander._reporting.history.attempts import is_partial_revert, select_written_steps
 from incident_commander._reporting.reports.verdicts import (
     get_alerts_end,
@@ -19,6 +18,7 @@ from incident_commander.api.incident import Incident, IncidentStatus, Outcome, P
 from incident_commander.api.names import DNS_LABEL
 from incident_commander.api.outcomes import OUTCOMES
 from incident_commander.api.paging import MAX_REVERT_COMMANDS
+from incident_commander.api.phrases import split_camel_case
 from incident_commander.api.plan import ACTION_TRAITS, ActionName
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import MIN_CONFIDENCE

@@ -7,7 +7,6 @@ from datetime import UTC, datetime, timedelta
 from incident_commander._core.ports import Series
 from incident_commander.api.impact import SOURCE_ALERT, SOURCE_INCIDENT, Estimate, Impact
 from incident_commander.api.service_profile import ServiceProfile
-from incident_commander.api.service_profile import select_profile as select_profile
 
 DEFAULT_ERROR_RATIO = 0.01
 """The error ratio that is tolerated if the service has no objective."""

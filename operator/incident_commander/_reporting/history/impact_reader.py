@@ -56,7 +56,7 @@ async def read_service_profile(cluster: Cluster, incident: Incident) -> ServiceP
         except ValidationError as error:
             import structlog  # slow to import, and rarely needed in the CLI
 
-            structlog.get_logger("incident_commander.history._impact_reader").warning(
+            structlog.get_logger(__name__).warning(
                 "Skipping an invalid ServiceProfile", profile=fields.name(obj), error=str(error)
             )
     if not profiles:

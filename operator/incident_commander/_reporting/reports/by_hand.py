@@ -6,11 +6,12 @@ from dataclasses import dataclass
 from datetime import timedelta
 from statistics import median, quantiles
 
-from incident_commander._facts.text.phrases import format_signed_duration, split_camel_case
+from incident_commander._facts.text.phrases import format_signed_duration
 from incident_commander._reporting.history.record import Record
 from incident_commander._reporting.history.records import format_month
 from incident_commander.api.impact import ByHand
 from incident_commander.api.incident import Outcome
+from incident_commander.api.phrases import split_camel_case
 
 MIN_BASELINE_SAMPLES = 5
 """Minimum number of Incidents for a meaningful median."""

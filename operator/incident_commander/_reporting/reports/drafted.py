@@ -2,10 +2,10 @@
 
 from collections.abc import Iterator
 
-from incident_commander._facts.text.phrases import split_camel_case
 from incident_commander._reporting.formatting.citations import describe_source
 from incident_commander._reporting.reports.document import Block, Prose, Table
 from incident_commander.api.explanation import Claim, Explanation
+from incident_commander.api.phrases import split_camel_case
 
 
 def build_model_draft(explanation: Explanation | None) -> Iterator[Block]:

@@ -8,7 +8,8 @@ from incident_commander._facts.collect.gaps import Gap
 from incident_commander._facts.kube import fields
 from incident_commander._facts.text.phrases import format_duration
 from incident_commander._fixes.actions.differences import list_changes
-from incident_commander._reporting.formatting.plans import describe_changes, get_written_object, is_restart_only
+from incident_commander._reporting.formatting.plans import describe_changes, is_restart_only
+from incident_commander._reporting.formatting.writes import get_written_object
 from incident_commander._reporting.history.attempts import is_undone_by_user
 from incident_commander._reporting.history.current import describe_correction
 from incident_commander._reporting.reports.document import Line

@@ -5,12 +5,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
 from statistics import quantiles
 
-from incident_commander._facts.text.phrases import (
-    format_datetime,
-    format_duration,
-    format_signed_duration,
-    split_camel_case,
-)
+from incident_commander._facts.text.phrases import format_datetime, format_duration, format_signed_duration
 from incident_commander._reporting.history.aggregate import (
     Aggregate,
     Ongoing,
@@ -49,6 +44,7 @@ from incident_commander._reporting.reports.document import (
 from incident_commander.api.feedback import FeedbackVerdict
 from incident_commander.api.incident import Outcome
 from incident_commander.api.outcomes import OUTCOMES, Tone
+from incident_commander.api.phrases import split_camel_case
 from incident_commander.api.reasons import Reason
 
 _MAX_ROWS = 10

@@ -8,7 +8,7 @@ from typing import Literal
 
 from incident_commander._reporting.history.attempts import EXECUTED_OUTCOMES
 from incident_commander._reporting.history.audience import redact_for_audience
-from incident_commander._reporting.history.current import get_current_feedback as get_current_feedback
+from incident_commander._reporting.history.current import get_current_feedback
 from incident_commander._reporting.history.switches import SwitchEffect, SwitchPlace, list_obstacles
 from incident_commander._reporting.reports.verdicts import get_verification_result
 from incident_commander._reporting.scorecard.follow_up import get_recommendation

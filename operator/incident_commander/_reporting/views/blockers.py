@@ -2,8 +2,7 @@
 
 from incident_commander._fixes.guards.permission import format_allow_command
 from incident_commander._fixes.guards.undone_by_person import REASON as UNDONE_BY_PERSON
-from incident_commander._reporting.history.current import list_blocking_reasons as list_blocking_reasons
-from incident_commander._reporting.history.current import list_rejected_plans as list_rejected_plans
+from incident_commander._reporting.history.current import list_blocking_reasons, list_rejected_plans
 from incident_commander._reporting.history.switches import describe_obstacle, list_obstacles
 from incident_commander._reporting.reports.verdicts import get_user_undo
 from incident_commander.api.incident import Incident

@@ -3,18 +3,18 @@
 from collections.abc import Iterator
 from typing import Literal, NamedTuple
 
-from incident_commander._facts.text.phrases import split_camel_case
 from incident_commander._reporting.formatting.members import list_members
 from incident_commander._reporting.formatting.plans import describe_origin, describe_votes
 from incident_commander._reporting.history.attempts import AttemptState, get_attempt_state
+from incident_commander._reporting.history.current import list_rejected_plans
 from incident_commander._reporting.reports.verdicts import get_verdict
 from incident_commander._reporting.views.base import View
-from incident_commander._reporting.views.blockers import list_rejected_plans
 from incident_commander.api.certainty import (
     describe_certainty,
 )
 from incident_commander.api.incident import CheckResult, Incident, Phase, RoundDecision, StepOutcome
 from incident_commander.api.outcomes import Tone
+from incident_commander.api.phrases import split_camel_case
 from incident_commander.api.statement import Decision
 
 Stage = Literal["alert", "hypothesis", "plan", "vote", "approval", "guard", "execution", "verification", "result"]

@@ -10,11 +10,10 @@ from incident_commander._reporting.formatting.links import list_alert_links
 from incident_commander._reporting.formatting.plans import undo_rows
 from incident_commander._reporting.formatting.story import began_at, build_readable_timeline, describe_status
 from incident_commander._reporting.history.audience import redact_for_audience
-from incident_commander._reporting.history.current import get_remaining_advice
+from incident_commander._reporting.history.current import get_remaining_advice, list_rejected_plans
 from incident_commander._reporting.reports.verdicts import get_closure, get_onset, get_outage_end, is_recovery_confirmed
 from incident_commander._reporting.summary import summarise
 from incident_commander._reporting.views.autonomy import AutonomyView, build_autonomy_view
-from incident_commander._reporting.views.blockers import list_rejected_plans
 from incident_commander._reporting.views.insights import Insight, list_insights
 from incident_commander._reporting.views.plan import PlanView, build_plan_view
 from incident_commander._reporting.views.summary import IncidentSummary, build_summary

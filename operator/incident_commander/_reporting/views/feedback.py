@@ -2,7 +2,7 @@
 
 from incident_commander._facts.rules.draft import draft_rule
 from incident_commander._reporting.history.audience import redact_for_audience
-from incident_commander._reporting.scorecard.score import get_current_feedback
+from incident_commander._reporting.history.current import get_current_feedback
 from incident_commander._reporting.views.base import View
 from incident_commander.api.feedback import Feedback, FeedbackVerdict, FollowUp
 from incident_commander.api.incident import Incident

@@ -16,7 +16,6 @@ from incident_commander._facts.text.phrases import (
     format_time_of_day,
     format_time_on_day,
     join_sentences,
-    split_camel_case,
 )
 from incident_commander._facts.text.sparklines import without_plot
 from incident_commander._reporting.formatting.advice import format_advice
@@ -31,7 +30,6 @@ from incident_commander._reporting.formatting.plans import (
     describe_origin,
     describe_step,
     describe_votes,
-    get_written_object,
 )
 from incident_commander._reporting.formatting.seen_before import iter_similar_rows
 from incident_commander._reporting.formatting.story import (
@@ -41,6 +39,7 @@ from incident_commander._reporting.formatting.story import (
     build_readable_timeline,
     iter_alert_entries,
 )
+from incident_commander._reporting.formatting.writes import get_written_object
 from incident_commander._reporting.history.attempts import get_attempt_state
 from incident_commander._reporting.history.audience import redact_for_audience
 from incident_commander._reporting.history.current import describe_correction
@@ -98,6 +97,7 @@ from incident_commander.api.incident import (
     TimelineEntry,
 )
 from incident_commander.api.outcomes import Tone
+from incident_commander.api.phrases import split_camel_case
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Decision

@@ -5,7 +5,8 @@ from collections.abc import Mapping
 from incident_commander._facts.redaction.outbound import redact
 from incident_commander._reporting.formatting.blast_radius import describe_blast_radius
 from incident_commander._reporting.formatting.git import describe_delivery
-from incident_commander._reporting.formatting.plans import build_step_diff, focus_hunk, get_written_object
+from incident_commander._reporting.formatting.plans import build_step_diff, focus_hunk
+from incident_commander._reporting.formatting.writes import get_written_object
 from incident_commander._reporting.views.proposed_fix import ProposedFixView, build_fix_view, build_whole_diff
 from incident_commander.api.gitops import Delivery, PlannedChange
 from incident_commander.api.incident import StepRecord

@@ -5,7 +5,7 @@ import math
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from incident_commander._facts.promql.syntax import Matcher as Matcher
+from incident_commander._facts.promql.syntax import Matcher
 from incident_rehearsal._simulator.prometheus.labels import Labels, LabelSet
 
 Scraped = tuple[str, Mapping[str, str], float]

@@ -2,8 +2,9 @@
 
 import pytest
 
-from incident_agents._investigation.checks import check_answer, disarm, list_examples
+from incident_agents._investigation.checks import check_answer, list_examples
 from incident_agents._investigation.prompt import Answer
+from incident_agents._investigation.screening import disarm
 from tests.unit.agents.investigation.harness import claim
 
 EXPLAINS = {f"Deployment/shop/{name}": ["S1"] for name in ("api", "api-gateway", "postgres")}

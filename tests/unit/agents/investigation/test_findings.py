@@ -6,9 +6,9 @@ from datetime import timedelta
 import pytest
 
 from incident_agents._investigation.assessment import Context, assess_row
-from incident_agents._investigation.checks import disarm
 from incident_agents._investigation.context import build_context
 from incident_agents._investigation.scope import Sources, build_scope
+from incident_agents._investigation.screening import disarm
 from incident_agents._investigation.tools import TOOLS
 from incident_commander._core.ports import Series
 from incident_commander._core.ports.log_store import StoredLine

@@ -4,8 +4,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_agents._investigation.checks import check_answer, disarm
+from incident_agents._investigation.checks import check_answer
 from incident_agents._investigation.prompt import Answer
+from incident_agents._investigation.screening import disarm
 from incident_commander._processes.user_requests.fix_proposals.investigator import InvestigatorFixSession
 from tests.unit.agents.investigation.harness import CLOCK, cite
 from tests.unit.cli.stage import incident

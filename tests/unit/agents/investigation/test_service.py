@@ -14,7 +14,8 @@ from incident_commander._adapters.chat.slack import SlackButtons
 from incident_commander._cli.checks.gather import _review_token
 from incident_commander._core.ports.investigator import Asker
 from incident_commander._processes.console.identity.reviews import Reviewer
-from incident_commander._processes.coordinator.investigations import Investigations, needs_investigation
+from incident_commander._processes.coordinator.investigation_due import needs_investigation
+from incident_commander._processes.coordinator.investigations import Investigations
 from incident_commander._processes.notifier.questions import Questions
 from incident_commander._processes.runtime.investigator import AUDIENCE, InvestigatorService
 from incident_commander._processes.runtime.investigator_client import connect_investigator

@@ -18,7 +18,7 @@ from incident_commander._facts.collect.situation import read_situation
 from incident_commander._fixes.actions.action import Bounds
 from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander._fixes.guards.chain import TEMPORARY_REASONS
-from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
+from incident_commander._fixes.guards.stops import BREAKER_CONFIG_MAP
 from incident_commander.api import kinds
 from incident_commander.api.incident import Attempt, Incident, Member, RecordedVote, RoundDecision, StepOutcome
 from incident_commander.api.meta import TargetRef, format_time

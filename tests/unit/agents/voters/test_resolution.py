@@ -16,7 +16,8 @@ from incident_agents._voters.resolution.propose import (
 )
 from incident_agents._voters.resolution.vote import vote
 from incident_commander._core.consensus.canonical import canonical_json
-from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Bounds
 from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander._fixes.planning.planner import Candidates
 from incident_commander.api.causes import Cause

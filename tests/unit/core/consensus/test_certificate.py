@@ -9,8 +9,9 @@ import pytest
 from incident_commander._core.consensus.certificate import issue, verify_certificate
 from incident_commander._core.consensus.membership import list_members
 from incident_commander.api.agent import Agent
+from incident_commander.api.approval_reason import LOG_APPROVAL_REASON
 from incident_commander.api.incident import Certificate
-from incident_commander.api.plan import LOG_APPROVAL_REASON, Plan
+from incident_commander.api.plan import Plan
 from incident_commander.api.policy import ConsensusPolicy
 from incident_commander.api.reasons import CertificateReason
 from incident_commander.api.role import Role

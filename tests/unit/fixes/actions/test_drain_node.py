@@ -3,7 +3,8 @@
 import pytest
 
 from incident_commander._core.ports import Object
-from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Bounds
 from incident_commander._fixes.actions.drain_node import MAX_PODS, pods_to_evict
 from incident_commander.api.plan import ActionName, Op, Risk
 from incident_commander.errors import Refusal

@@ -10,7 +10,7 @@ import pytest
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.snapshot.evidence import build_target_ref
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.job_offer import parse_offer
 from incident_commander._fixes.actions.job_template import build_stage_job
 from incident_commander._fixes.planning.custom_fixes import pin_runbook

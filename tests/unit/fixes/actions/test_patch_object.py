@@ -10,7 +10,8 @@ import yaml
 
 from generators import patch_policy
 from incident_agents._voters.prediction.vote import new_memory_limit
-from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Bounds
 from incident_commander._fixes.actions.json_patch import preview_patch
 from incident_commander._fixes.actions.patch.effects import is_low_risk
 from incident_commander._fixes.actions.patch.result import check_dry_run

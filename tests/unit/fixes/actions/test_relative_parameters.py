@@ -4,7 +4,8 @@ from datetime import UTC, datetime
 
 import pytest
 
-from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Bounds
 from incident_commander._fixes.planning.recompute import confirm_step
 from incident_commander._fixes.planning.tried import require_first_increase
 from incident_commander.api.incident import Attempt, StepOutcome, StepRecord

@@ -12,7 +12,8 @@ from incident_commander._core.ports import Object, Version
 from incident_commander._facts.kube.content import get_content
 from incident_commander._facts.redaction.objects import redact_object
 from incident_commander._facts.redaction.redactor import Redactor
-from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Bounds
 from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander._fixes.actions.json_patch import json_patch
 from incident_commander.api import kinds

@@ -9,7 +9,8 @@ import pytest
 
 from incident_commander._core.ports import Object, Version
 from incident_commander._facts.kube.content import get_content
-from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Bounds
 from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName

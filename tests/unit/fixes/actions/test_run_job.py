@@ -6,7 +6,8 @@ from datetime import timedelta
 import pytest
 
 from incident_commander._core.ports import Object
-from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Bounds
 from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander._fixes.actions.write import (
     build_apply_request,

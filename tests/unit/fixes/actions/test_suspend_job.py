@@ -2,7 +2,8 @@
 
 import pytest
 
-from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Bounds
 from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander._fixes.planning.approval.permissions import find_required_permission
 from incident_commander.api import kinds

@@ -7,7 +7,8 @@ from typing import Any
 import pytest
 
 from incident_commander._core.ports import Object
-from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Bounds
 from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.errors import Refusal

@@ -7,7 +7,8 @@ from typing import Any
 from incident_commander._core.consensus.digest import with_digest
 from incident_commander._core.ports import Object
 from incident_commander._facts.snapshot.evidence import build_target_ref
-from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Bounds
 from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander._fixes.guards.guard import GuardInput, PastAttempt
 from incident_commander.api.causes import Cause

@@ -11,7 +11,8 @@ import pytest
 from incident_commander._cli.revert.preview import render_preview
 from incident_commander._facts.changes.edited import list_edits
 from incident_commander._facts.kube.versions import to_json
-from incident_commander._fixes.actions.action import Bounds, Situation
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import Bounds
 from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander._fixes.actions.restore.compute import RestoreRefused, compute_restore
 from incident_commander._fixes.actions.restore.preview import check_commands

@@ -12,7 +12,7 @@ import pytest
 from incident_commander._facts.changes.edited import list_edits
 from incident_commander._facts.kube.content import get_content
 from incident_commander._facts.kube.rollouts import desired_pods
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.edits import MAX_EDIT_AGE, find_previous_version
 from incident_commander._fixes.actions.restore.compute import compute_restore
 from incident_commander._fixes.actions.restore.preview import check_commands

@@ -5,7 +5,7 @@ from typing import Any
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.snapshot.evidence import build_target_ref
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.planning.planner import Candidates, derive_candidates
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus, Incident, IncidentSpec

@@ -11,7 +11,7 @@ from incident_commander._facts.kube.revisions import list_revisions
 from incident_commander._facts.kube.revisions_order import identify_template
 from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander._facts.workloads.dependants import Dependant
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.fields import changes
 from incident_commander._fixes.actions.restore.span import Span
 from incident_commander._fixes.planning.approval.derivation import Derivation

@@ -7,7 +7,7 @@ import pytest
 
 from incident_commander._core.ports.revision_records import Observed
 from incident_commander._facts.kube.revisions_order import identify_template
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.planning.replacement.downgrades import Direction, Transition, find_downgrade
 from incident_commander._fixes.planning.replacement.undo import explain_undo_downgrade
 from incident_commander.api.meta import TargetRef

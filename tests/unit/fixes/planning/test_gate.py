@@ -7,7 +7,7 @@ import pytest
 from incident_commander._core.tables.row import find_row
 from incident_commander._core.tables.verdict.facts import Effect, Hold, Reversal, Support, UndoState
 from incident_commander._core.tables.verdict.undo import UNDO_TABLE, UndoDecision
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.planning.replacement.gate import StateChange, explain_unsafe_change
 from incident_commander._fixes.planning.replacement.references import list_missing_references
 from incident_commander._fixes.planning.replacement.undo import (

@@ -9,7 +9,7 @@ import yaml
 
 from incident_agents._voters.log_evidence import add_reported_facts, find_logged_hypothesis
 from incident_commander._facts.snapshot.evidence import build_target_ref
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.guards.approval import check_approval
 from incident_commander._fixes.planning.approval.sensitive_edits import find_sensitive_edit, switches_data
 from incident_commander._fixes.planning.change_steps import Reversal, encode_reversals

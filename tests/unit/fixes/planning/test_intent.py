@@ -6,7 +6,7 @@ import pytest
 
 from incident_agents._diagnosis.reasons.config_errors import find_config_error
 from incident_commander._core.ports import Object
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.guards.approval import check_approval
 from incident_commander._fixes.planning.approval.invalid_edits import is_rejected
 from incident_commander._fixes.planning.config_values import ValueChange

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.planning.preconditions import require
 from incident_commander._fixes.planning.runbooks import builtin_runbooks
 from incident_commander.api.runbook import Precondition

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.planning.approval.release_jobs import explain_release_job
 from incident_commander._fixes.planning.approval.writes import Write
 from tests.unit.fixes.actions.workloads import NOW

@@ -8,7 +8,7 @@ import pytest
 
 from incident_commander._facts.kube.image_tags import has_mutable_image
 from incident_commander._facts.kube.revisions import Revision, list_upgraded_containers, pods_of_revision
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.guards.approval import check_approval
 from incident_commander._fixes.guards.disruption import estimate_disruption
 from incident_commander._fixes.guards.min_healthy import check_min_healthy

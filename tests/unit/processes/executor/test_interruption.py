@@ -3,7 +3,7 @@
 import pytest
 
 from incident_commander._core.ports import PatchType
-from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
+from incident_commander._fixes.guards.stops import BREAKER_CONFIG_MAP
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase, StepOutcome
 from incident_commander.api.meta import format_time

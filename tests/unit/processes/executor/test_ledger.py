@@ -7,7 +7,8 @@ import pytest
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.intake.naming import target_hash
-from incident_commander._fixes.guards.gather import ATTEMPTS_CONFIG_MAP, read_history
+from incident_commander._fixes.guards.gather import read_history
+from incident_commander._fixes.guards.stored.attempts import ATTEMPTS_CONFIG_MAP
 from incident_commander._processes.executor.ledger import Ledger
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, StepOutcome

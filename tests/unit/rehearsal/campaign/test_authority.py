@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
+from incident_commander._fixes.guards.stops import BREAKER_CONFIG_MAP
 from incident_commander.api import kinds
 from incident_commander.api.incident import Approval, Permission
 from incident_commander.api.names import OPERATOR_NAMESPACE

@@ -7,11 +7,11 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from incident_commander._core.ports import Series
-from incident_commander._reporting.history.impact import Signals, estimate_impact, select_profile
+from incident_commander._reporting.history.impact import Signals, estimate_impact
 from incident_commander.api.impact import ByHand
 from incident_commander.api.meta import ObjectMeta, TargetRef
 from incident_commander.api.policy import LabelSelector
-from incident_commander.api.service_profile import Cost, Objective, ServiceProfile, ServiceProfileSpec
+from incident_commander.api.service_profile import Cost, Objective, ServiceProfile, ServiceProfileSpec, select_profile
 
 BEGAN = datetime(2026, 3, 3, 12, tzinfo=UTC)
 UNTIL = BEGAN + timedelta(minutes=10)

@@ -5,7 +5,7 @@ import pytest
 from incident_agents._diagnosis.remedy import Remedy
 from incident_commander._fixes.guards.undone_by_person import find_manual_reverter
 from incident_commander._reporting.formatting.citations import describe_source
-from incident_commander._reporting.views.blockers import list_blocking_reasons, list_rejected_plans
+from incident_commander._reporting.history.current import list_blocking_reasons, list_rejected_plans
 from incident_commander.api import stored_text
 from incident_commander.api.approval_reason import LOG_APPROVAL_REASON, format_approval_reason
 from incident_commander.api.incident import Check, Incident, IncidentStatus

@@ -30,10 +30,11 @@ from incident_commander._facts.metrics.queues.discovery import read_queue_object
 from incident_commander._facts.metrics.requests.discovery import read_objects
 from incident_commander._facts.metrics.symptoms.tenancy import ADDRESSED_KINDS
 from incident_commander._facts.snapshot.evidence import build_target_ref, reference
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.guards.blockers import describe_blocker
 from incident_commander._fixes.guards.breaker import parse_breaker
-from incident_commander._fixes.guards.gather import read_policies, read_stored_attempts
+from incident_commander._fixes.guards.stored.attempts import read_stored_attempts
+from incident_commander._fixes.guards.stored.policies import read_policies
 from incident_commander._fixes.planning.policy import is_detection_enabled, select_release_analysis
 from incident_commander._fixes.planning.runbooks import builtin_runbooks, parse_runbooks
 from incident_commander._processes.scanner.detection.rollbacks import has_canary_analysis

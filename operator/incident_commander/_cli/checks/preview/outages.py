@@ -12,7 +12,7 @@ from incident_commander._core.ports import Object
 from incident_commander._core.ports.job_runs import JobHistory
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.image_tags import split_image
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.planning.replacement.order import list_active_pods
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from incident_agents._voters.rulebook import Rulebook
 from incident_commander._cli.checks.preview.outages import Outage
 from incident_commander._facts.snapshot.evidence import build_target_ref
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.guards.blockers import (
     Blocker,
     describe_approval,

@@ -8,7 +8,7 @@ from incident_commander._facts.metrics.series.changes import (
     order_by_onset,
 )
 from incident_commander._facts.metrics.series.growth import Growth, measure_growth
-from incident_commander._facts.metrics.series.plotting import inline, plot, render_sparkline, without_plot
+from incident_commander._facts.metrics.series.plotting import inline, plot, render_sparkline
 from incident_commander._facts.metrics.series.samples import (
     Points,
     Window,
@@ -17,6 +17,7 @@ from incident_commander._facts.metrics.series.samples import (
     merge_restarts,
     to_arrays,
 )
+from incident_commander._facts.text.sparklines import without_plot
 
 __all__ = [
     "Change",

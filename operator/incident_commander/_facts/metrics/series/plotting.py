@@ -7,8 +7,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from incident_commander._facts.metrics.series.samples import Array, Points, to_arrays
-from incident_commander._facts.text.sparklines import BLOCKS as BLOCKS
-from incident_commander._facts.text.sparklines import without_plot as without_plot
+from incident_commander._facts.text.sparklines import BLOCKS
 
 PLAIN = "_.-~=+*#"
 """ASCII equivalents of ``BLOCKS``, for terminals without Unicode."""

@@ -14,7 +14,7 @@ from incident_commander._facts.kube.revisions import REVISION_ANNOTATION
 from incident_commander._facts.redaction.outbound import redact
 from incident_commander._facts.redaction.settings import mask_field
 from incident_commander._facts.redaction.trim import read_last_applied
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.authorship import list_overwritten_authors
 from incident_commander._fixes.actions.deployers.cleanup import Manifest, build_undo_patch, iter_leftovers
 from incident_commander._fixes.actions.deployers.identify import (

@@ -6,7 +6,7 @@ Every rule is symmetric, so the undo of an allowed patch is allowed too.
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from typing import Any, TypeAlias
+from typing import Any
 
 from incident_commander._facts.kube import fields
 from incident_commander._fixes.actions.fields import pointer
@@ -39,7 +39,7 @@ class Volumes:
     """A list of volumes or mounts, in which those of ``VOLUME_TYPES`` without mount propagation may change."""
 
 
-Rule: TypeAlias = "Mapping[str, Rule] | Keys | Containers | ItemsWithout | Volumes | None"
+type Rule = Mapping[str, Rule] | Keys | Containers | ItemsWithout | Volumes | None
 """A mapping lists the fields that may change. None allows any value."""
 VOLUME_TYPES = ("configMap", "downwardAPI", "emptyDir")
 

@@ -18,7 +18,8 @@ from incident_commander._facts.redaction.markers import has_marker
 from incident_commander._facts.redaction.objects import redact_object, redact_value
 from incident_commander._facts.redaction.redactor import Redactor
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._fixes.actions.action import Situation, StepRequest
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import StepRequest
 from incident_commander._fixes.actions.edits import (
     MAX_EDIT_AGE,
     find_previous_version,

@@ -11,7 +11,8 @@ from incident_commander._facts.kube.owners import find_controller
 from incident_commander._facts.kube.rollouts import desired_pods
 from incident_commander._facts.kube.storage import has_claims
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._fixes.actions.action import Situation, StepRequest
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import StepRequest
 from incident_commander._fixes.actions.authorship import last_writer
 from incident_commander._fixes.actions.edits import find_previous_version, reverts_working_edit
 from incident_commander._fixes.actions.fields import pointer

@@ -12,7 +12,8 @@ from incident_commander._facts.kube.owners import selects
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.config_state import relies_on_edit
 from incident_commander._facts.workloads.dependants import find_dependants
-from incident_commander._fixes.actions.action import Situation, StepRequest
+from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.action import StepRequest
 from incident_commander._fixes.actions.edits import reverts_working_edit
 from incident_commander._fixes.actions.fields import pointer, read
 from incident_commander._fixes.actions.steps import require_parameter, require_related

@@ -2,8 +2,8 @@
 
 from incident_commander._facts.kube import fields
 from incident_commander._facts.snapshot.evidence import reference
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions import rollouts
-from incident_commander._fixes.actions.action import Situation
 from incident_commander._fixes.actions.restore.compute import Obstacle, Restore, RestoreRefused, compute_restore
 from incident_commander._fixes.actions.restore.span import Span
 from incident_commander.errors import Refusal

@@ -12,8 +12,9 @@ from incident_commander._facts.kube.owners import selects
 from incident_commander._facts.kube.storage import has_claims
 from incident_commander._facts.redaction.markers import has_marker, redact_content
 from incident_commander._facts.snapshot.evidence import reference
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions import objects, rollouts
-from incident_commander._fixes.actions.action import Situation, StepRequest
+from incident_commander._fixes.actions.action import StepRequest
 from incident_commander._fixes.actions.edits import MAX_EDIT_AGE
 from incident_commander._fixes.actions.fields import pointer, read
 from incident_commander._fixes.actions.restore.compute import (

@@ -5,7 +5,7 @@ from incident_commander._facts.kube.owners import find_controller
 from incident_commander._facts.kube.rollouts import desired_pods
 from incident_commander._facts.kube.storage import has_claims
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.restore.table import OWNERSHIP_PREFIXES
 from incident_commander.api import kinds
 from incident_commander.errors import Refusal

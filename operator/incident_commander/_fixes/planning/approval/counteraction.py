@@ -18,7 +18,7 @@ from incident_commander._facts.kube.revisions import (
 )
 from incident_commander._facts.redaction.names import holds_secret
 from incident_commander._facts.redaction.trim import read_last_applied
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.authorship import last_writer
 from incident_commander._fixes.actions.edits import MAX_EDIT_AGE, has_previous_version
 from incident_commander._fixes.actions.fields import decode, read

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from incident_commander._facts.metrics.service.pods import MEASURED_KINDS, measure_state
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander.api.effect import WorkloadState
 from incident_commander.api.incident import Incident
 from incident_commander.api.plan import Plan

@@ -14,7 +14,7 @@ from incident_commander._facts.kube.revisions import normalise_template
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.config_state import relies_on_edit
 from incident_commander._facts.workloads.dependants import find_dependants
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.restore.last_scaling import SCALED
 from incident_commander._fixes.actions.restore.span import needs_approver
 from incident_commander._fixes.planning.approval.invalid_edits import may_be_invalid

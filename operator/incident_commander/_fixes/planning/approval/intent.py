@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from datetime import datetime
 
 from incident_commander._facts.changes.helm_upgrade import format_rollback_command
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.planning.approval.counteraction import find_counteracted_edit
 from incident_commander._fixes.planning.approval.harmful_changes import explain_sensitive_edit, explain_valid_edit
 from incident_commander._fixes.planning.approval.invalid_edits import find_helm_release, is_rejected, may_be_invalid

@@ -8,8 +8,8 @@ from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.mounts import list_readers
 from incident_commander._facts.kube.owners import list_pods, selects
 from incident_commander._facts.kube.revisions import list_revisions
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions import withheld
-from incident_commander._fixes.actions.action import Situation
 from incident_commander._fixes.actions.edits import has_previous_version
 from incident_commander._fixes.actions.fields import decode, read
 from incident_commander._fixes.actions.restore.span import get_span

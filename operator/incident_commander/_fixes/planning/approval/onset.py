@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.planning.approval.intent import overrides_user_edit
 from incident_commander._fixes.planning.approval.writes import Source, find_source
 from incident_commander.api.causes import Cause

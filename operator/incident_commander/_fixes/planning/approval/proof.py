@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 
 from incident_commander._facts.metrics.workers.health import QUEUE_FACT
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.planning.approval.permissions import find_required_permission
 from incident_commander._fixes.planning.approval.writes import Source, Write, find_source
 from incident_commander._fixes.planning.change_steps import MEASURED_HARM, UNUSUAL_EDIT

@@ -8,7 +8,7 @@ from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.image_tags import split_image
 from incident_commander._facts.kube.migrators import runs_migration_tool
 from incident_commander._facts.workloads.job_runs import list_images, may_concern
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.edits import MAX_EDIT_AGE
 from incident_commander._fixes.planning.approval.revisions import goes_back_unvouched, list_replaced_images
 from incident_commander._fixes.planning.approval.writes import Write, find_source, read_template

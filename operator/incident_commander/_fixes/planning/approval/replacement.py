@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Mapping
 
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.planning.blast_radius import compute_blast_radius
 from incident_commander._fixes.planning.replacement.availability import (
     Shortfall,

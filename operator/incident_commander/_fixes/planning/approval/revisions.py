@@ -12,7 +12,7 @@ from incident_commander._facts.kube.rollouts import desired_pods
 from incident_commander._facts.logs.lexicon import get_phrases
 from incident_commander._facts.redaction.trim import iter_annotations
 from incident_commander._facts.workloads.job_runs import list_images
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.patch.effects import only_resizes
 from incident_commander._fixes.planning.approval.proof import has_measured_harm
 from incident_commander._fixes.planning.approval.writes import Source, Write, list_writes, read_template

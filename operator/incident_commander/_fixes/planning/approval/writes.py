@@ -17,8 +17,8 @@ from incident_commander._facts.kube.authors import last_edit
 from incident_commander._facts.kube.owners import ROLLOUT_HASH
 from incident_commander._facts.kube.revisions import Revision, has_same_template
 from incident_commander._facts.kube.revisions_order import identify_template
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions import withheld
-from incident_commander._fixes.actions.action import Situation
 from incident_commander._fixes.actions.fields import decode
 from incident_commander._fixes.actions.restore.span import get_span, is_retry
 from incident_commander._fixes.actions.rollback_rollout import get_template, select_revisions

@@ -7,7 +7,7 @@ from fnmatch import fnmatchcase
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.job_offer import ParameterBounds, parse_offer
 from incident_commander._fixes.actions.set_field import get_key
 from incident_commander._fixes.planning.custom_resources import FieldOffer, parse_field_offers

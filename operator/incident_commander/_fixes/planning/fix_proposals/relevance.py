@@ -9,7 +9,7 @@ from incident_commander._facts.snapshot.evidence import Evidence, build_target_r
 from incident_commander._facts.workloads.dependants import Dependant, find_dependants, find_key_readers
 from incident_commander._facts.workloads.health import assess_workload_health
 from incident_commander._facts.workloads.relevance import assess_relevance
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.planning.blast_radius import compute_impact
 from incident_commander._fixes.planning.fix_proposals.presumed_path import find_presumed_path
 from incident_commander.api import kinds

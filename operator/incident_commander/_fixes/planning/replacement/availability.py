@@ -9,7 +9,7 @@ from incident_commander._core.ports import Object
 from incident_commander._core.tables.autonomy.facts import Harm
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.selectors import matches_selector
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.planning.policy import get_bounds
 from incident_commander._fixes.planning.replacement.order import TAKES_ONE_POD, Disruption, Unknown
 from incident_commander.api import kinds

@@ -12,7 +12,7 @@ from incident_commander._facts.kube.rollouts import desired_pods
 from incident_commander._facts.kube.storage import has_claims
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.pod_history import has_stable_container, is_still_starting
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.json_patch import preview_patch
 from incident_commander._fixes.planning.replacement.availability import list_budgets
 from incident_commander._fixes.planning.replacement.gate import StateChange, explain_unsafe_change

@@ -21,7 +21,7 @@ from incident_commander._facts.kube.revisions import (
 from incident_commander._facts.kube.revisions_order import identify_template, is_rollback
 from incident_commander._facts.kube.storage import list_claim_writers
 from incident_commander._facts.workloads.revisions import RevisionHistory
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.planning.replacement.order import find_restored_revision
 from incident_commander.api.approval_reason import DATA_ON_VOLUME
 from incident_commander.api.meta import TargetRef

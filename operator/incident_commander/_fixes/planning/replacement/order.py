@@ -16,8 +16,8 @@ from incident_commander._facts.kube.revisions import Revision, is_in_newest_revi
 from incident_commander._facts.kube.rollouts import desired_pods, ready_pods
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.pod_history import has_crashed_recently, is_flapping
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions import rollouts
-from incident_commander._fixes.actions.action import Situation
 from incident_commander._fixes.actions.json_patch import preview_patch
 from incident_commander._fixes.actions.restore.rollout_settings import WITH_SETTINGS
 from incident_commander._fixes.actions.restore.span import get_span

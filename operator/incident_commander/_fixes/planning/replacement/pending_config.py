@@ -10,7 +10,7 @@ from incident_commander._facts.kube.mounts import Source, get_sources
 from incident_commander._facts.kube.revisions import list_revisions, pods_of_revision
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.config_state import has_started_since, readiness_changed_at
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.planning.replacement.order import (
     find_restored_revision,
     list_active_pods,

@@ -8,7 +8,7 @@ import jsonpatch
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.mounts import Use, iter_env_references, iter_volume_references, pod_spec
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.fields import decode, pointer
 from incident_commander._fixes.actions.restore.span import recreates_target
 from incident_commander._fixes.planning.replacement.order import list_active_pods

@@ -6,7 +6,7 @@ from datetime import datetime
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.migrators import list_migrators
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.patch.effects import only_resizes
 from incident_commander._fixes.planning.change_steps import MEASURED_HARM
 from incident_commander._fixes.planning.failed_reverts import is_refuted

@@ -39,7 +39,7 @@ _IMPERSONATED = "impersonated:"
 _REFRESH_MARGIN_SECONDS = 15
 _MAX_IGNORED_GROUPS, _MAX_GROUP_LENGTH = 10, 100
 _MAX_LOGOUT_HINT_LENGTH, _LOGOUT_REDIRECT_SECONDS = 3000, 60
-_log = structlog.get_logger("incident_commander.gateway.identity.access")
+_log = structlog.get_logger(__name__)
 
 
 class SessionAccess(ABC):

@@ -24,7 +24,7 @@ from incident_commander.errors import ConfigurationError, Forbidden
 from incident_commander.settings import Settings
 
 ROUTERS = (session_router, stream_router)
-_log = structlog.get_logger("incident_commander.gateway.identity.connect")
+_log = structlog.get_logger(__name__)
 
 
 @dataclass(frozen=True, slots=True)

@@ -21,7 +21,7 @@ _CUTOFF = f"{_PREFIX}all"
 _MAX_ENTRIES = 2000
 """Half of what fits into an object's 256 KiB of annotations."""
 _CACHE_SECONDS, _FORBIDDEN_RETRY_SECONDS = 5.0, 300.0
-_log = structlog.get_logger("incident_commander.gateway.identity.logouts")
+_log = structlog.get_logger(__name__)
 
 
 class SharedLogouts:

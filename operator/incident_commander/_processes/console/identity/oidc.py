@@ -49,7 +49,7 @@ _MAX_RESPONSE_BYTES = 1024 * 1024
 _REQUEST_TIMEOUT = aiohttp.ClientTimeout(total=8)
 _LOCAL_PATH = re.compile(r"/(?!/)[\w./?&=%+:,~#-]{0,1000}", re.ASCII)
 _CHECK_SETTINGS = f"retry, or ask an administrator to check the provider and {CONSOLE_PREFIX}OIDC_*"
-_log = structlog.get_logger("incident_commander.gateway.identity.oidc")
+_log = structlog.get_logger(__name__)
 
 
 @dataclass(frozen=True, slots=True, repr=False)

@@ -17,7 +17,7 @@ CACHE_SECONDS = 20.0
 _TIMEOUT_SECONDS = 5.0
 _MAX_CACHED_USERS, _MAX_CACHED_REVIEWS = 4096, 65_536
 _MAX_CONCURRENT_REVIEWS = 16
-_log = structlog.get_logger("incident_commander.gateway.identity.reviews")
+_log = structlog.get_logger(__name__)
 
 
 class Reviewer:

@@ -15,7 +15,7 @@ from incident_commander._processes.console.rest.problems import ApiError, build_
 from incident_commander._reporting.views.base import View
 
 _ERROR_DISPLAY_SECONDS = 60
-_log = structlog.get_logger("incident_commander.gateway.identity.routes")
+_log = structlog.get_logger(__name__)
 
 router = APIRouter(tags=["Session"])
 

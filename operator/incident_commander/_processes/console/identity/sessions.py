@@ -15,7 +15,7 @@ from incident_commander._processes.console.identity.settings import ConsoleSetti
 from incident_commander._processes.console.rest.problems import ApiError
 
 _MAX_REVOKED_SESSIONS = 10_000
-_log = structlog.get_logger("incident_commander.gateway.identity.sessions")
+_log = structlog.get_logger(__name__)
 
 
 @dataclass(frozen=True, slots=True)

@@ -31,7 +31,7 @@ from incident_commander.errors import ConfigurationError
 PATH = "/mcp"
 MAX_REQUESTS_PER_MINUTE = 600
 _DISCARD_SECONDS = 2
-_log = structlog.get_logger("incident_commander.gateway._mcp_http.app")
+_log = structlog.get_logger(__name__)
 
 
 @dataclass(frozen=True, slots=True)

@@ -24,7 +24,7 @@ MAX_CALLS_PER_MINUTE, MAX_CONCURRENT_CALLS = 120, 8
 _CALL_TIMEOUT_SECONDS = 57
 """Many clients and proxies give up after 60 s."""
 _MAX_CACHED_CALLERS, _CACHE_SECONDS = 32, 300
-_log = structlog.get_logger("incident_commander.gateway._mcp_http.dispatch")
+_log = structlog.get_logger(__name__)
 
 
 class CallerToken(AccessToken):

@@ -10,7 +10,7 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from incident_commander._processes.console.rest.limits import MAX_FIX_BODY_BYTES, ApiLimits
 from incident_commander._processes.console.rest.problems import ApiError, build_problem_response
 
-_log = structlog.get_logger("incident_commander.gateway.rest.middleware")
+_log = structlog.get_logger(__name__)
 _DEFAULT_HEADERS = {
     "Content-Security-Policy": (
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; font-src 'self'; "

@@ -19,7 +19,7 @@ from incident_commander.api.incident import Incident
 BATCH_SECONDS = 0.1
 MAX_LOGGED_CHANGES = 2000
 _MAX_CONCURRENT_REVIEWS = 16
-_log = structlog.get_logger("incident_commander.gateway.stream.index")
+_log = structlog.get_logger(__name__)
 
 Key = tuple[str, str]
 """An Incident's namespace and name."""

@@ -13,7 +13,7 @@ from incident_commander.api.kinds import INCIDENT
 from incident_commander.errors import ClusterError
 
 _RETRY_SECONDS = 5.0
-_log = structlog.get_logger("incident_commander.gateway.stream.watch")
+_log = structlog.get_logger(__name__)
 
 
 async def watch_incidents(

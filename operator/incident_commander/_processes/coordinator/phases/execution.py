@@ -28,7 +28,7 @@ from incident_commander._processes.coordinator.transition import Draft, Transiti
 from incident_commander._processes.coordinator.view import TargetState, View
 from incident_commander._reporting.formatting.blast_radius import format_unreverted
 from incident_commander._reporting.formatting.explanation import describe_restart_doubt
-from incident_commander._reporting.formatting.plans import get_written_object
+from incident_commander._reporting.formatting.writes import get_written_object
 from incident_commander._reporting.history.attempts import find_overtaken_step, list_unwritten_steps
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.delegation import NOT_CARRIED_OUT

@@ -22,7 +22,7 @@ from incident_commander._fixes.planning.policy import allows_safe_fixes
 from incident_commander._fixes.planning.stakes import MIN_ACTION_CONFIDENCE
 from incident_commander._processes.coordinator.transition import Draft
 from incident_commander._processes.coordinator.view import View
-from incident_commander._reporting.formatting.plans import get_written_object
+from incident_commander._reporting.formatting.writes import get_written_object
 from incident_commander.api.causes import Cause
 from incident_commander.api.certainty import describe_certainty, find_suspect, is_likely, read_brief, read_certainty
 from incident_commander.api.conditions import ConditionType

@@ -16,7 +16,7 @@ from incident_commander._processes.coordinator.results.hypotheses import (
 )
 from incident_commander._processes.coordinator.transition import Draft
 from incident_commander._processes.coordinator.view import View
-from incident_commander._reporting.formatting.plans import get_written_object
+from incident_commander._reporting.formatting.writes import get_written_object
 from incident_commander.api.certainty import RESTARTED_DATASTORE, is_likely
 from incident_commander.api.incident import Attempt, CheckResult, Verification
 from incident_commander.api.plan import Plan

@@ -23,7 +23,7 @@ from incident_commander._reporting.formatting.story import began_at
 from incident_commander.api.incident import Incident
 from incident_commander.errors import ClusterError
 
-_log = structlog.get_logger("incident_commander.coordinator._severity.watch")
+_log = structlog.get_logger(__name__)
 _MAX_INCIDENTS = 4096
 
 

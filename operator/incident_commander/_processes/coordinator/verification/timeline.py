@@ -34,7 +34,7 @@ from incident_commander._fixes.verification.credit.capacity import is_node_lost
 from incident_commander._fixes.verification.credit.load import Load, acts_through_pods, assess_load, may_change_demand
 from incident_commander._fixes.verification.credit.timeline import Timeline
 from incident_commander._processes.coordinator.verification.capacity import find_capacity_doubts, read_suspect_nodes
-from incident_commander._reporting.formatting.plans import get_written_object
+from incident_commander._reporting.formatting.writes import get_written_object
 from incident_commander.api import kinds
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import Attempt, Verification

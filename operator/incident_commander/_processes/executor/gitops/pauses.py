@@ -41,7 +41,7 @@ MAX_FAILURE_TIME = timedelta(minutes=2)
 """How long a new revision may wait behind a pause because its source cannot be read."""
 _RESUME_ADVICE = "if git has the fix, end the pause with the command from kubectl incident pauses"
 
-_log = structlog.get_logger("incident_commander.executor.gitops.pauses")
+_log = structlog.get_logger(__name__)
 
 
 @dataclass(frozen=True, slots=True)

@@ -41,7 +41,7 @@ _EDITS = (readiness.IMAGE, readiness.LIMIT)
 _EVENT_MESSAGE = "Git write-back was checked; kubectl incident doctor shows the result"
 
 _Reconcile = Callable[[str, str], Awaitable[float | None]]
-_log = structlog.get_logger("incident_commander.executor.gitops._probe")
+_log = structlog.get_logger(__name__)
 
 
 @dataclass(frozen=True, slots=True)

@@ -42,7 +42,7 @@ MAX_OUTAGE = timedelta(hours=4)
 _MAX_CONFIG_MAPS = 4
 _MAX_FILES = 6
 
-_log = structlog.get_logger("incident_commander.executor.gitops.sources")
+_log = structlog.get_logger(__name__)
 
 
 class SourceReader:

@@ -16,7 +16,7 @@ from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Forbidden, Invalid, Refusal
 
-_log = structlog.get_logger("incident_commander.executor._partial_undo.run")
+_log = structlog.get_logger(__name__)
 
 
 async def undo_partly(cluster: Cluster, clock: Clock, incident: Incident, clearance: Clearance) -> list[StepRecord]:

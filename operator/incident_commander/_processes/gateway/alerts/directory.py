@@ -36,7 +36,7 @@ _INDEX_TTL_SECONDS, _NO_INDEX_TTL_SECONDS, _RECORDED_TTL_SECONDS = 60.0, 300.0, 
 _REFUSED_TTL_SECONDS = 5.0
 _MAX_INDEXES, _MAX_CACHED_PODS = 64, 1024
 _POD_LOOKUP_BURST, _POD_LOOKUPS_PER_SECOND = 40, 0.5
-_log = structlog.get_logger("incident_commander.gateway.directory")
+_log = structlog.get_logger(__name__)
 _Firing = tuple[str, str, datetime]
 
 

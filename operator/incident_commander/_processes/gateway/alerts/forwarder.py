@@ -54,7 +54,7 @@ _OWN_ALERT_WAIT = timedelta(seconds=20)
 _MAX_DIAGNOSIS_AGE = timedelta(minutes=15)
 _MAX_ALERTS = 4
 _SERVICE = re.compile(f"(?P<namespace>{DNS_LABEL})/(?P<name>{DNS_LABEL})")
-_log = structlog.get_logger("incident_commander.gateway.forwarder")
+_log = structlog.get_logger(__name__)
 _Submit = Callable[[Lane, list[Arrival], dict[str, int]], Awaitable[list[AlertOutcome]]]
 
 

@@ -8,7 +8,8 @@ from dataclasses import dataclass, field
 from functools import partial
 
 from incident_commander import errors
-from incident_commander._adapters.telemetry.tracing import IncidentRef, trace_incident
+from incident_commander._adapters.telemetry.span_types import IncidentRef
+from incident_commander._adapters.telemetry.tracing import trace_incident
 from incident_commander._core.ports import Clock, Cluster, PatchType
 from incident_commander._core.ports.cluster import iter_pages
 from incident_commander._facts.intake.correlate import Arrival, Create, Decision, Fate, Patch, decide

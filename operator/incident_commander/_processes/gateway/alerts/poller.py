@@ -40,7 +40,7 @@ _BACKLOG_AGE = timedelta(minutes=15)
 _BACKLOG_BURST, _BACKLOG_PER_SECOND, _MAX_BACKLOG_ALERTS, _MAX_BACKLOG_WRITES = 5, 1 / 20, 20, 3
 """The rate of Incidents from old alerts, and the limits per poll. They leave headroom below ``StormLimits``."""
 _CLIENT = "polling"
-_log = structlog.get_logger("incident_commander.gateway.poller")
+_log = structlog.get_logger(__name__)
 
 ReadAlerts = Callable[[Collection[str]], Awaitable[Poll]]
 """Lists the matching alerts, and also those with the given names."""

@@ -35,7 +35,7 @@ _EVENTS = {
 }
 """Log messages by outcome, most significant first."""
 _STORM = "Alert storm: one Incident collects all further alerts of the namespace"
-_log = structlog.get_logger("incident_commander.gateway.logbook")
+_log = structlog.get_logger(__name__)
 
 
 def log_created(incident: str, lane: Lane, arrivals: Iterable[Arrival], outcomes: Collection[Fate]) -> None:

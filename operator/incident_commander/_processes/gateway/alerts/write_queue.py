@@ -16,7 +16,7 @@ from incident_commander._processes.gateway.alerts.incident_writer import AlertOu
 from incident_commander._processes.gateway.metrics import GatewayMetrics
 from incident_commander.errors import ClusterError, Unavailable
 
-_log = structlog.get_logger("incident_commander.gateway.lanes")
+_log = structlog.get_logger(__name__)
 
 _BATCH_DELAY = timedelta(seconds=0.25)
 """How long an update waits for more alerts. A lane's first alert never waits.

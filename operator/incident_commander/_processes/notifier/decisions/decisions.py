@@ -27,7 +27,7 @@ from incident_commander.errors import (
 
 FIELD_MANAGER = "incident-commander-chat"
 
-_log = structlog.get_logger("incident_commander.decisions")
+_log = structlog.get_logger(__name__)
 
 
 class Decisions:

@@ -12,7 +12,7 @@ from incident_agents._voters.rulebook import Rulebook
 from incident_agents._voters.verification.agent import VerificationAgent
 from incident_commander._core.ports import ChangeHistory, Clock, Cluster, Metrics
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._fixes.actions.action import Situation
+from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.deployers.leftovers import describe_step_leftovers
 from incident_commander._fixes.guards.chain import BEFORE_APPROVAL
 from incident_commander._fixes.planning.approval.permissions import list_required_permissions

@@ -17,7 +17,7 @@ _TYPICAL_REQUESTS = 9
 """Six reads, a preview, a proposal and the answer."""
 _TYPICAL_FIRST_PROMPT_TOKENS = 4000
 _TYPICAL_OUTPUT_TOKENS = 500
-_log = structlog.get_logger("incident_commander.language_models")
+_log = structlog.get_logger(__name__)
 
 
 def find_funding_problems(config: Configuration) -> dict[str, tuple[str, str]]:

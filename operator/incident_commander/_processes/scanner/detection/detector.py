@@ -49,7 +49,7 @@ from incident_commander.api.incident import Alert
 _RECHECK = timedelta(seconds=10)
 _ROLLBACK_HOLD = timedelta(seconds=90)
 """How long an outage is left to a tool that may roll back, before an alert starts the page deadline."""
-_log = structlog.get_logger("incident_commander.detector")
+_log = structlog.get_logger(__name__)
 _Target = tuple[str, str]
 """The alert label that names a target, and its value."""
 

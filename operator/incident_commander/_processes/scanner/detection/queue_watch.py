@@ -34,7 +34,7 @@ _REDISCOVERY, _NEW_WORKLOAD_REDISCOVERY, _NEW_WORKLOAD_AGE = (timedelta(minutes=
 _START_UP = timedelta(seconds=45)
 """How long a ready pod gets to connect and to show in a scrape, besides the workload's ``minReadySeconds``."""
 _MAX_ALERT_AGE = timedelta(days=1)
-_log = structlog.get_logger("incident_commander.detector")
+_log = structlog.get_logger(__name__)
 
 _Key = tuple[str, str]
 """A workload's kind in lower case, and its name."""

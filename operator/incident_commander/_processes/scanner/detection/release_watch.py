@@ -62,7 +62,7 @@ _MAX_ALERT_AGE = timedelta(days=1)
 _MAX_DOUBTFUL_AGE = timedelta(hours=1)
 """A retired endpoint never recovers."""
 _MAX_SURVEYS = 1024
-_log = structlog.get_logger("incident_commander.detector")
+_log = structlog.get_logger(__name__)
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,7 +9,7 @@ import pytest
 
 from incident_commander._core.ports import Query, Series
 from incident_commander._fixes.gitops.source import APPLICATION
-from incident_commander._fixes.guards.gather import BREAKER_CONFIG_MAP
+from incident_commander._fixes.guards.stops import BREAKER_CONFIG_MAP
 from incident_commander._processes.notifier.links import expand_links
 from incident_commander._reporting.history.record import Record
 from incident_commander._reporting.history.records import Records, format_month
