@@ -9,6 +9,7 @@ import inspect
 import sys
 import tarfile
 import tempfile
+from annotationlib import Format, get_annotations
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
@@ -50,7 +51,7 @@ class Contribution:
 
 def _build_bypass(function: Callable[..., Any]) -> Callable[..., Any] | None:
     """Return a stand-in that detects or adds nothing, or None if the function's signature is not that of a step."""
-    *parameters, result = map(str, inspect.get_annotations(function).values() or [""])
+    *parameters, result = get_annotations(function, format=Format.STRING).values() or [""]
     if result == "Iterator[Finding]":
         inputs = [index for index, annotation in enumerate(parameters) if annotation.endswith("[Finding]")]
         return lambda *arguments: list(arguments[inputs[0]]) if inputs else []
