@@ -18,10 +18,6 @@ ORDER = """
 """Tie-break order for findings of equal confidence. Unlisted analysers come last."""
 
 
-_NAME_OVERRIDES = {"application_errors": "limits", "dns": "resolution", "ingress": "routes", "port_conflicts": "ports"}
-"""Analyser names that differ from the module name."""
-
-
 def _discover_analysers() -> dict[str, Analyser]:
     files = (name for _, name, is_package in pkgutil.walk_packages(__path__, f"{__name__}.") if not is_package)
     analysers = [
@@ -29,8 +25,8 @@ def _discover_analysers() -> dict[str, Analyser]:
     ]
     by_file = {analyser.__name__.rpartition(".")[2]: analyser for analyser in analysers}
     order = dict.fromkeys(file for file in (*ORDER.split(), *by_file) if file in by_file)
-    return {_NAME_OVERRIDES.get(file, file): by_file[file] for file in order}
+    return {file: by_file[file] for file in order}
 
 
 ALL: Mapping[str, Analyser] = _discover_analysers()
-"""All analysers, keyed by the public name used in reports."""
+"""All analysers, keyed by their module names, which reports show."""

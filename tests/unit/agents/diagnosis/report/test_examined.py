@@ -90,7 +90,7 @@ def test_what_events_tell_is_not_ruled_out_without_them_and_what_logs_tell_is() 
     spoken = Log("shop", "web", "web", False, ("ready",))
     found = {e.analyser: e for e in without_finding(Evidence(None, NOW, {kinds.POD.resource: ()}, (spoken,)))}
     assert [found[name].missing for name in ("images", "probes", "setups")] == [("events",)] * 3
-    assert found["resolution"].is_conclusive
+    assert found["dns"].is_conclusive
 
 
 def test_without_pods_nothing_is_ruled_out() -> None:
@@ -147,7 +147,7 @@ def test_a_cause_whose_words_stand_in_a_log_is_not_ruled_out() -> None:
     one = pod(rs, "abcde")
     heard = log(one, *["dial tcp: lookup audit.example.org: no such host"] * 3)
     silent = {e.analyser for e in without_finding(evidence(None, web, rs, one, logs=(heard,))) if e.is_conclusive}
-    assert not silent & {"resolution", "dependencies", "references", "unreached"}
+    assert not silent & {"dns", "dependencies", "references", "unreached"}
     assert "databases" in silent
 
 
