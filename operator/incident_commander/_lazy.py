@@ -1,9 +1,7 @@
 """Deferral of start-up work that most processes never need."""
 
 import gc
-import importlib.util
 import re
-import sys
 from typing import Any, AnyStr, cast
 
 _MAX_START_UP_OBJECTS = 500_000
@@ -37,19 +35,3 @@ def postpone_collection() -> None:
 
     gc.set_threshold(_MAX_START_UP_OBJECTS)
     gc.callbacks.append(restore)
-
-
-def defer_package(name: str) -> None:
-    """Allow importing a package's submodules without running its ``__init__``, until one of its own names is read."""
-    if name in sys.modules or (spec := importlib.util.find_spec(name)) is None or (loader := spec.loader) is None:
-        return
-    package = sys.modules[name] = importlib.util.module_from_spec(spec)
-
-    def resolve(attribute: str) -> object:
-        if submodule := sys.modules.get(f"{name}.{attribute}"):  # deferred, or still being imported
-            return submodule
-        del vars(package)["__getattr__"]
-        loader.exec_module(package)
-        return getattr(package, attribute)
-
-    vars(package)["__getattr__"] = resolve

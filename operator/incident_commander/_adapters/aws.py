@@ -8,6 +8,14 @@ from collections.abc import Awaitable, Callable
 from pathlib import Path
 from typing import Any
 
+lazy import boto3
+lazy import botocore.session
+lazy from botocore.config import Config
+lazy from botocore.credentials import create_credential_resolver
+lazy from botocore.exceptions import BotoCoreError, ClientError
+lazy from botocore.loaders import create_loader
+lazy from urllib3.exceptions import HTTPError
+
 from incident_commander._adapters.options import parse_address, require_installed
 from incident_commander._adapters.proxy import environment_proxy
 from incident_commander._adapters.telemetry.tracing import trace_call
@@ -96,9 +104,6 @@ def _request(
     attempts: int,
 ) -> dict[str, Any]:
     """Make a blocking AWS API call, converting botocore and network errors into ``ServiceError``."""
-    from botocore.exceptions import BotoCoreError, ClientError
-    from urllib3.exceptions import HTTPError
-
     credentials = options.get("credentialsFile", "")
     try:
         mtime = Path(credentials).stat().st_mtime_ns if credentials else 0
@@ -133,10 +138,6 @@ def _get_client(
 
     ``mtime`` is part of the cache key, so a rotated Secret is reloaded.
     """
-    import boto3
-    import botocore.session
-    from botocore.config import Config
-
     session = botocore.session.Session(profile=profile)
     session.register_component("data_loader", _get_model_loader())
     config: dict[str, Any] = {"retries": {"mode": "standard", "total_max_attempts": attempts}}
@@ -153,8 +154,6 @@ def _get_client(
 
 def _restrict_to_file(session: Any, path: str, profile: str | None, region: str) -> None:
     """Make a credentials file the session's only source of credentials."""
-    from botocore.credentials import create_credential_resolver
-
     session.set_config_variable("credentials_file", path)
     if profile is None:
         session.set_config_variable("config_file", os.devnull)
@@ -170,8 +169,6 @@ def _restrict_to_file(session: Any, path: str, profile: str | None, region: str)
 @functools.cache
 def _get_model_loader() -> Any:
     """Return a shared service model loader, which makes client creation six times faster."""
-    from botocore.loaders import create_loader
-
     return create_loader()
 
 

@@ -1,10 +1,8 @@
 """Size-limited reading of HTTP responses."""
 
 import asyncio
-from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:
-    import aiohttp
+lazy import aiohttp
 
 
 async def read_body(response: aiohttp.ClientResponse, largest: int) -> bytes:

@@ -2,6 +2,7 @@
 
 from pathlib import Path
 from typing import Annotated
+lazy from importlib.metadata import version
 
 import typer
 
@@ -31,6 +32,8 @@ from incident_commander._cli.help import TaskGroup
 from incident_commander._cli.options import command
 from incident_commander._cli.propose import command as propose
 from incident_commander._cli.revert import command as revert
+lazy from incident_commander._cli.commands import console, mcp, processes, rehearse
+lazy from incident_commander._cli.commands.demo import demo as play
 
 _EXIT_CODES = """
 \b
@@ -89,8 +92,6 @@ def plugin_app() -> typer.Typer:
 
 def full_app() -> typer.Typer:
     """Build the full CLI: the plugin's commands, the demo, notify and the operator's processes."""
-    from incident_commander._cli.commands import console, mcp, processes, rehearse
-
     app = _create_app(
         "From a Prometheus alert to a verified fix. Run the operator, diagnose failures and manage Incidents."
     )
@@ -145,8 +146,6 @@ def demo(
     The first is fixed without a page. The second asks for approval, because its release migrated data. The fix for
     the third fails verification and is undone. In the fourth, a script proposes a wrong fix and then a right one.
     """
-    from incident_commander._cli.commands.demo import demo as play
-
     raise typer.Exit(play(seed, report))
 
 
@@ -178,7 +177,5 @@ def _declare_global_options(
 
 def _print_version(requested: bool) -> None:
     if requested:
-        from importlib.metadata import version
-
         typer.echo(version("incident-commander"))
         raise typer.Exit

@@ -3,17 +3,15 @@
 import functools
 import inspect
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import typer
 
 from incident_commander._cli.options import ConnectionOptions, ContextOption, KubeconfigOption, set_signature
+lazy from incident_commander._cli.work.failure import ExitCode
+lazy from incident_commander._cli.work.session import CommandContext, run_on_cluster
 
-if TYPE_CHECKING:
-    from incident_commander._cli.work.failure import ExitCode
-    from incident_commander._cli.work.session import CommandContext
-
-Work = Callable[["CommandContext"], Awaitable["ExitCode | None"]]
+type Work = Callable[[CommandContext], Awaitable[ExitCode | None]]
 """The body of a command that runs against a cluster."""
 
 
@@ -26,8 +24,6 @@ def on_cluster(command: Callable[..., Work], *, unless: str = "") -> Callable[..
     def run_command(
         ctx: typer.Context, kubeconfig: KubeconfigOption = None, context: ContextOption = None, **given: Any
     ) -> None:
-        from incident_commander._cli.work.session import run_on_cluster
-
         namespace_option = given.get("namespace")
         namespace = next(iter(namespace_option), None) if isinstance(namespace_option, list) else namespace_option
         connected = given.get(unless) is None

@@ -1,6 +1,6 @@
 """Entry points of ``incident-commander`` and the kubectl plugin ``kubectl incident``.
 
-Imports are deferred so that Ctrl-C during startup exits without a traceback.
+Imports are lazy so that Ctrl-C during startup exits without a traceback.
 """
 
 import atexit
@@ -9,6 +9,9 @@ import gc
 import io
 import os
 import sys
+
+lazy from incident_commander._cli import apps, plain
+lazy from incident_commander._lazy import postpone_collection
 
 _SIGINT_EXIT_CODE = 130
 """The conventional exit code for SIGINT."""
@@ -35,21 +38,29 @@ def _run(name: str, *, full: bool) -> None:
 
 def _tune_interpreter() -> None:
     """Avoid the start-up and exit costs that only an entry point can control."""
-    from incident_commander._lazy import defer_package, postpone_collection
-
     postpone_collection()
     atexit.register(gc.freeze)  # Skip the final collections.
     # Importing NumPy starts a spinning thread per core of the node, and no array here is large enough to use them.
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
-    # Only the credential loaders are needed. These packages also import three clients, requests and oauthlib.
-    defer_package("kubernetes")
-    defer_package("kubernetes.aio")
+    _import_kubernetes_lazily()
+
+
+def _import_kubernetes_lazily() -> None:
+    """Make the imports in the Kubernetes client's two top-level packages lazy.
+
+    Only its credential loaders are needed, but these packages also import three clients, requests and oauthlib.
+    """
+    mode = sys.get_lazy_imports()
+    sys.set_lazy_imports_filter(lambda importer, *_: importer in ("kubernetes", "kubernetes.aio"))
+    sys.set_lazy_imports("all")
+    import kubernetes.aio  # noqa: F401
+
+    sys.set_lazy_imports(mode)
+    sys.set_lazy_imports_filter(None)
 
 
 def _run_app(name: str, full: bool) -> None:
     """Run the full CLI or the kubectl plugin, and report output errors such as a full disk."""
-    from incident_commander._cli import apps, plain
-
     for stream in (sys.stdout, sys.stderr):
         # Replace characters that the terminal cannot encode instead of raising.
         if isinstance(stream, io.TextIOWrapper):

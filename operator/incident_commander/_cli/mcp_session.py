@@ -7,7 +7,9 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
+
+lazy from mcp.server import MCPServer
 
 from incident_agents._diagnosis.engine import Workup
 from incident_agents._diagnosis.report.document import DiagnosisReport, build_document
@@ -34,9 +36,8 @@ from incident_commander._processes.user_requests.fix_proposals.client import Rea
 from incident_commander._processes.user_requests.fix_proposals.tools import FixTools
 from incident_commander.api import kinds
 from incident_commander.errors import ClusterError, Forbidden, IncidentCommanderError, NotFound
-
-if TYPE_CHECKING:
-    from mcp.server import MCPServer
+lazy from incident_commander._cli.investigate.mcp_tools import add_investigation_tools
+lazy from incident_commander._processes.console.mcp import Tools, build_server, create_server, present_diagnosis
 
 _SNAPSHOT_SECONDS = 30
 _RENEW_CREDENTIALS = (
@@ -147,8 +148,6 @@ def assemble_server(
     refusal: str = "",
 ) -> MCPServer:
     """Return a server for a live cluster. Its tools read a namespace only through ``get_sources``."""
-    from incident_commander._cli.investigate.mcp_tools import add_investigation_tools
-    from incident_commander._processes.console.mcp import Tools, create_server
 
     async def diagnose(namespace: str, target: str | None) -> dict[str, Any]:
         sources = get_sources(namespace)
@@ -172,9 +171,6 @@ def assemble_server(
 
 def create_bundle_server(path: Path, *, show_configuration: bool = False, core_tools: bool = False) -> MCPServer:
     """Return a server whose tools read a bundle. Raises ``CommandError``."""
-    from incident_commander._cli.investigate.mcp_tools import add_investigation_tools
-    from incident_commander._processes.console.mcp import build_server, present_diagnosis
-
     bundle = load_bundle(path)
 
     async def diagnose(

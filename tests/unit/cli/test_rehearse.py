@@ -66,7 +66,7 @@ def test_the_kind_of_world_reaches_the_trials_and_the_replay(monkeypatch, flags,
         print(loaded.inputs.noise, loaded.inputs.day_long, options.command)
         return 0
 
-    monkeypatch.setattr("incident_commander._cli.rehearse.work.run_campaign", run_campaign)
+    monkeypatch.setattr("incident_commander._cli.commands.rehearse.run_campaign", run_campaign)
     assert run(flags).stdout.split() == f"{expected} incident-commander rehearse {flags}".split()
 
 
@@ -75,7 +75,7 @@ def test_the_preset_reaches_the_trials_and_the_replay(monkeypatch):
         print(loaded.inputs.preset, options.command)
         return 0
 
-    monkeypatch.setattr("incident_commander._cli.rehearse.work.run_campaign", run_campaign)
+    monkeypatch.setattr("incident_commander._cli.commands.rehearse.run_campaign", run_campaign)
     assert run("--preset auto").stdout == "auto incident-commander rehearse --preset auto\n"
 
 

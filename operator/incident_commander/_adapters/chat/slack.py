@@ -10,10 +10,15 @@ import re
 from collections import deque
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import aiohttp
 import structlog
+lazy from slack_sdk.errors import SlackApiError, SlackClientError
+lazy from slack_sdk.socket_mode.aiohttp import SocketModeClient
+lazy from slack_sdk.socket_mode.request import SocketModeRequest
+lazy from slack_sdk.socket_mode.response import SocketModeResponse
+lazy from slack_sdk.web.async_client import AsyncWebClient
 
 from incident_commander._adapters.destinations.http import TIMEOUT_SECONDS
 from incident_commander._adapters.options import parse_address, read_secret, require_installed
@@ -23,11 +28,6 @@ from incident_commander._core.ports import Options, Press, PressHandler
 from incident_commander._core.ports.chat import Mention, MentionHandler
 from incident_commander._facts.kube import fields
 from incident_commander.errors import NotListening
-
-if TYPE_CHECKING:
-    from slack_sdk.socket_mode.aiohttp import SocketModeClient
-    from slack_sdk.socket_mode.request import SocketModeRequest
-    from slack_sdk.web.async_client import AsyncWebClient
 
 DECISIONS = {name.lower(): name for name in ("Approve", "Reject", "Undo", "Claim", "Release", "Snooze")}
 """Decisions by button ``action_id``."""
@@ -54,10 +54,6 @@ class SlackButtons:
         The client reconnects when Slack requests it or the connection stalls. See ``ports.Chat`` for the errors.
         """
         require_installed("slack_sdk", "slack")
-        from slack_sdk.errors import SlackApiError
-        from slack_sdk.socket_mode.aiohttp import SocketModeClient
-        from slack_sdk.web.async_client import AsyncWebClient
-
         url = parse_address(self._options.get("url", "https://slack.com/api/"))
         web = AsyncWebClient(read_secret(self._options, "tokenFile"), str(url), TIMEOUT_SECONDS, retry_handlers=[])
         web.proxy, web.ssl = environment_proxy(url), load_shared_tls()
@@ -85,8 +81,6 @@ class SlackButtons:
         self, client: SocketModeClient, web: AsyncWebClient, request: SocketModeRequest, handler: PressHandler
     ) -> None:
         """Acknowledge an envelope before handling its clicks, because Slack allows only three seconds."""
-        from slack_sdk.socket_mode.response import SocketModeResponse
-
         await client.send_socket_mode_response(SocketModeResponse(request.envelope_id))
         if request.type == "events_api":
             await self._answer_mention(web, request.payload)
@@ -155,8 +149,6 @@ async def _send_reply(web: AsyncWebClient, payload: Mapping[str, Any], reply: st
 
 async def _post_text(method: Callable[..., Awaitable[object]], text: str, /, **arguments: object) -> None:
     """Post plain text, in which Slack interprets no links or mentions."""
-    from slack_sdk.errors import SlackClientError
-
     parts = (text[start : start + _MAX_BLOCK_LENGTH] for start in range(0, len(text), _MAX_BLOCK_LENGTH))
     blocks = [{"type": "section", "text": {"type": "plain_text", "text": part, "emoji": False}} for part in parts]
     try:

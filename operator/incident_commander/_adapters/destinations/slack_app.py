@@ -7,9 +7,11 @@ for the block limits. The button listener identifies buttons by ``action_id``.
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import aiohttp
+lazy from slack_sdk.errors import SlackApiError, SlackRequestError
+lazy from slack_sdk.web.async_client import AsyncWebClient
 
 from incident_commander._adapters.destinations import http
 from incident_commander._adapters.destinations.content import (
@@ -25,10 +27,6 @@ from incident_commander._adapters.proxy import environment_proxy
 from incident_commander._adapters.trust import load_shared_tls
 from incident_commander._core.ports import Driver, File, Notice, Options
 from incident_commander.errors import ConfigurationError, NotDelivered
-
-if TYPE_CHECKING:
-    from slack_sdk.errors import SlackApiError
-    from slack_sdk.web.async_client import AsyncWebClient
 
 _MAX_HEADER_LENGTH = 150
 _MAX_BLOCK_ID_LENGTH = 255
@@ -143,8 +141,6 @@ async def _call(client: AsyncWebClient, method: str, **arguments: Any) -> Mappin
 @contextmanager
 def _translate_errors(operation: str) -> Iterator[None]:
     """Convert Slack SDK and network errors into ``NotDelivered``."""
-    from slack_sdk.errors import SlackApiError, SlackRequestError
-
     try:
         yield
     except SlackApiError as error:
@@ -249,8 +245,6 @@ def _escape_markup(text: str) -> str:
 def _load_config(options: Options) -> tuple[AsyncWebClient, str, bool]:
     """Return the client, the channel for new messages, and whether buttons are enabled."""
     require_installed("slack_sdk", "slack")
-    from slack_sdk.web.async_client import AsyncWebClient
-
     url = parse_address(options.get("url", "https://slack.com/api/"))
     client = AsyncWebClient(
         read_secret(options, "tokenFile"), str(url), http.TIMEOUT_SECONDS, ssl=load_shared_tls(), retry_handlers=[]

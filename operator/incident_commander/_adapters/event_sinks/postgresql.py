@@ -9,6 +9,8 @@ from collections.abc import AsyncIterator
 from typing import Any
 from urllib.parse import urlsplit
 
+lazy import asyncpg
+
 from incident_commander._adapters.event_sinks.libpq import connect_arguments
 from incident_commander._adapters.options import read_secret, require_installed
 from incident_commander._core.ports import AuditEvent, Driver, Options, StoredEvent
@@ -52,8 +54,6 @@ class Rows:
     @contextlib.asynccontextmanager
     async def _connect(self) -> AsyncIterator[Any]:
         """Open a short-lived connection, since events are rare and passwords rotate. Raises ``NotDelivered``."""
-        import asyncpg
-
         try:
             password = read_secret(self._options, "passwordFile") if "passwordFile" in self._options else None
             server = await asyncpg.connect(

@@ -2,8 +2,11 @@
 
 from typing import Any
 
+lazy from yarl import URL
+
 from incident_commander._facts.kube import fields
 from incident_commander.errors import ConfigurationError
+lazy from incident_commander._adapters.prometheus.alertmanager_api import open_session, request
 
 
 async def active_alerts(url: str, sigv4_region: str | None = None) -> list[dict[str, Any]]:
@@ -32,10 +35,6 @@ async def _get_alerts(url: str, sigv4_region: str | None, *, suppressed: bool) -
 
 
 async def _get_list(url: str, sigv4_region: str | None, resource: str, query: dict[str, str]) -> list[dict[str, Any]]:
-    from yarl import URL
-
-    from incident_commander._adapters.prometheus.alertmanager_api import open_session, request
-
     base = URL(url)
     if base.scheme not in ("http", "https") or not base.host:
         raise ConfigurationError(f"{url!r} is not an Alertmanager URL such as http://alertmanager:9093")

@@ -2,8 +2,14 @@
 
 import functools
 import threading
+from importlib.util import find_spec
 from typing import Any
 from urllib.parse import parse_qsl, quote, urlencode, urlsplit
+
+lazy import boto3
+lazy from botocore.auth import SigV4Auth
+lazy from botocore.awsrequest import AWSRequest
+lazy from botocore.exceptions import BotoCoreError, ClientError
 
 from incident_commander.errors import MetricsUnavailable
 
@@ -17,12 +23,8 @@ def sign_request(region: str, url: str, form: bytes | None = None) -> tuple[str,
 
     Blocks while credentials are refreshed. Raises ``MetricsUnavailable`` if there are none.
     """
-    try:
-        from botocore.auth import SigV4Auth
-        from botocore.awsrequest import AWSRequest
-        from botocore.exceptions import BotoCoreError, ClientError
-    except ImportError as error:
-        raise MetricsUnavailable("SigV4 needs boto3: pip install 'incident-commander[aws]'") from error
+    if find_spec("boto3") is None:
+        raise MetricsUnavailable("SigV4 needs boto3: pip install 'incident-commander[aws]'")
 
     # botocore signs the query as written, but AWS verifies its canonical form, in which a space is %20 and never +.
     parts = urlsplit(url)
@@ -42,6 +44,4 @@ def sign_request(region: str, url: str, form: bytes | None = None) -> tuple[str,
 
 @functools.cache
 def _get_session(region: str) -> Any:
-    import boto3
-
     return boto3.Session(region_name=region)

@@ -5,12 +5,9 @@ Attributes hold names and numbers only: never URLs, queries, bodies or error mes
 
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
-from typing import TYPE_CHECKING
 
 from incident_commander._adapters.telemetry.span_types import Attributes, IncidentRef
-
-if TYPE_CHECKING:
-    from incident_commander._adapters.telemetry.otlp import IncidentTracer
+lazy from incident_commander._adapters.telemetry.otlp import IncidentTracer
 
 _NO_SPAN = nullcontext()
 _tracer: IncidentTracer | None = None

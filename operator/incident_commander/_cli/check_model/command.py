@@ -6,6 +6,7 @@ from typing import Annotated
 import typer
 
 from incident_commander._cli.options import command, group
+lazy from incident_commander._cli.check_model.work import run_checks
 
 app = group()
 
@@ -32,6 +33,4 @@ def check_model(
     Sends two billed requests with invented data, and a third, long one to your own server to test its context window.
     Names a wrong key, model or parameter, and spending limits that are too low. Exits with 1 if a model fails.
     """
-    from incident_commander._cli.check_model.work import run_checks
-
     raise typer.Exit(run_checks(models, name))

@@ -6,7 +6,7 @@ import os
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import timedelta
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from incident_commander._adapters.kubernetes.service_proxy import ServiceClient
 from incident_commander._cli.checks.facts import Facts, Unread
@@ -16,9 +16,13 @@ from incident_commander._core.ports import Cluster, LanguageModel, Object, Optio
 from incident_commander._facts.kube import fields
 from incident_commander.api import kinds
 from incident_commander.errors import ConfigurationError, NotAnswered, Unavailable
-
-if TYPE_CHECKING:
-    from incident_commander._processes.runtime.drivers import Configured
+lazy from incident_commander._adapters import aws
+lazy from incident_commander._adapters.llm.bedrock_standing import fetch_model_availability
+lazy from incident_commander._adapters.llm.guardrails import BedrockGuardrail
+lazy from incident_commander._adapters.options import NotInstalled, require_installed
+lazy from incident_commander._processes.runtime.drivers import Configured, read_yaml
+lazy from incident_commander._processes.runtime.language_models import build_model_config, build_models
+lazy from incident_commander._processes.runtime.model_checks.funding import find_funding_problems
 
 _CHECK = "Language models"
 _CONFIG_MAP, _FILE = "language-models", "language-models.yaml"
@@ -50,12 +54,6 @@ async def check_models(
     stored = await read(lambda: cluster.get(kinds.CONFIG_MAP, facts.namespace, _CONFIG_MAP))
     if isinstance(stored, Unread):
         return stored
-    # Imported late, because most installations have no models.
-    from incident_commander._adapters.options import NotInstalled
-    from incident_commander._processes.runtime.drivers import read_yaml
-    from incident_commander._processes.runtime.language_models import build_model_config, build_models
-    from incident_commander._processes.runtime.model_checks.funding import find_funding_problems
-
     models: Mapping[str, Configured[LanguageModel]] = {}
     general_findings = {}
     try:
@@ -112,10 +110,6 @@ async def _check_model(name: str, type_: str, options: Options, web: ServiceClie
 
 
 async def _check_bedrock_model(name: str, options: Options, facts: Facts) -> Finding:
-    from incident_commander._adapters import aws
-    from incident_commander._adapters.llm.bedrock_standing import fetch_model_availability
-    from incident_commander._adapters.options import require_installed
-
     label = f"{name}: {options['model']} in {options['region']}"
     if "url" in options and _ENDPOINT_VARIABLE not in os.environ:
         reason = f"{label}: `url` is an inference endpoint, which does not report model access"
@@ -146,9 +140,6 @@ async def _check_bedrock_model(name: str, options: Options, facts: Facts) -> Fin
 
 async def _check_guardrail(options: Options) -> Finding:
     """Apply the guardrail to a fixed sentence: only a real request shows missing cross-region permissions."""
-    from incident_commander._adapters import aws
-    from incident_commander._adapters.llm.guardrails import BedrockGuardrail
-
     try:
         await BedrockGuardrail(_drop_missing_credentials(options)).objection("The pod is ready.", answer=False)
     except NotAnswered as error:

@@ -8,6 +8,8 @@ import typer
 from incident_commander._cli.cluster_command import Work, on_cluster
 from incident_commander._cli.options import OperatorNamespaceOption, Output, OutputOption, command, group
 from incident_commander.api.names import OPERATOR_NAMESPACE
+lazy from incident_commander._cli.work import audit, audit_restore
+lazy from incident_commander._cli.work.session import get_session
 
 app = group("Verify the audit log or restore Incidents.")
 
@@ -51,9 +53,6 @@ def verify(
     Each event holds the digest of the previous one. Only the cluster records which event is an Incident's last. Exits
     with 1 if verification fails.
     """
-    from incident_commander._cli.work import audit
-    from incident_commander._cli.work.session import get_session
-
     if not with_cluster:
         raise typer.Exit(audit.verify_offline(source, sinks, output, get_session(ctx)))
     return lambda desk: audit.verify(desk, source, sinks, output)
@@ -80,8 +79,6 @@ def restore(
     Use this after losing a cluster. Restored Incidents trigger no actions or notifications, but work with `show`,
     `report`, `verify` and `similar`. Incidents with inconsistent events are skipped. Safe to repeat.
     """
-    from incident_commander._cli.work import audit_restore
-
     return lambda desk: audit_restore.restore(
         desk, source, sinks, audit_restore.RestoreOptions(days, count, operator_namespace), dry_run=dry_run
     )

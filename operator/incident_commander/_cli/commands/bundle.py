@@ -15,6 +15,8 @@ from incident_commander._cli.options import (
     command,
     group,
 )
+lazy from incident_commander._cli.work import bundle as bundle_work
+lazy from incident_commander._cli.work.gather import Addresses
 
 app = group()
 
@@ -58,8 +60,5 @@ def bundle(
     To build a bundle manually, put `kubectl get -o yaml` output in objects/ and logs in
     logs/NAMESPACE/POD/CONTAINER.log. All parts are optional; see `incident-commander docs reference/formats`.
     """
-    from incident_commander._cli.work import bundle
-    from incident_commander._cli.work.gather import Addresses
-
     addresses = Addresses.from_options(ctx, prometheus_url, alertmanager_url, jaeger_url, tempo_url)
-    return lambda desk: bundle.write(desk, name, namespace or [], output, addresses)
+    return lambda desk: bundle_work.write(desk, name, namespace or [], output, addresses)

@@ -1,18 +1,24 @@
-"""``console``: serve the web console. Imports are deferred, so that other commands do not load it."""
+"""``console``: serve the web console."""
 
 import os
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any
+from typing import Annotated, Any
+lazy import asyncio
 
 import typer
 
 from incident_commander._cli.options import ContextOption, KubeconfigOption, command, group
 from incident_commander.errors import IncidentCommanderError
 from incident_commander.log_level import LogLevel
-
-if TYPE_CHECKING:
-    from incident_commander.settings import Settings
+lazy from incident_commander._cli.work.session import fail
+lazy from incident_commander._processes.console.rest.pages import MISSING_PAGES, MISSING_PAGES_ADVICE, STATIC_DIRECTORY
+lazy from incident_commander._processes.console.rest.recordings import ShippedRecordings
+lazy from incident_commander._processes.console.rest.server import open_listener
+lazy from incident_commander._processes.runtime.console import open_cluster_console, serve_console
+lazy from incident_commander._processes.runtime.log_setup import configure
+lazy from incident_commander.settings import Settings
+lazy from incident_rehearsal._demo.console import open_demo_console
 
 app = group()
 
@@ -38,10 +44,6 @@ def console(
 
     By default it uses your kubeconfig's permissions and prints a one-time login link.
     """
-    import asyncio
-
-    from incident_commander.settings import Settings
-
     options = {
         "kubeconfig": kubeconfig,
         "context": context,
@@ -55,19 +57,11 @@ def console(
     try:
         asyncio.run(_serve(replace(Settings.from_environment(os.environ), **overrides), host, port, demo=demo))
     except IncidentCommanderError as error:
-        from incident_commander._cli.work.session import fail
-
         raise typer.Exit(fail(error, "run the console", "incident-commander")) from None
 
 
 async def _serve(settings: Settings, host: str, port: int, *, demo: bool) -> None:
     """Serve the web console for the cluster, or for simulated Incidents if ``demo`` is set."""
-    from incident_commander._processes.console.rest.pages import MISSING_PAGES, MISSING_PAGES_ADVICE, STATIC_DIRECTORY
-    from incident_commander._processes.console.rest.recordings import ShippedRecordings
-    from incident_commander._processes.console.rest.server import open_listener
-    from incident_commander._processes.runtime.console import open_cluster_console, serve_console
-    from incident_commander._processes.runtime.log_setup import configure
-
     configure(LogLevel.ERROR if demo and settings.log_level is LogLevel.INFO else settings.log_level)
     with open_listener(host, port) as listener:
         address = {"0.0.0.0": "127.0.0.1", "::": "[::1]"}.get(host, f"[{host}]" if ":" in host else host)
@@ -77,8 +71,6 @@ async def _serve(settings: Settings, host: str, port: int, *, demo: bool) -> Non
             typer.echo(f"Console{' (simulated data)' if demo else ''}: {url}{path}")
 
         if demo:
-            from incident_rehearsal._demo.console import open_demo_console
-
             typer.echo("Simulating past Incidents...", err=True)
             console_app = open_demo_console(host)
         else:

@@ -20,6 +20,20 @@ from incident_commander._cli.options import (
     group,
 )
 from incident_commander.api.names import OPERATOR_NAMESPACE
+lazy from incident_commander._cli.delegated import approve as approve_work
+lazy from incident_commander._cli.delegated.undo import undo as undo_fix
+lazy from incident_commander._cli.work import breaker as breaker_work
+lazy from incident_commander._cli.work import claim as claim_work
+lazy from incident_commander._cli.work import keygen as keygen_work
+lazy from incident_commander._cli.work import trigger as trigger_work
+lazy from incident_commander._cli.work.decide import Verdict, decide
+lazy from incident_commander._cli.work.pauses import print_pauses
+lazy from incident_commander._cli.work.session import fail, get_session, run_on_cluster
+lazy from incident_commander._cli.work.undo import lift_fix
+lazy from incident_commander._processes.user_requests.rules import Action
+lazy from incident_commander.api.role import Role
+lazy from incident_commander.api.statement import Severity
+lazy from incident_commander.errors import IncidentCommanderError
 
 RoleName = Literal["detection", "diagnosis", "prediction", "resolution", "communication", "verification"]
 
@@ -53,10 +67,7 @@ def trigger(
     It is handled as if an alert had fired for the target. If the target already has an open Incident, prints its name
     and exits with 1.
     """
-    from incident_commander._cli.work import trigger
-    from incident_commander.api.statement import Severity
-
-    return lambda desk: trigger.trigger(
+    return lambda desk: trigger_work.trigger(
         desk, target, reason=reason, severity=Severity(severity), operator_namespace=operator_namespace
     )
 
@@ -85,13 +96,10 @@ def approve(
     If the operator may not make the plan's write, such as `helm rollback`, this command shows the difference and makes
     the write with your credentials. Run it again if it is interrupted.
     """
-    from incident_commander._cli.delegated import approve as work
-    from incident_commander._cli.work.session import run_on_cluster
-
     run_on_cluster(
         ctx,
         ConnectionOptions(kubeconfig, context, namespace),
-        lambda desk: work.approve(desk, name, operator_namespace, digest=digest, reason=reason, yes=yes),
+        lambda desk: approve_work.approve(desk, name, operator_namespace, digest=digest, reason=reason, yes=yes),
     )
 
 
@@ -108,8 +116,6 @@ def reject(
 
     Shows the plan, asks for confirmation and records your user name. The workload is not changed.
     """
-    from incident_commander._cli.work.decide import Verdict, decide
-
     return lambda desk: decide(desk, name, Verdict.REJECT, digest=digest, reason=reason, yes=yes)
 
 
@@ -135,9 +141,6 @@ def undo(
     previous values, unless another client has since changed the object. If an approver wrote the fix, this command
     writes the undo with your credentials.
     """
-    from incident_commander._cli.delegated.undo import undo as undo_fix
-    from incident_commander._cli.work.undo import lift_fix
-
     if lift and partial:
         raise typer.BadParameter("a lift ends the whole fix; omit --lift or --partial", param_hint="--partial")
     if lift:
@@ -163,9 +166,7 @@ def claim(
 
     While it is claimed, the operator diagnoses, proposes fixes and monitors, but changes nothing.
     """
-    from incident_commander._cli.work import claim
-
-    return lambda desk: claim.release(desk, name) if release else claim.claim(desk, name, yes=yes)
+    return lambda desk: claim_work.release(desk, name) if release else claim_work.claim(desk, name, yes=yes)
 
 
 @command(
@@ -183,9 +184,7 @@ def snooze(
 
     Escalation steps are postponed too. To stop fixes, use `claim` for one Incident or `stop` for all.
     """
-    from incident_commander._cli.work import claim
-
-    return lambda desk: claim.snooze(desk, name, length)
+    return lambda desk: claim_work.snooze(desk, name, length)
 
 
 @command(app, 'kubectl incident close web-5f2c81a90d -n shop --reason "leak fixed in 2.14.1"')
@@ -195,10 +194,7 @@ def close(name: NameArgument, reason: ReasonOption = "", namespace: NamespaceOpt
 
     Records your user name. Applied changes stay in place, and open pages resolve only on recovery.
     """
-    from incident_commander._cli.work import claim
-    from incident_commander._processes.user_requests.rules import Action
-
-    return lambda ctx: claim.record_text(ctx, name, Action.CLOSE, reason)
+    return lambda ctx: claim_work.record_text(ctx, name, Action.CLOSE, reason)
 
 
 @command(app, 'kubectl incident note web-5f2c81a90d -n shop "only EU customers were affected"')
@@ -209,10 +205,7 @@ def note(
     namespace: NamespaceOption = None,
 ) -> Work:
     """Add a note to an Incident and its report."""
-    from incident_commander._cli.work import claim
-    from incident_commander._processes.user_requests.rules import Action
-
-    return lambda ctx: claim.record_text(ctx, name, Action.NOTE, text)
+    return lambda ctx: claim_work.record_text(ctx, name, Action.NOTE, text)
 
 
 @command(app, "kubectl incident pauses", name="pauses")
@@ -224,8 +217,6 @@ def list_pauses(
 
     The operator suspends a sync so that it does not revert a fix. To stop the operator's fixes, use `stop`.
     """
-    from incident_commander._cli.work.pauses import print_pauses
-
     return lambda ctx: print_pauses(ctx, check=check)
 
 
@@ -233,9 +224,7 @@ def list_pauses(
 @on_cluster
 def breaker_status(operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESPACE) -> Work:
     """Show where fixes are stopped, by whom and why."""
-    from incident_commander._cli.work import breaker
-
-    return lambda desk: breaker.print_status(desk, operator_namespace)
+    return lambda desk: breaker_work.print_status(desk, operator_namespace)
 
 
 @command(
@@ -254,9 +243,7 @@ def breaker_reset(
     ] = None,
 ) -> Work:
     """Like `resume`, but fails if fixes are not stopped."""
-    from incident_commander._cli.work import breaker
-
-    return lambda desk: breaker.reset(desk, operator_namespace, reason=reason, yes=yes, scope=namespace)
+    return lambda desk: breaker_work.reset(desk, operator_namespace, reason=reason, yes=yes, scope=namespace)
 
 
 @command(
@@ -277,13 +264,8 @@ def keygen(
 
     Writes the private key to NAME.pem and the Agent resource to standard output.
     """
-    from incident_commander._cli.work import keygen
-    from incident_commander._cli.work.session import fail, get_session
-    from incident_commander.api.role import Role
-    from incident_commander.errors import IncidentCommanderError
-
     session = get_session(ctx)
     try:
-        keygen.keygen(Role(role), name or role, days=days, directory=out, now=session.now())
+        keygen_work.keygen(Role(role), name or role, days=days, directory=out, now=session.now())
     except IncidentCommanderError as error:
         raise typer.Exit(fail(error, "generate a key", session.program)) from None

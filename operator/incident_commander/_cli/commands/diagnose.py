@@ -18,6 +18,11 @@ from incident_commander._cli.options import (
     command,
     group,
 )
+lazy from incident_commander._cli.diagnose import work
+lazy from incident_commander._cli.render.text import styled
+lazy from incident_commander._cli.work.gather import Addresses
+lazy from incident_commander._cli.work.session import create_console, get_session
+lazy from incident_commander._facts.rules.validation import compile_files
 
 _BUNDLE = "bundle"
 
@@ -82,12 +87,6 @@ def diagnose(
 
     Exits with 0 if a cause is found or everything is healthy, and with 1 if the result is unknown or inconclusive.
     """
-    from incident_commander._cli.diagnose import work
-    from incident_commander._cli.render.text import styled
-    from incident_commander._cli.work.gather import Addresses
-    from incident_commander._cli.work.session import create_console, get_session
-    from incident_commander._facts.rules.validation import compile_files
-
     rules, errors = compile_files(rules_path) if rules_path else ([], [])
     for error in errors:
         create_console(stderr=True).print(styled(f"warning: skipped {error}", "yellow", 2000))

@@ -7,6 +7,8 @@ from typing import Annotated
 import typer
 
 from incident_commander._cli.options import command, group
+lazy from incident_commander._cli.work.failure import CommandError, ExitCode
+lazy from incident_commander._cli.work.session import create_console
 
 _PACKAGE = Path(__file__).resolve().parents[2]
 
@@ -16,8 +18,6 @@ app = group()
 @command(app, "incident-commander docs paged | less", "incident-commander docs docs/reference/guards.md")
 def docs(page: Annotated[str, typer.Argument(help="Name or path of the page.")] = "index") -> None:
     """Print a page of the manual, such as docs/install.md."""
-    from incident_commander._cli.work.failure import CommandError, ExitCode
-
     pages = find_pages()
     path, _, anchor = page.partition("#")
     requested = path.removeprefix("docs/").removesuffix(".md")
@@ -29,8 +29,6 @@ def docs(page: Annotated[str, typer.Argument(help="Name or path of the page.")] 
             typer.echo(f"The topics of {requested} are now in: {', '.join(successors)}.", err=True)
         typer.echo(pages[name].read_text(encoding="utf-8"), nl=False)
         return
-    from incident_commander._cli.work.session import create_console
-
     matches = get_close_matches(name, pages, n=1)
     problem, advice = "there is no such page", f"did you mean {matches[0]}?" if matches else "omit it to list all pages"
     if not pages:

@@ -19,6 +19,10 @@ from incident_commander._cli.options import (
 )
 from incident_commander.api.names import DNS_LABEL, OPERATOR_NAMESPACE
 from incident_commander.api.presets import Preset
+lazy from incident_commander._cli.checks.inputs import DoctorOptions
+lazy from incident_commander._cli.checks.login import access_from_environment
+lazy from incident_commander._cli.doctor.report import run_doctor
+lazy from incident_commander._cli.work.session import get_session
 
 app = group()
 
@@ -87,11 +91,6 @@ def examine_cluster(
     If Prometheus is unreachable, doctor reports whether the operator's queries succeed. It uses the operator's
     Prometheus credentials unless you set INCIDENT_COMMANDER_PROMETHEUS_TOKEN_FILE, _CA_FILE, _HEADERS or _HEADERS_FILE.
     """
-    from incident_commander._cli.checks.inputs import DoctorOptions
-    from incident_commander._cli.checks.login import access_from_environment
-    from incident_commander._cli.doctor.report import run_doctor
-    from incident_commander._cli.work.session import get_session
-
     variable = "INCIDENT_COMMANDER_PROMETHEUS_URL"
     environment_url = None if prometheus_url else os.environ.get(variable)
     for option, value, (pattern, example) in (

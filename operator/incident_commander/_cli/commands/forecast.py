@@ -16,6 +16,10 @@ from incident_commander._cli.options import (
     command,
     group,
 )
+lazy from incident_commander._cli.forecast import arguments, pod_limits, sources, work
+lazy from incident_commander._cli.work.gather import Addresses
+lazy from incident_commander._cli.work.session import current_namespace, fail, get_session
+lazy from incident_commander.errors import IncidentCommanderError
 
 app = group()
 
@@ -70,11 +74,6 @@ def forecast(
     Exits with 1 if a resource is exhausted or has a warning (except with --backtest), 3 if no series can be forecast,
     and 5 if a Prometheus query fails.
     """
-    from incident_commander._cli.forecast import arguments, pod_limits, sources, work
-    from incident_commander._cli.work.gather import Addresses
-    from incident_commander._cli.work.session import current_namespace, fail, get_session
-    from incident_commander.errors import IncidentCommanderError
-
     session = get_session(ctx)
     if file and (query or resource or namespace or all_namespaces):
         raise typer.BadParameter("cannot be combined with --query, --resource, -n or -A", param_hint="FILE")

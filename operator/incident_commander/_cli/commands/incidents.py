@@ -21,6 +21,12 @@ from incident_commander._cli.options import (
     group,
 )
 from incident_commander.api.names import OPERATOR_NAMESPACE
+lazy from incident_commander._cli.list import work
+lazy from incident_commander._cli.work import changes as changes_work
+lazy from incident_commander._cli.work import show as show_work
+lazy from incident_commander._cli.work import similar as similar_work
+lazy from incident_commander._cli.work import verify as verify_work
+lazy from incident_commander._cli.work.session import get_session
 
 app = group()
 
@@ -39,8 +45,6 @@ def list_(
     output: OutputOption = Output.TABLE,
 ) -> Work:
     """List Incidents, open ones first."""
-    from incident_commander._cli.list import work
-
     return lambda desk: work.list_incidents(desk, output)
 
 
@@ -77,16 +81,13 @@ def show(
     --why shows the rule, language model or user behind each statement, with its evidence. For language models it also
     shows the cost and any discarded output. With --file, their recorded responses are validated again.
     """
-    from incident_commander._cli.work import show
-    from incident_commander._cli.work.session import get_session
-
     if file is not None:
         if not why:
             raise typer.BadParameter("--file needs --why", param_hint="--file")
-        raise typer.Exit(show.print_sources_from_file(file, name, namespace, get_session(ctx)))
+        raise typer.Exit(show_work.print_sources_from_file(file, name, namespace, get_session(ctx)))
     if why:
-        return lambda desk: show.print_sources(desk, name)
-    return lambda desk: show.show(desk, name, output, store)
+        return lambda desk: show_work.print_sources(desk, name)
+    return lambda desk: show_work.show(desk, name, output, store)
 
 
 @command(
@@ -107,9 +108,7 @@ def similar(
     Searches up to a year of records in this namespace, including deleted Incidents and those from `memory import`. The
     closest matches come first.
     """
-    from incident_commander._cli.work import similar
-
-    return lambda desk: similar.print_similar(desk, name, HistoryLocation(operator_namespace, store), output)
+    return lambda desk: similar_work.print_similar(desk, name, HistoryLocation(operator_namespace, store), output)
 
 
 @command(
@@ -124,9 +123,7 @@ def proposal(name: NameArgument, namespace: NamespaceOption = None) -> Work:
     The operator does not modify targets managed by Argo CD, Flux or another controller; commit these patches instead. A
     comment gives the reason. Without Kustomize, set the same paths and values in your manifests.
     """
-    from incident_commander._cli.work import show
-
-    return lambda desk: show.print_proposal(desk, name)
+    return lambda desk: show_work.print_proposal(desk, name)
 
 
 @command(app, "kubectl incident timeline web-5f2c81a90d -n shop")
@@ -136,9 +133,7 @@ def timeline(name: NameArgument, namespace: NamespaceOption = None, output: Outp
 
     Each entry has the time (UTC), the time since the start, the actor and the event.
     """
-    from incident_commander._cli.work import show
-
-    return lambda desk: show.print_timeline(desk, name, output)
+    return lambda desk: show_work.print_timeline(desk, name, output)
 
 
 @command(
@@ -166,9 +161,7 @@ def changes(
     workloads, ConfigMaps, Services, nodes, and scaling, traffic and access rules. Cluster-scoped objects are always
     included.
     """
-    from incident_commander._cli.work import changes
-
-    return lambda desk: changes.print_changes(desk, what, since, operator_namespace, output)
+    return lambda desk: changes_work.print_changes(desk, what, since, operator_namespace, output)
 
 
 @command(
@@ -210,17 +203,14 @@ def verify(
     reports the first failed check if any fails. Offline verification needs only the exported Incidents and public keys,
     and prints one line per Incident if there are several.
     """
-    from incident_commander._cli.work import verify
-    from incident_commander._cli.work.session import get_session
-
     if file is not None:
         if keys is None:
             raise typer.BadParameter(
                 "--file needs --keys: `kubectl get agents -o yaml > agents.yaml`", param_hint="--keys"
             )
         program = get_session(ctx).program
-        raise typer.Exit(verify.verify_files(file, keys, policy, name, namespace, output, program))
+        raise typer.Exit(verify_work.verify_files(file, keys, policy, name, namespace, output, program))
     if name is None or keys is not None or policy is not None:
         raise typer.BadParameter("specify an Incident NAME, or --file and --keys", param_hint="NAME")
     incident_name = name
-    return lambda desk: verify.verify_on_line(desk, incident_name, output)
+    return lambda desk: verify_work.verify_on_line(desk, incident_name, output)

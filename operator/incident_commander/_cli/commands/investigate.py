@@ -22,6 +22,8 @@ from incident_commander._cli.options import (
     group,
 )
 from incident_commander.api.names import OPERATOR_NAMESPACE
+lazy from incident_commander._cli.investigate import work
+lazy from incident_commander._cli.work.gather import Addresses
 
 app = group()
 
@@ -81,9 +83,6 @@ def investigate(
     unchecked interpretation. A cause needs cited data that is abnormal or changed, and disagreement with the engine is
     shown. Exits with 1 if there is no evidence. See `incident-commander docs investigation`.
     """
-    from incident_commander._cli.investigate import work
-    from incident_commander._cli.work.gather import Addresses
-
     outputs = work.Outputs(output, transcript, draft_rule)
     if replay is not None:
         if question or bundle:
@@ -117,9 +116,6 @@ def ask(
 
     Works like `investigate`, with the Incident's target and alerts, from a day before it began.
     """
-    from incident_commander._cli.investigate import work
-    from incident_commander._cli.work.gather import Addresses
-
     outputs = work.Outputs(output, transcript, draft_rule)
     addresses = Addresses.from_options(ctx, prometheus_url, None, jaeger_url, tempo_url)
     return lambda context: work.investigate_live(

@@ -2,7 +2,7 @@
 
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 import typer
 
@@ -18,9 +18,11 @@ from incident_commander._cli.options import (
     group,
 )
 from incident_commander.api.names import OPERATOR_NAMESPACE
-
-if TYPE_CHECKING:
-    from incident_commander._cli.work.session import CommandContext
+lazy from incident_commander._cli.mcp_http import HttpOptions, serve_http
+lazy from incident_commander._cli.mcp_session import ToolOptions, require_sdk, serve_stdio
+lazy from incident_commander._cli.work.gather import Addresses, validate_url
+lazy from incident_commander._cli.work.session import CommandContext
+lazy from incident_commander._processes.gateway.tls import TlsFiles
 
 app = group()
 _ConsoleUrl = Annotated[
@@ -66,9 +68,6 @@ def mcp(
     read-only without --propose-fixes, and never approves a fix. Needs the `mcp` extra; see
     `incident-commander docs mcp`.
     """
-    from incident_commander._cli.mcp_session import serve_stdio
-    from incident_commander._cli.work.gather import Addresses, validate_url
-
     if propose_fixes and bundle:
         raise typer.BadParameter("a fix needs a cluster; omit --bundle", param_hint="--propose-fixes")
     validate_url(ctx, "console_url", console_url)
@@ -105,18 +104,12 @@ def mcp_server(
     Each caller presents a token that was issued for this server, and gets only what its own RBAC permissions allow.
     The chart runs this command if mcp.enabled is set; see `incident-commander docs mcp`.
     """
-    from incident_commander._cli.mcp_session import ToolOptions, require_sdk
-    from incident_commander._cli.work.gather import validate_url
-
     if bool(tls_cert_file) != bool(tls_key_file):
         raise typer.BadParameter("set both or neither", param_hint="--tls-cert-file and --tls-key-file")
     validate_url(ctx, "console_url", console_url)
 
     async def serve(context: CommandContext) -> None:
         require_sdk()
-        from incident_commander._cli.mcp_http import HttpOptions, serve_http
-        from incident_commander._processes.gateway.tls import TlsFiles
-
         context.set_operation("run the MCP server")
         tls = TlsFiles(tls_cert_file, tls_key_file) if tls_cert_file and tls_key_file else None
         options = ToolOptions(console_url, propose_fixes, show_configuration, core_tools)

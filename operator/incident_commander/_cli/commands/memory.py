@@ -17,6 +17,7 @@ from incident_commander._cli.options import (
     group,
 )
 from incident_commander.api.names import OPERATOR_NAMESPACE
+lazy from incident_commander._cli.work import memory
 
 app = group("Import, export or delete incident history.")
 
@@ -46,8 +47,6 @@ def import_(
     Accepts Markdown post-mortems, PagerDuty and incident.io API responses, and `memory export` output. Imports are
     shared by all users of the cluster. Importing an entry again replaces it. Invalid entries are reported and skipped.
     """
-    from incident_commander._cli.work import memory
-
     return lambda desk: memory.import_history(desk, files, about, HistoryLocation(operator_namespace, store))
 
 
@@ -63,8 +62,6 @@ def export(
     operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESPACE,
 ) -> Work:
     """Export the incident history as JSON Lines."""
-    from incident_commander._cli.work import memory
-
     return lambda desk: memory.export(desk, about, HistoryLocation(operator_namespace, store))
 
 
@@ -93,8 +90,6 @@ def delete(
     Select by name, or by namespace and age. Deleted records no longer appear in monthly reports. Incident resources are
     not deleted.
     """
-    from incident_commander._cli.work import memory
-
     if name is None and about is None and older_than is None:
         raise typer.BadParameter(
             "specify at least one of NAME, -n NAMESPACE and --older-than 180d", param_hint="--namespace"
@@ -115,6 +110,4 @@ def stats(
 
     Based on one year of records, with 95% Wilson confidence intervals.
     """
-    from incident_commander._cli.work import memory
-
     return lambda desk: memory.print_stats(desk, HistoryLocation(operator_namespace, store), output)

@@ -8,6 +8,9 @@ import typer
 from incident_commander._cli.cluster_command import Work, on_cluster
 from incident_commander._cli.options import NamespaceOption, OperatorNamespaceOption, command, group
 from incident_commander.api.names import OPERATOR_NAMESPACE
+lazy from incident_commander._cli import notify as notify_work
+lazy from incident_commander.api.notification_policy import NotificationEvent
+lazy from incident_commander.api.statement import Severity
 
 app = group()
 
@@ -70,13 +73,9 @@ def notify(
     --dry-run routes the Incident's latest event as if it happened now and was never acknowledged. It sends nothing, and
     exits with 7 if a NotificationPolicy is invalid, for example if it names an unknown destination.
     """
-    from incident_commander._cli import notify
-    from incident_commander.api.notification_policy import NotificationEvent
-    from incident_commander.api.statement import Severity
-
     event = NotificationEvent(sample) if sample is not None else None
     if test is not None and not (dry_run or name or file):
-        return lambda desk: notify.send_test(desk, test, event, Severity(severity))
+        return lambda desk: notify_work.send_test(desk, test, event, Severity(severity))
     if dry_run and test is None and (name is None) != (sample is None):
-        return lambda desk: notify.dry_run(desk, name, event, Severity(severity), operator_namespace, file)
+        return lambda desk: notify_work.dry_run(desk, name, event, Severity(severity), operator_namespace, file)
     raise typer.BadParameter("specify --dry-run with an Incident name or --sample EVENT, or --test DESTINATION")

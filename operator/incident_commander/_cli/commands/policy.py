@@ -9,6 +9,8 @@ import typer
 from incident_commander._cli.options import command, group
 from incident_commander.api.names import DNS_LABEL, OPERATOR_NAMESPACE
 from incident_commander.api.presets import Preset
+lazy from incident_commander._cli.render.preset_policy import format_label_command, format_policies
+lazy from incident_commander._fixes.actions.restore.table import SYSTEM_NAMESPACES
 
 app = group()
 
@@ -31,9 +33,6 @@ def print_policy(
     and list what would happen automatically, with approval and never. Every action is listed by name, so an upgrade
     allows no new one. The matching chart values come from doctor --preset.
     """
-    from incident_commander._cli.render.preset_policy import format_label_command, format_policies
-    from incident_commander._fixes.actions.restore.table import SYSTEM_NAMESPACES
-
     names = list(dict.fromkeys(name for value in namespace for name in value.split(",")))
     for name in names:
         if not re.fullmatch(DNS_LABEL, name):

@@ -1,4 +1,4 @@
-"""Commands that run the operator's processes. Slow imports are deferred to keep other commands fast."""
+"""Commands that run the operator's processes."""
 
 import functools
 import inspect
@@ -7,7 +7,8 @@ import sys
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any
+from typing import Annotated, Any
+lazy import asyncio
 
 import typer
 
@@ -15,17 +16,33 @@ from incident_commander._cli.options import group, set_signature
 from incident_commander.api.role import Role
 from incident_commander.errors import BackgroundTaskExited, ConfigurationError
 from incident_commander.log_level import LogLevel
+lazy from incident_commander._adapters.kubernetes.transport import Transport
+lazy from incident_commander._adapters.telemetry.tracing import get_tracer
+lazy from incident_commander._processes.runtime.components import (
+    add_coordinator,
+    add_everything,
+    add_executor,
+    add_gateway,
+    add_one_agent,
+)
+lazy from incident_commander._processes.runtime.detecting import add_detector
+lazy from incident_commander._processes.runtime.investigator import add_investigator
+lazy from incident_commander._processes.runtime.log_setup import configure
+lazy from incident_commander._processes.runtime.process import Process
+lazy from incident_commander._processes.runtime.renderer import serve_renderer
+lazy from incident_commander._processes.runtime.scanning import add_scanner
+lazy from incident_commander._processes.runtime.tracing import TracedTransport, configure_tracing
+lazy from incident_commander.settings import Address, Settings
 
-if TYPE_CHECKING:
-    from incident_commander._processes.runtime.process import Process
-    from incident_commander.settings import Settings
+type _AddComponents = Callable[[Process], None]
+"""An alias, because a dataclass evaluates its annotations, which would run the lazy import."""
 
 
 @dataclass(frozen=True, slots=True)
 class Parts:
     """The components of a process. ``settings`` are command-specific overrides; None values are ignored."""
 
-    add: Callable[[Process], None]
+    add: _AddComponents
     settings: Mapping[str, Any] = field(default_factory=dict)
     impersonate: bool = False
     service: str = ""
@@ -50,8 +67,6 @@ def run(
         raise typer.BadParameter(
             "nothing to run; add --all, or start one process: coordinator, executor, gateway, agent ROLE"
         )
-    from incident_commander._processes.runtime.components import add_everything
-
     return Parts(add_everything, {"keys_dir": keys_dir}, impersonate, "all-in-one")
 
 
@@ -60,36 +75,26 @@ def coordinator() -> Parts:
 
     It never modifies workloads.
     """
-    from incident_commander._processes.runtime.components import add_coordinator
-
     return Parts(add_coordinator)
 
 
 def executor() -> Parts:
     """Run the executor, which applies certified plans."""
-    from incident_commander._processes.runtime.components import add_executor
-
     return Parts(add_executor)
 
 
 def gateway() -> Parts:
     """Run the gateway, which receives alerts."""
-    from incident_commander._processes.runtime.components import add_gateway
-
     return Parts(add_gateway)
 
 
 def scanner() -> Parts:
     """Run the scanner, which predicts exhaustion."""
-    from incident_commander._processes.runtime.scanning import add_scanner
-
     return Parts(add_scanner)
 
 
 def detector() -> Parts:
     """Run the detector, which watches for failures."""
-    from incident_commander._processes.runtime.detecting import add_detector
-
     return Parts(add_detector)
 
 
@@ -98,8 +103,6 @@ def investigator() -> Parts:
 
     It has no signing key and no write permissions.
     """
-    from incident_commander._processes.runtime.investigator import add_investigator
-
     return Parts(add_investigator)
 
 
@@ -111,8 +114,6 @@ def agent(
     key_file: Annotated[Path | None, typer.Option(help="PEM signing key [INCIDENT_COMMANDER_KEY_FILE].")] = None,
 ) -> Parts:
     """Run one agent."""
-    from incident_commander._processes.runtime.components import add_one_agent
-
     return Parts(
         lambda process: add_one_agent(process, role),
         {"agent_name": name, "key_file": key_file},
@@ -132,8 +133,6 @@ def renderer(
 
     It needs helm and kustomize on PATH, and no credentials.
     """
-    from incident_commander._processes.runtime.renderer import serve_renderer
-
     try:
         serve_renderer(bind, source or [])
     except ConfigurationError as error:
@@ -184,8 +183,6 @@ def _as_process_command(command: Callable[..., Parts], *without: str) -> Callabl
 
 def _load_settings(options: Mapping[str, Any]) -> Settings:
     """Load settings from the environment and apply command-line overrides."""
-    from incident_commander.settings import Address, Settings
-
     settings = Settings.from_environment(os.environ)
     overrides = {name: value for name, value in options.items() if value}
     for name in ("health_bind", "gateway_bind"):
@@ -198,14 +195,6 @@ def _load_settings(options: Mapping[str, Any]) -> Settings:
 
 def _serve(parts: Parts, settings: Settings, service: str) -> None:
     """Connect to the API server and run the operator components in ``parts`` until the process stops."""
-    import asyncio
-
-    from incident_commander._adapters.kubernetes.transport import Transport
-    from incident_commander._adapters.telemetry.tracing import get_tracer
-    from incident_commander._processes.runtime.log_setup import configure
-    from incident_commander._processes.runtime.process import Process
-    from incident_commander._processes.runtime.tracing import TracedTransport, configure_tracing
-
     configure(settings.log_level)
 
     async def main() -> None:

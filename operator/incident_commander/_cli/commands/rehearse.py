@@ -12,6 +12,14 @@ import typer
 
 from incident_commander._cli.options import Output, OutputOption, command, group
 from incident_commander.api.presets import Preset
+lazy from incident_commander._cli.forecast.arguments import parse_seconds
+lazy from incident_commander._cli.rehearse.work import CampaignOptions, run_campaign
+lazy from incident_commander._cli.work.failure import CommandError, ExitCode
+lazy from incident_commander._cli.work.session import fail
+lazy from incident_commander.errors import IncidentCommanderError
+lazy from incident_rehearsal._campaign.inputs.baseline import exclude_unhealthy
+lazy from incident_rehearsal._campaign.inputs.loading import load_inputs
+lazy from incident_rehearsal._campaign.inputs.manifests import InputError
 
 DEFAULT_SEEDS = "0..99"
 DEFAULT_TIMEOUT_SECONDS = 300
@@ -118,15 +126,6 @@ def rehearse(
         raise typer.BadParameter("cannot be combined with --policies, --proposers or --day-long", param_hint="--preset")
     if (namespace or opt_in) and not workloads:
         raise typer.BadParameter("needs --workloads", param_hint="--opt-in" if opt_in else "--namespace")
-
-    from incident_commander._cli.forecast.arguments import parse_seconds
-    from incident_commander._cli.rehearse.work import CampaignOptions, run_campaign
-    from incident_commander._cli.work.failure import CommandError, ExitCode
-    from incident_commander._cli.work.session import fail
-    from incident_commander.errors import IncidentCommanderError
-    from incident_rehearsal._campaign.inputs.baseline import exclude_unhealthy
-    from incident_rehearsal._campaign.inputs.loading import load_inputs
-    from incident_rehearsal._campaign.inputs.manifests import InputError
 
     values = {"--policies": policy_path, "--runbooks": runbook_path, "--workloads": workload_path, "-n": namespace}
     arguments = [

@@ -6,6 +6,8 @@ import typer
 
 from incident_commander._cli.cluster_command import Work, on_cluster
 from incident_commander._cli.options import NamespaceOption, Output, OutputOption, command, group
+lazy from incident_commander._cli.work.gather import Addresses
+lazy from incident_commander._cli.work.release import report_status
 
 app = group("Judge releases by their request metrics.")
 
@@ -38,8 +40,5 @@ def status(
     Exits with 0 if the release is good, 8 if it regressed, and 6 if it was not judged or the timeout expired. Any other
     code is an error.
     """
-    from incident_commander._cli.work.gather import Addresses
-    from incident_commander._cli.work.release import report_status
-
     addresses = Addresses.from_options(ctx, prometheus_url, None)
     return lambda context: report_status(context, target, addresses, since=since, wait=timeout, output=output)

@@ -15,6 +15,10 @@ from incident_commander._cli.options import (
     group,
 )
 from incident_commander.api.names import OPERATOR_NAMESPACE
+lazy from incident_commander._cli.work import report as report_work
+lazy from incident_commander._cli.work.gather import Addresses
+lazy from incident_commander._cli.work.session import get_session
+lazy from incident_commander._reporting.reports.month_data import Month
 
 app = group()
 _MONTH = "month"
@@ -64,20 +68,15 @@ def report(
     The monthly report has incident counts, durations, costs, escalation reasons and candidates for automation. It
     covers all namespaces unless you pass -n.
     """
-    from incident_commander._cli.work import report
-    from incident_commander._cli.work.gather import Addresses
-    from incident_commander._cli.work.session import get_session
-    from incident_commander._reporting.reports.month_data import Month
-
-    addresses, writer = Addresses.from_options(ctx, prometheus_url, None), report.ReportWriter(output, out)
+    addresses, writer = Addresses.from_options(ctx, prometheus_url, None), report_work.ReportWriter(output, out)
     if file is not None:
-        raise typer.Exit(report.report_file(file, name, namespace, addresses, writer, get_session(ctx)))
+        raise typer.Exit(report_work.report_file(file, name, namespace, addresses, writer, get_session(ctx)))
     if name == _MONTH:
         month_filter = Month(month, namespace, team, operator_namespace)
-        return lambda desk: report.report_month(desk, month_filter, writer)
+        return lambda desk: report_work.report_month(desk, month_filter, writer)
     if month is not None or team is not None:
         raise typer.BadParameter("only valid with `report month`", param_hint="--month, --team")
     if name is None:
         raise typer.BadParameter("specify an Incident NAME or --file", param_hint="NAME")
     incident_name = name
-    return lambda desk: report.report(desk, incident_name, addresses, writer)
+    return lambda desk: report_work.report(desk, incident_name, addresses, writer)

@@ -6,6 +6,9 @@ from typing import Annotated
 import typer
 
 from incident_commander._cli.options import command, group
+lazy from incident_commander._cli.render.text import styled
+lazy from incident_commander._cli.work.session import create_console
+lazy from incident_commander._facts.rules.validation import compile_files
 
 app = group("Test DiagnosisRules.")
 
@@ -18,10 +21,6 @@ def check_rules(
 
     Needs no cluster. Exits with 1 if a rule is invalid, an example fails or a path has no rules.
     """
-    from incident_commander._cli.render.text import styled
-    from incident_commander._cli.work.session import create_console
-    from incident_commander._facts.rules.validation import compile_files
-
     out, passed, failed = create_console(), 0, 0
     for rules, errors in map(compile_files, paths):
         for rule in (compiled.rule for compiled in rules):

@@ -19,6 +19,12 @@ from incident_commander._cli.options import (
     group,
 )
 from incident_commander.api.names import OPERATOR_NAMESPACE
+lazy from incident_commander._cli.runbook.draft import print_draft
+lazy from incident_commander._cli.runbook.files import SUFFIXES
+lazy from incident_commander._cli.runbook.preview import Request
+lazy from incident_commander._cli.runbook.report import check_files
+lazy from incident_commander._cli.work.gather import Addresses
+lazy from incident_commander._cli.work.session import run_on_cluster
 
 app = group("Draft and validate Runbooks, and preview their plans.")
 
@@ -52,12 +58,6 @@ def check_runbook_files(
 
     Exits with 1 if a file is invalid, or if a plan was requested and no Runbook yields one.
     """
-    from incident_commander._cli.runbook.files import SUFFIXES
-    from incident_commander._cli.runbook.preview import Request
-    from incident_commander._cli.runbook.report import check_files
-    from incident_commander._cli.work.gather import Addresses
-    from incident_commander._cli.work.session import run_on_cluster
-
     is_file = incident and ("/" in incident or incident.lower().endswith(SUFFIXES))
     source = Path(incident) if incident and is_file else incident or None
     request = Request(source, bundle, Addresses.from_options(ctx, prometheus_url, None), operator_namespace)
@@ -77,7 +77,4 @@ def draft_runbook(
 
     Review and apply the Runbook, and the next occurrence needs no proposer.
     """
-    from incident_commander._cli.runbook.draft import print_draft
-    from incident_commander._cli.work.session import run_on_cluster
-
     run_on_cluster(ctx, ConnectionOptions(kubeconfig, context, namespace), lambda session: print_draft(session, name))

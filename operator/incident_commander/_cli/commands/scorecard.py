@@ -17,6 +17,8 @@ from incident_commander._cli.options import (
     group,
 )
 from incident_commander.api.names import OPERATOR_NAMESPACE
+lazy from incident_commander._cli.work.scorecard import print_scorecard, rate_diagnosis
+lazy from incident_commander.api.feedback import FeedbackVerdict
 
 app = group()
 
@@ -41,8 +43,6 @@ def scorecard(
     Shows, per namespace and action, the agreement, the time that mode Auto would have saved, and every disagreement.
     Where the record supports Auto, it prints the RemediationPolicy to apply. It changes nothing.
     """
-    from incident_commander._cli.work.scorecard import print_scorecard
-
     return lambda ctx: print_scorecard(ctx, namespace, days, output, operator_namespace)
 
 
@@ -67,9 +67,6 @@ def feedback(
     The rating goes into the scorecard and replaces any earlier one. For a wrong diagnosis, the command drafts a
     DiagnosisRule and shows how to capture a redacted bundle. It does not stop or undo a fix.
     """
-    from incident_commander._cli.work.scorecard import rate_diagnosis
-    from incident_commander.api.feedback import FeedbackVerdict
-
     if rule is not None and rating is _Rating.RIGHT:
         raise typer.BadParameter("only valid for a wrong diagnosis", param_hint="--rule")
     if rule is not None and rule.exists():

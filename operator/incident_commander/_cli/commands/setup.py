@@ -7,6 +7,9 @@ import typer
 from incident_commander._cli.cluster_command import Work, on_cluster
 from incident_commander._cli.options import command, group
 from incident_commander.api.names import OPERATOR_NAMESPACE
+lazy from incident_commander._cli.work import crds as crds_work
+lazy from incident_commander._cli.work import guarded as guarded_work
+lazy from incident_commander._cli.work import keyring, rotate_key
 
 keys = group("Manage the agents' signing keys.\n\nEach private key is in a Secret, and its public key in the Agent.")
 crds = group("Install or check this version's CRDs.")
@@ -22,8 +25,6 @@ def init(days: DaysOption = 365, namespace: NamespaceOption = OPERATOR_NAMESPACE
 
     Existing keys are unchanged, so this is safe to repeat. The chart runs it on every install and upgrade.
     """
-    from incident_commander._cli.work import keyring
-
     return lambda desk: keyring.init(desk, days=days)
 
 
@@ -44,8 +45,6 @@ def rotate(
     Existing signatures remain valid during the overlap. If a write fails, the old keys stay valid and the remaining
     steps are printed.
     """
-    from incident_commander._cli.work import rotate_key
-
     return lambda desk: rotate_key.rotate(desk, agent, days=days, overlap_hours=overlap_hours, restart=restart)
 
 
@@ -57,17 +56,13 @@ def guarded(namespace: NamespaceOption = OPERATOR_NAMESPACE) -> Work:
     The chart's hook runs this first. It dry-runs the creation of another ServiceAccount's token Secret, and exits with
     1 unless the admission policy denies it. It fails for administrators, who can create any Secret.
     """
-    from incident_commander._cli.work import guarded
-
-    return guarded.verify_restriction
+    return guarded_work.verify_restriction
 
 
 @command(keys, "incident-commander keys list", name="list")
 @on_cluster
 def list_(namespace: NamespaceOption = OPERATOR_NAMESPACE) -> Work:
     """List agent keys, their expiry and which are in use."""
-    from incident_commander._cli.work import keyring
-
     return keyring.show
 
 
@@ -75,15 +70,11 @@ def list_(namespace: NamespaceOption = OPERATOR_NAMESPACE) -> Work:
 @on_cluster
 def apply() -> Work:
     """Install or upgrade the CRDs. Existing Incidents, Agents, policies and Runbooks are preserved."""
-    from incident_commander._cli.work import crds
-
-    return crds.apply
+    return crds_work.apply
 
 
 @command(crds, "incident-commander crds check")
 @on_cluster
 def check() -> Work:
     """Check that the installed CRDs match this version. Exits with 1 if they differ."""
-    from incident_commander._cli.work import crds
-
-    return crds.check
+    return crds_work.check

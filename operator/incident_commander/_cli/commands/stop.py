@@ -14,6 +14,8 @@ from incident_commander._cli.options import (
     group,
 )
 from incident_commander.api.names import OPERATOR_NAMESPACE
+lazy from incident_commander._cli.work import breaker
+lazy from incident_commander._cli.work.allow import allow_fixes
 
 _ScopeOption = Annotated[
     str | None,
@@ -41,8 +43,6 @@ def stop(
     With -n, only fixes for Incidents or objects in that namespace stop. Without it, fixes stop in all namespaces,
     whatever the namespace of your kubeconfig context.
     """
-    from incident_commander._cli.work import breaker
-
     return lambda ctx: breaker.stop(ctx, operator_namespace, reason=reason, scope=namespace)
 
 
@@ -60,8 +60,6 @@ def resume(
     Shows every stop that it will lift, asks for confirmation and records your user name. A stop made with -n is lifted
     only with the same -n. Plans that were queued before the stop do not run as they are. Safe to repeat.
     """
-    from incident_commander._cli.work import breaker
-
     return lambda ctx: breaker.resume(
         ctx, operator_namespace, reason=reason, yes=yes, scope=namespace, lift_all=lift_all
     )
@@ -78,6 +76,4 @@ def allow(
     Also resets the object's count of repeated fixes. Sets the annotation incidentcommander.io/allowed-since to the
     current time, so you need permission to patch the object. Policies and an emergency stop still apply.
     """
-    from incident_commander._cli.work.allow import allow_fixes
-
     return lambda ctx: allow_fixes(ctx, target)

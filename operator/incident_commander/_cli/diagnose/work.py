@@ -5,7 +5,6 @@ from collections.abc import Callable, Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from incident_agents._diagnosis.engine import Workup, run_diagnosis
 from incident_agents._diagnosis.report.report import report_of
@@ -50,9 +49,9 @@ from incident_commander.api.incident import Alert
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.errors import BundleError, ClusterError, IncidentCommanderError
-
-if TYPE_CHECKING:
-    from incident_agents._investigation.scope import Sources
+lazy from incident_agents._diagnosis.report.document import build_document
+lazy from incident_agents._investigation.scope import Sources
+lazy from incident_commander._facts.rules.live import list_rules
 
 
 def diagnose_bundle(
@@ -208,8 +207,6 @@ async def gather_and_diagnose(
     Without ``sources``, it connects to the stores at ``addresses``.
     """
     ref = None
-    from incident_commander._facts.rules.live import list_rules  # offline diagnosis starts faster without it
-
     ctx.set_operation(f"diagnose namespace {ctx.namespace}")
     await ctx.namespace_must_exist(
         ctx.namespace, "list namespaces with `kubectl get namespaces` and select one with -n"
@@ -257,8 +254,6 @@ def _print_report(subject: str, workup: Workup, form: Form | Drawing) -> ExitCod
     report = report_of(subject, workup)
     out = create_console()
     if form is Form.JSON:
-        from incident_agents._diagnosis.report.document import build_document
-
         print_data(out, build_document(report).to_json(), Output.JSON)
     elif form is Form.MARKDOWN:
         out.file.write(report_markdown(report))

@@ -7,6 +7,7 @@ from incident_commander._cli.work.output import print_data
 from incident_commander._cli.work.session import CommandContext
 from incident_commander._core.ports.cluster import iter_pages
 from incident_commander.api import kinds
+lazy from incident_commander._cli.list import table
 
 
 async def list_incidents(ctx: CommandContext, output: Output) -> None:
@@ -20,8 +21,6 @@ async def list_incidents(ctx: CommandContext, output: Output) -> None:
     rows = []
     async for page in iter_pages(ctx.cluster, kinds.INCIDENT, namespace=namespace):
         if page:
-            from incident_commander._cli.list import table  # An empty list needs none of the Incident models.
-
             rows += [table.parse_row(item, ctx.operation) for item in page]
     if rows:
         ctx.out.print(table.build_table(rows, ctx))

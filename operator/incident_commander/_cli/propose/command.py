@@ -15,6 +15,7 @@ from incident_commander._cli.options import (
     command,
 )
 from incident_commander.api.names import OPERATOR_NAMESPACE
+lazy from incident_commander._cli.propose import arguments, work
 
 app = typer.Typer()
 
@@ -81,8 +82,6 @@ def propose(
     is refused, 10 if it is rejected or withdrawn, and 11 if it is undone. --withdraw itself exits with 0 once the fix
     is cancelled or undone, and with 9 if it stays applied.
     """
-    from incident_commander._cli.propose import arguments, work
-
     fix = arguments.FixArguments(
         target="/".join(target or []),
         patch=patch,

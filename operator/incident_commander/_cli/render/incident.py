@@ -58,6 +58,8 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Hypothesis
 from incident_commander.api.stored_text import strip_check_names, strip_rejected_plans
+lazy from incident_commander._reporting.views.autonomy import build_autonomy_view
+lazy from incident_commander._reporting.views.suspect_path import build_path, describe_path
 
 _MAX_CHANGES = 3
 _MAX_MODEL_LENGTH = 240
@@ -231,11 +233,9 @@ def _build_status_rows(incident: Incident, now: datetime, effects: Sequence[Inci
     alert = f"{spec.alerts[0].name} ({_alert_state(incident)})" if spec.alerts else spec.description.split("\n", 1)[0]
     more = f" and {alerts - 1} more" if alerts > 1 else ""
     yield "Alert", f"{alert or 'none'}{more}, target {spec.target_ref or 'not identified from the labels'}"
-    if any(h.explanation and len(h.explanation.path or ()) > 1 for h in incident.status.hypotheses):
-        from incident_commander._reporting.views.suspect_path import build_path, describe_path  # Slow to import.
-
-        if len(path := build_path(incident)) > 1:
-            yield "Path", describe_path(path)
+    has_path = any(h.explanation and len(h.explanation.path or ()) > 1 for h in incident.status.hypotheses)
+    if has_path and len(path := build_path(incident)) > 1:
+        yield "Path", describe_path(path)
     for regression in list(filter(is_regression, spec.alerts))[-1:]:
         yield "Queue" if is_backlog(regression) else "Release", regression.annotations.get("summary", "")
     yield from build_forecast_rows(incident)
@@ -283,8 +283,6 @@ def _build_history_rows(incident: Incident, past: Sequence[Similar], program: st
 
 def _build_detail_rows(incident: Incident) -> Iterator[Row]:
     """Yield the rows that appear only with ``-o wide``."""
-    from incident_commander._reporting.views.autonomy import build_autonomy_view  # Slow to import.
-
     status, reported = incident.status, incident.spec.description
     if status.message:
         yield "Status", status.message

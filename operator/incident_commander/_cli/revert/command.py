@@ -8,6 +8,8 @@ import typer
 from incident_commander._cli.cluster_command import Work, on_cluster
 from incident_commander._cli.options import NamespaceOption, OperatorNamespaceOption, YesOption, command
 from incident_commander.api.names import OPERATOR_NAMESPACE
+lazy from incident_commander._cli.revert import work
+lazy from incident_commander._cli.work.gather import Addresses
 
 app = typer.Typer()
 
@@ -47,9 +49,6 @@ def revert(
 
     After the write, exits with 0 if the service recovered, 8 if it did not, and 6 if that is unknown.
     """
-    from incident_commander._cli.revert import work
-    from incident_commander._cli.work.gather import Addresses
-
     options = work.Options(
         ids=ids or [],
         undo=undo,

@@ -4,7 +4,7 @@ import os
 from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from urllib.parse import urlsplit
 
 import typer
@@ -13,12 +13,13 @@ from incident_commander._adapters.prometheus.alertmanager import active_alerts
 from incident_commander._facts.intake.alert_list import read_alerts
 from incident_commander.api.incident import Alert
 from incident_commander.errors import Unavailable
-
-if TYPE_CHECKING:
-    from incident_agents._investigation.scope import Sources
-    from incident_commander._adapters.prometheus.metrics import PrometheusMetrics
-    from incident_commander._core.ports import Cluster, Traces
-    from incident_commander._core.ports.log_store import LogStore
+lazy from incident_agents._investigation.scope import Sources
+lazy from incident_commander._adapters.prometheus.metrics import PrometheusMetrics
+lazy from incident_commander._adapters.traces import build_traces
+lazy from incident_commander._core.ports import Cluster, Traces
+lazy from incident_commander._core.ports.log_store import LogStore
+lazy from incident_commander._processes.runtime.log_store import load_log_store
+lazy from incident_commander.settings import PREFIX, Settings
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,9 +75,6 @@ def _is_http_url(url: str) -> bool:
 @asynccontextmanager
 async def open_traces(addresses: Addresses) -> AsyncIterator[Traces | None]:
     """Yield a trace store client, or None if no URL is set."""
-    from incident_commander._adapters.traces import build_traces
-    from incident_commander.settings import Settings
-
     settings = Settings.from_environment(os.environ if addresses.jaeger or addresses.tempo else {})
     traces = build_traces(replace(settings, jaeger_url=addresses.jaeger, tempo_url=addresses.tempo))
     try:
@@ -89,9 +87,6 @@ async def open_traces(addresses: Addresses) -> AsyncIterator[Traces | None]:
 @asynccontextmanager
 async def open_prometheus(addresses: Addresses) -> AsyncIterator[PrometheusMetrics | None]:
     """Yield a Prometheus client, or None if no URL is set."""
-    from incident_commander._adapters.prometheus.metrics import PrometheusMetrics
-    from incident_commander.settings import Settings
-
     url = addresses.prometheus
     metrics = PrometheusMetrics.of(Settings.from_environment(os.environ), url) if url else None
     try:
@@ -104,17 +99,12 @@ async def open_prometheus(addresses: Addresses) -> AsyncIterator[PrometheusMetri
 @asynccontextmanager
 async def open_sources(cluster: Cluster, addresses: Addresses, operator_namespace: str) -> AsyncIterator[Sources]:
     """Yield the cluster with the configured metrics, log and trace stores."""
-    from incident_agents._investigation.scope import Sources
-
     async with open_prometheus(addresses) as metrics, open_traces(addresses) as traces:
         yield Sources(cluster, metrics, find_log_store(), operator_namespace, traces)
 
 
 def find_log_store() -> LogStore | None:
     """Return the log store that the environment names, if any."""
-    from incident_commander._processes.runtime.log_store import load_log_store
-    from incident_commander.settings import Settings
-
     return load_log_store(Settings.from_environment(os.environ))
 
 
@@ -129,8 +119,6 @@ class ActiveAlerts:
 
 async def fetch_alerts(addresses: Addresses, *namespaces: str) -> ActiveAlerts:
     """Fetch the active alerts that are in these namespaces or have none. Failures are returned as gaps."""
-    from incident_commander.settings import PREFIX
-
     if not addresses.alertmanager:
         return ActiveAlerts(None, (), ("alerts: no Alertmanager is configured",))
     try:

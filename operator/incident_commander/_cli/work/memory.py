@@ -8,7 +8,6 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from incident_commander._adapters.memory import DRIVERS
 from incident_commander._adapters.memory.imports import MAX_IMPORT_BYTES, read
@@ -31,9 +30,7 @@ from incident_commander._reporting.history.records import Records, format_month,
 from incident_commander._reporting.history.statistics import score_agents, score_runbooks
 from incident_commander.api.pattern import Pattern
 from incident_commander.errors import ConfigurationError, Forbidden, StoreError
-
-if TYPE_CHECKING:
-    from incident_commander._adapters.memory.embedded import EmbeddedStore
+lazy from incident_commander._adapters.memory.embedded import EmbeddedStore
 
 STDIN = "-"
 _SUFFIXES = frozenset({".md", ".markdown", ".json", ".jsonl", ".ndjson"})
@@ -105,10 +102,9 @@ def _open_embedded(path: Path, *, make: bool) -> Iterator[EmbeddedStore]:
     if not make and not path.exists():
         raise StoreError(f"{path} does not exist: create it with `memory import --store`")
     try:
-        from incident_commander._adapters.memory.embedded import EmbeddedStore
+        store = EmbeddedStore(path)
     except ImportError as error:
         raise StoreError(f"{error.name} is missing: pip install 'incident-commander[memory]'") from error
-    store = EmbeddedStore(path)
     try:
         yield store
         store.index()

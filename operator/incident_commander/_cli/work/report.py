@@ -22,6 +22,8 @@ from incident_commander._reporting.views.incident_report import incident_report
 from incident_commander.api.incident import Incident
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.errors import ClusterError, Forbidden, IncidentCommanderError
+lazy from incident_commander._reporting.reports.page import render_page
+lazy from incident_commander._reporting.reports.pdf import render_pdf
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,12 +52,8 @@ class ReportWriter:
 
     def _render(self, document: Document) -> bytes:
         if self.format is Format.PDF:
-            from incident_commander._reporting.reports.pdf import render_pdf
-
             return render_pdf(document)
         if self.format is Format.HTML:
-            from incident_commander._reporting.reports.page import render_page
-
             return render_page(document).encode()
         return render_markdown(document).encode()
 

@@ -9,7 +9,7 @@ from copy import copy
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Literal
+from typing import Any, Literal
 
 import typer
 from pydantic import ValidationError
@@ -25,11 +25,10 @@ from incident_commander._facts.kube import fields
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.errors import ConfigurationError, Forbidden, IncidentCommanderError, NotFound
-
-if TYPE_CHECKING:
-    from incident_commander.api.agent import Agent
-    from incident_commander.api.incident import Incident
-    from incident_commander.api.notification_policy import NotificationPolicy
+lazy from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
+lazy from incident_commander.api.agent import Agent
+lazy from incident_commander.api.incident import Incident
+lazy from incident_commander.api.notification_policy import NotificationPolicy
 
 FIELD_MANAGER = "kubectl-incident"
 _POD_NAMESPACE_FILE = Path("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
@@ -46,8 +45,6 @@ class Connection:
 
 async def connect(options: ConnectionOptions) -> Connection:
     """Connect to the API server that kubectl would use."""
-    from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
-
     cluster = await KubernetesCluster.connect(options.kubeconfig, options.context, user_agent="kubectl-incident")
     return Connection(cluster, current_namespace(options.kubeconfig, options.context), cluster.close)
 
@@ -124,8 +121,6 @@ class CommandContext:
 
     async def incident(self, name: str) -> tuple[Object, Incident]:
         """Fetch an Incident and return it both raw and parsed."""
-        from incident_commander.api.incident import Incident
-
         self.set_operation(f"read Incident {self.namespace}/{name}", self.namespace)
         stored = await self.cluster.get(kinds.INCIDENT, self.namespace, name)
         return stored, read_as(Incident, stored, self.operation)
@@ -153,8 +148,6 @@ class CommandContext:
 
     async def agents(self) -> list[Agent]:
         """Return all Agents. An invalid one is an error, because skipping it would change the quorum."""
-        from incident_commander.api.agent import Agent
-
         self.set_operation("list the Agents to read their public keys")
         return [read_as(Agent, item, self.operation) for item in await self.cluster.list(kinds.AGENT)]
 

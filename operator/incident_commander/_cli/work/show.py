@@ -33,6 +33,9 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.names import LABEL_ARCHIVED, NOT_ARCHIVED, OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName, Plan
 from incident_commander.errors import ClusterError, Refusal, StoreError
+lazy from incident_commander._cli.render.why import render_why_page
+lazy from incident_commander._cli.work.exported import load_exported_incident
+lazy from incident_commander._reporting.llm.playback import replay_explanation
 
 
 async def show(ctx: CommandContext, name: str, output: PageOutput, store: Path | None = None) -> None:
@@ -62,18 +65,12 @@ async def show(ctx: CommandContext, name: str, output: PageOutput, store: Path |
 
 async def print_sources(ctx: CommandContext, name: str) -> None:
     """Print the source of each statement about an Incident."""
-    from incident_commander._cli.render.why import render_why_page
-
     _, incident = await ctx.incident(name)
     ctx.out.print(render_why_page(incident, incident.status.explanation), crop=False)
 
 
 def print_sources_from_file(file: Path, name: str, namespace: str | None, session: Session) -> ExitCode:
     """Print ``show --why`` for an exported Incident, validating the recorded model responses again."""
-    from incident_commander._cli.render.why import render_why_page
-    from incident_commander._cli.work.exported import load_exported_incident
-    from incident_commander._reporting.llm.playback import replay_explanation
-
     tried = f"read {file}"
     try:
         incident = load_exported_incident(file, name, namespace, tried)

@@ -9,6 +9,7 @@ from incident_commander._core.ports import Object, Recalled, Similar
 from incident_commander._reporting.history.recorded_memory import search_similar_incidents
 from incident_commander.api.incident import Incident
 from incident_commander.api.pattern import Pattern
+lazy from incident_commander._cli.work.memory import open_store
 
 
 async def print_similar(ctx: CommandContext, name: str, location: HistoryLocation, output: Output) -> None:
@@ -41,7 +42,5 @@ async def search_history(ctx: CommandContext, incident: Incident, location: Hist
     """Search the history and the namespace's unarchived Incidents, which may have no record yet."""
     if location.store is None:
         return await search_similar_incidents(ctx.cluster, incident, ctx.now, location.operator_namespace, None)
-    from incident_commander._cli.work.memory import open_store  # Loads the drivers of all external stores.
-
     with open_store(location.store) as store:
         return await search_similar_incidents(ctx.cluster, incident, ctx.now, location.operator_namespace, store)

@@ -4,7 +4,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Protocol
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A dataclass evaluates its annotations, which would run a lazy import.
     from incident_commander.api.pattern import Pattern
 
 

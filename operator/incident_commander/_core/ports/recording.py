@@ -2,14 +2,12 @@
 
 from collections.abc import Mapping, Sequence
 from contextlib import AbstractContextManager
-from typing import TYPE_CHECKING, BinaryIO, Protocol
+from typing import BinaryIO, Protocol
 
 from incident_commander._core.ports.change_history import Version
 from incident_commander._core.ports.cluster import LogRef
 from incident_commander._core.ports.metrics import Series
-
-if TYPE_CHECKING:
-    from incident_commander.api.incident import Alert
+lazy from incident_commander.api.incident import Alert
 
 UNNAMED = "unnamed"
 """The placeholder for an unknown pod or container name."""

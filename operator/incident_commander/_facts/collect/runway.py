@@ -21,6 +21,14 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.prediction import PredictedSeries
 from incident_commander.errors import MetricsUnavailable
+lazy from incident_commander._facts.forecasting.comparison import compare_with_workload, needs_comparison
+lazy from incident_commander._facts.forecasting.usage import apply_limit, forecast_resource
+lazy from incident_commander._facts.promql.workload_history import (
+    LAST_DAYS,
+    LAST_HOUR,
+    query_usages,
+    read_workload_history,
+)
 
 _HISTORY_HORIZONS = 12
 _MIN_HISTORY_STEP_SECONDS, _MAX_HISTORY_STEP_SECONDS = 60, 1400
@@ -170,15 +178,6 @@ async def _forecast_series(
 
     ``members`` are the target's pods.
     """
-    from incident_commander._facts.forecasting.comparison import compare_with_workload, needs_comparison
-    from incident_commander._facts.forecasting.usage import apply_limit, forecast_resource
-    from incident_commander._facts.promql.workload_history import (
-        LAST_DAYS,
-        LAST_HOUR,
-        query_usages,
-        read_workload_history,
-    )
-
     now, horizon = runway.at.timestamp(), runway.horizon_seconds
     by_name = {fields.name(pod): pod for pod in members}
     narrowed, min_step = _narrow_queries(resource, selector) if resource.labels else resource, _MIN_HISTORY_STEP_SECONDS

@@ -10,7 +10,7 @@ from incident_commander._facts.forecasting.result import Prediction, Status
 from incident_commander.api.quantity import humanize_bytes
 from incident_commander.api.statement import Forecast
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A dataclass evaluates its annotations, which would run a lazy import.
     from incident_commander._facts.forecasting.lifetimes import Lifetime
 
 RESIZE_COOLDOWN_SECONDS = 6 * 3600

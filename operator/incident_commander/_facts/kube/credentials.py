@@ -4,6 +4,8 @@ import re
 from base64 import b64decode
 from contextlib import suppress
 
+lazy from cryptography import x509
+
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander.api.names import GROUP
@@ -15,8 +17,6 @@ CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END 
 
 def describe_certificate(pem: str) -> str:
     """Return a marker with a certificate's validity period."""
-    from cryptography import x509
-
     try:
         certificate = x509.load_pem_x509_certificate(pem.encode())
     except ValueError, x509.InvalidVersion:

@@ -14,7 +14,7 @@ from incident_commander.api.kinds import NAMESPACE, Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A dataclass evaluates its annotations, which would run a lazy import.
     from incident_commander._facts.metrics.symptoms.symptom import Symptom
     from incident_commander._facts.workloads.shared_changes import SharedChange
 

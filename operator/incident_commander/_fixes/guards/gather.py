@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from pydantic import ValidationError
+lazy import structlog
 
 from incident_commander._core.ports import ChangeHistory, Cluster, Object, Version
 from incident_commander._core.ports.cluster import iter_pages
@@ -171,8 +172,6 @@ async def list_attempts(cluster: Cluster, labels: str | None = None) -> list[Pas
                     attempts, problem = past_attempts(obj)
                     history += attempts
                     if problem:
-                        import structlog  # slow to import, and rarely needed in the CLI
-
                         structlog.get_logger(__name__).warning(
                             "Incident cannot be parsed",
                             incident=f"{fields.namespace(obj)}/{fields.name(obj)}",

@@ -8,6 +8,7 @@ from datetime import datetime
 
 from incident_commander._facts.kube import fields
 from incident_commander.api.meta import format_time
+lazy from incident_commander.api.stored_text import strip_incident_names
 
 BREAKER_CONFIG_MAP = "incident-commander-circuit-breaker"
 """The breaker's persistent state, in the operator's namespace.
@@ -30,8 +31,6 @@ class StopRecord:
     @property
     def public_reason(self) -> str:
         """The reason without the names of failed Incidents, which may belong to other namespaces."""
-        from incident_commander.api.stored_text import strip_incident_names  # Loads the Incident models.
-
         return self.reason if self.by else strip_incident_names(self.reason)
 
     @property

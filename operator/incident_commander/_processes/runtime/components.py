@@ -1,11 +1,10 @@
-"""Functions that add each component to a process. Imports are local, because unused code costs tens of MiB."""
+"""Functions that add each component to a process. Imports are lazy, because unused code costs tens of MiB."""
 
 import asyncio
 import contextlib
 import socket
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander._adapters.kubernetes.recent import COORDINATOR_CACHED_KINDS, LIST_CACHE_SECONDS
@@ -33,10 +32,40 @@ from incident_commander.api.role import LOG_READERS, Role
 from incident_commander.api.runbook import Runbook
 from incident_commander.errors import ConfigurationError
 from incident_commander.settings import PREFIX, Address, Settings
-
-if TYPE_CHECKING:
-    from incident_agents._voters.evidence_source import EvidenceSource
-    from incident_commander._processes.gateway.tls import Certificate
+lazy from incident_agents._voters.assembly import build_agent
+lazy from incident_agents._voters.evidence_source import EvidenceSource
+lazy from incident_agents._voters.run_recorder import RunRecorder
+lazy from incident_agents._voters.runner import AgentIdentity, AgentRunner
+lazy from incident_commander._adapters.prometheus.alert_polling import AlertmanagerReplicas
+lazy from incident_commander._fixes.journal.watched import WRITERS
+lazy from incident_commander._fixes.planning.runbooks import builtin_runbooks
+lazy from incident_commander._processes.coordinator.accounts import ImpactRecorder
+lazy from incident_commander._processes.coordinator.experience import Experience
+lazy from incident_commander._processes.coordinator.policy_status import PolicyReviewer
+lazy from incident_commander._processes.coordinator.prediction_results import review_predictions
+lazy from incident_commander._processes.coordinator.problem import has_open_page
+lazy from incident_commander._processes.coordinator.reconciler import Coordinator
+lazy from incident_commander._processes.coordinator.retention import Retention, Rule
+lazy from incident_commander._processes.coordinator.view import CoordinatorSettings
+lazy from incident_commander._processes.executor.reconciler import Executor, ExecutorSettings
+lazy from incident_commander._processes.gateway.app import create_app
+lazy from incident_commander._processes.gateway.authentication import ClusterReviewer
+lazy from incident_commander._processes.gateway.server import build_server
+lazy from incident_commander._processes.gateway.settings import Authentication, GatewaySettings
+lazy from incident_commander._processes.gateway.tls import Certificate, TlsFiles
+lazy from incident_commander._processes.runtime.deciding import add_decisions
+lazy from incident_commander._processes.runtime.explaining import add_explanations
+lazy from incident_commander._processes.runtime.fix_previews.previewer import Previewer
+lazy from incident_commander._processes.runtime.fix_previews.responder import PreviewResponder
+lazy from incident_commander._processes.runtime.fix_proposals import add_fix_proposals, add_fix_reconciler
+lazy from incident_commander._processes.runtime.gitops import add_gitops, build_gitops_settings
+lazy from incident_commander._processes.runtime.journaling import Journaling
+lazy from incident_commander._processes.runtime.memory_store import add_memory_search
+lazy from incident_commander._processes.runtime.monitors import list_running_components, watch_agents, watch_breaker
+lazy from incident_commander._processes.runtime.notifying import Notifying
+lazy from incident_commander._processes.runtime.recording import add_recording
+lazy from incident_commander._processes.scanner.detection.hindsight import find_detectable_release
+lazy from incident_commander.api.late_detection import DetectorValue
 
 _PREDICTION_REVIEW_SECONDS = 120.0
 _EVIDENCE_SECONDS = 60
@@ -45,19 +74,6 @@ _BACKLOG = 2048
 
 def add_coordinator(process: Process) -> None:
     """Add the coordinator, with its notification, audit and retention tasks."""
-    from incident_commander._processes.coordinator.accounts import ImpactRecorder
-    from incident_commander._processes.coordinator.experience import Experience
-    from incident_commander._processes.coordinator.policy_status import PolicyReviewer
-    from incident_commander._processes.coordinator.problem import has_open_page
-    from incident_commander._processes.coordinator.reconciler import Coordinator
-    from incident_commander._processes.coordinator.retention import Retention, Rule
-    from incident_commander._processes.coordinator.view import CoordinatorSettings
-    from incident_commander._processes.runtime.deciding import add_decisions
-    from incident_commander._processes.runtime.monitors import list_running_components, watch_agents
-    from incident_commander._processes.runtime.notifying import Notifying
-    from incident_commander._processes.scanner.detection.hindsight import find_detectable_release
-    from incident_commander.api.late_detection import DetectorValue
-
     cluster = process.cluster("coordinator").with_list_cache(LIST_CACHE_SECONDS, COORDINATOR_CACHED_KINDS)
     notifying = Notifying(process, cluster)
     experience = Experience(cluster, process.clock, process.settings.namespace)
@@ -99,25 +115,17 @@ def add_coordinator(process: Process) -> None:
     _add_prediction_review(process, cluster, lease)
     add_decisions(process, cluster, lease)
     if process.settings.fix_proposals:
-        from incident_commander._processes.runtime.fix_proposals import add_fix_proposals
-
         add_fix_proposals(process, cluster, coordinator, lease)
     accounts = ImpactRecorder(
         cluster, process.metrics, process.clock, process.settings.namespace, process.telemetry, history
     )
     process.add("accounts", accounts.reconcile, accounts.interest, lease)
     if process.settings.language_models_file is not None:
-        from incident_commander._processes.runtime.explaining import add_explanations
-
         add_explanations(process, cluster, lease)
     if process.settings.memory_store is not None:
-        from incident_commander._processes.runtime.memory_store import add_memory_search
-
         add_memory_search(process, cluster, lease, process.settings.memory_store)
     sinks: tuple[str, ...] = ()
     if process.settings.audit_sinks_file is not None:
-        from incident_commander._processes.runtime.recording import add_recording
-
         sinks = add_recording(process, cluster, lease)
     reviewer = PolicyReviewer(
         cluster,
@@ -141,8 +149,6 @@ def add_coordinator(process: Process) -> None:
 
 
 def _add_prediction_review(process: Process, cluster: Cluster, lease: LeaseHold) -> None:
-    from incident_commander._processes.coordinator.prediction_results import review_predictions
-
     gauge = PredictionGauge(process.registry)
 
     async def review() -> float:
@@ -154,10 +160,6 @@ def _add_prediction_review(process: Process, cluster: Cluster, lease: LeaseHold)
 
 def add_executor(process: Process) -> None:
     """Add the executor, which applies certified plans."""
-    from incident_commander._processes.executor.reconciler import Executor, ExecutorSettings
-    from incident_commander._processes.runtime.gitops import add_gitops, build_gitops_settings
-    from incident_commander._processes.runtime.monitors import watch_breaker
-
     cluster = process.cluster("executor")
     lease = process.lease("executor", cluster)
     executor = Executor(
@@ -192,11 +194,6 @@ def add_agent(
     process: Process, role: Role, name: str, key: SigningKey, runbooks: list[Runbook], source: EvidenceSource | None
 ) -> None:
     """Add one agent. Without a shared ``source``, it gathers evidence with its own identity."""
-    from incident_agents._voters.assembly import build_agent
-    from incident_agents._voters.runner import AgentIdentity, AgentRunner
-    from incident_commander._fixes.journal.watched import WRITERS
-    from incident_commander._processes.runtime.journaling import Journaling
-
     component = f"agent-{name}"
     cluster = process.cluster(component).with_list_cache(LIST_CACHE_SECONDS)
     records = _add_run_recorder(process, component) if role in LOG_READERS and source is None else None
@@ -250,8 +247,6 @@ def add_agent(
 
 def _add_run_recorder(process: Process, component: str) -> RunRecords:
     """Record new images' logs. It writes nothing, so a standby replica runs it too and is ready to take over."""
-    from incident_agents._voters.run_recorder import RunRecorder
-
     cluster = process.cluster(component)
     recorder = RunRecorder(cluster, process.clock, partial(cluster.list_from_watch_cache, POD))
     process.serve(partial(recorder.run, process.stop))
@@ -259,10 +254,6 @@ def _add_run_recorder(process: Process, component: str) -> RunRecords:
 
 
 def _add_previews(process: Process, cluster: KubernetesCluster, lease: LeaseHold) -> None:
-    from incident_commander._processes.runtime.fix_previews.previewer import Previewer
-    from incident_commander._processes.runtime.fix_previews.responder import PreviewResponder
-    from incident_commander._processes.runtime.fix_proposals import add_fix_reconciler
-
     previewer = Previewer(cluster, process.metrics, process.clock, _build_history(process, cluster), process.settings)
     responder = PreviewResponder(cluster, process.clock, previewer.compute)
     add_fix_reconciler(process, "fix-previews", cluster, responder.reconcile, lease)
@@ -277,11 +268,6 @@ def _build_history(process: Process, cluster: Cluster) -> ChangeHistory | None:
 
 def add_gateway(process: Process) -> None:
     """Add the gateway, which receives alerts."""
-    from incident_commander._processes.gateway.app import create_app
-    from incident_commander._processes.gateway.authentication import ClusterReviewer
-    from incident_commander._processes.gateway.server import build_server
-    from incident_commander._processes.gateway.settings import Authentication, GatewaySettings
-
     bind = process.settings.gateway_bind
     settings = GatewaySettings(
         host=bind.host,
@@ -295,8 +281,6 @@ def add_gateway(process: Process) -> None:
     app = create_app(cluster, reviewer, process.clock, settings, process.registry)
     loops = [app.state.gateway.forwarder.run]
     if urls := process.settings.alert_polling_url:
-        from incident_commander._adapters.prometheus.alert_polling import AlertmanagerReplicas
-
         matchers, region = process.settings.alert_polling_matchers or "", process.settings.prometheus_sigv4_region
         replicas = AlertmanagerReplicas(urls, matchers, region, f"{PREFIX}ALERT_POLLING_URL")
         loops.append(app.state.gateway.build_poller(replicas.poll, replicas.source).run)
@@ -326,8 +310,6 @@ def add_gateway(process: Process) -> None:
 
 
 def _load_certificate(settings: Settings) -> Certificate | None:
-    from incident_commander._processes.gateway.tls import Certificate, TlsFiles
-
     certificate, key = settings.gateway_tls_cert_file, settings.gateway_tls_key_file
     return Certificate(TlsFiles(certificate, key)) if certificate is not None and key is not None else None
 
@@ -356,8 +338,6 @@ def read_key(path: Path | None, setting: str, role: str) -> SigningKey:
 
 def add_one_agent(process: Process, role: Role) -> None:
     """Add the agent of a single-agent process, using the configured name and key."""
-    from incident_commander._fixes.planning.runbooks import builtin_runbooks
-
     settings = process.settings
     name = settings.agent_name or role.value
     key = read_key(settings.key_file, "KEY_FILE", name)
@@ -366,9 +346,6 @@ def add_one_agent(process: Process, role: Role) -> None:
 
 def add_everything(process: Process) -> None:
     """Add all components to one process, for development. The agents share only their evidence source."""
-    from incident_agents._voters.evidence_source import EvidenceSource
-    from incident_commander._fixes.planning.runbooks import builtin_runbooks
-
     settings = process.settings
     if settings.keys_dir is None:
         raise ConfigurationError(

@@ -28,6 +28,13 @@ from incident_commander._processes.gateway.tls import Certificate
 from incident_commander._processes.notifier.links import expand_links
 from incident_commander.errors import ConfigurationError
 from incident_commander.settings import Settings
+lazy from incident_commander._adapters.traces import build_traces
+lazy from incident_commander._processes.runtime.investigating import (
+    LocalInvestigator,
+    build_sources,
+    load_investigation_models,
+)
+lazy from incident_commander._processes.runtime.investigator_client import connect_investigator
 
 _log = structlog.get_logger(__name__)
 
@@ -66,20 +73,11 @@ async def _connect_investigator(
     settings: Settings, metrics: Metrics | None, stack: AsyncExitStack
 ) -> Investigator | None:
     """Return the investigator process or, on a workstation, one that runs here."""
-    from incident_commander._processes.runtime.investigator_client import connect_investigator
-
     transport = await Transport.connect(settings.kubeconfig, settings.context)
     stack.push_async_callback(transport.close)
     cluster = KubernetesCluster(transport, Identity(user_agent="incident-commander-console"))
     if settings.investigator_url:
         return connect_investigator(settings, cluster, SystemClock())
-    from incident_commander._adapters.traces import build_traces
-    from incident_commander._processes.runtime.investigating import (
-        LocalInvestigator,
-        build_sources,
-        load_investigation_models,
-    )
-
     if traces := build_traces(settings):
         stack.push_async_callback(traces.close)
     try:

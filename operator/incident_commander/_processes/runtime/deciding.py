@@ -19,6 +19,8 @@ from incident_commander._processes.runtime.lease import LeaseHold
 from incident_commander._processes.runtime.process import Process
 from incident_commander.errors import ConfigurationError, IncidentCommanderError
 from incident_commander.settings import PREFIX, Settings
+lazy from incident_commander._processes.notifier.questions import Questions
+lazy from incident_commander._processes.runtime.investigator_client import connect_investigator
 
 _BUTTONS_OPTION = "appTokenFile"
 """The destination option that enables buttons."""
@@ -44,9 +46,6 @@ def add_decisions(process: Process, cluster: Cluster, lease: LeaseHold) -> None:
 
 
 def _build_mention_handler(process: Process, cluster: Cluster) -> MentionHandler | None:
-    from incident_commander._processes.notifier.questions import Questions
-    from incident_commander._processes.runtime.investigator_client import connect_investigator
-
     investigator = connect_investigator(process.settings, cluster, process.clock)
     return Questions(cluster, investigator, partial(read_chat_users, process.settings)).answer if investigator else None
 

@@ -12,6 +12,10 @@ from incident_commander._processes.runtime.predicates import git_interest, prepa
 from incident_commander._processes.runtime.process import Process
 from incident_commander.errors import ConfigurationError
 from incident_commander.settings import PREFIX, Settings
+lazy from incident_commander._adapters.forges import HttpForges
+lazy from incident_commander._adapters.renderer.client import HttpRenderer
+lazy from incident_commander._adapters.renderer.local import LocalRenderer, find_tools
+lazy from incident_commander._fixes.gitops.repositories import parse_repositories
 
 _SWEEP_SECONDS = 30.0
 
@@ -21,9 +25,6 @@ def build_gitops_settings(process: Process) -> GitOpsSettings:
     settings = process.settings
     if settings.gitops_repositories is None:
         return GitOpsSettings()
-    from incident_commander._adapters.forges import HttpForges
-    from incident_commander._fixes.gitops.repositories import parse_repositories
-
     if settings.gitops_credentials_dir is None:
         raise ConfigurationError(f"{PREFIX}GITOPS_REPOSITORIES is set; also set {PREFIX}GITOPS_CREDENTIALS_DIR")
     repositories = tuple(parse_repositories(settings.gitops_repositories))
@@ -44,11 +45,7 @@ def _build_renderer(settings: Settings) -> Renderer | None:
     if (url := settings.gitops_renderer_url) is None:
         if settings.keys_dir is None:  # Only the all-in-one development process renders beside credentials.
             return None
-        from incident_commander._adapters.renderer.local import LocalRenderer, find_tools
-
         return LocalRenderer(tools) if (tools := find_tools()) else None
-    from incident_commander._adapters.renderer.client import HttpRenderer
-
     if not url.startswith(("http://", "https://")):
         raise ConfigurationError(f"{PREFIX}GITOPS_RENDERER_URL must be a URL such as http://renderer:8082")
     return HttpRenderer(url)

@@ -7,6 +7,7 @@ from incident_commander._facts.bundles.encoding import read_text_file
 from incident_commander._processes.runtime.drivers import parse_entries, read_yaml
 from incident_commander.errors import ConfigurationError
 from incident_commander.settings import PREFIX, Settings
+lazy from incident_commander._adapters.logs import DRIVERS
 
 
 def load_log_store(settings: Settings) -> LogStore | None:
@@ -30,6 +31,4 @@ def load_optional_log_store(settings: Settings) -> LogStore | None:
 
 def parse_log_store(text: str) -> LogStore:
     """Return the store that a YAML document describes. Raises ``ConfigurationError``."""
-    from incident_commander._adapters.logs import DRIVERS
-
     return parse_entries({"store": read_yaml(text)}, DRIVERS, "a log store", "{type: loki, url: ...}")["store"].make()

@@ -14,6 +14,7 @@ from incident_commander._processes.runtime.drivers import parse_entries, read_ya
 from incident_commander._processes.runtime.lease import LeaseHold
 from incident_commander._processes.runtime.process import Process
 from incident_commander.errors import ConfigurationError, StoreError
+lazy from incident_commander._adapters.memory.embedded import EmbeddedStore
 
 
 def add_memory_search(process: Process, cluster: Cluster, lease: LeaseHold, path: Path) -> None:
@@ -41,8 +42,8 @@ def _search_local_store(path: Path, text: str, limit: int) -> Sequence[Similar]:
     if not path.exists():
         raise StoreError(f"{path} does not exist: create it with `memory import --store`")
     try:
-        from incident_commander._adapters.memory.embedded import EmbeddedStore
+        store = EmbeddedStore(path, may_index=False)
     except ImportError as error:
         raise StoreError(f"{error.name} is missing: pip install 'incident-commander[memory]'") from error
-    with closing(EmbeddedStore(path, may_index=False)) as store:
+    with closing(store):
         return asyncio.run(store.nearest(text, limit))

@@ -9,15 +9,16 @@ import sys
 from collections.abc import Sequence
 from datetime import datetime
 from importlib.util import find_spec
-from typing import TYPE_CHECKING
 
 from incident_commander._core.ports import ChangeHistory, Clock, Cluster, File, Metrics
 from incident_commander.errors import ClusterError, NotDelivered
-
-if TYPE_CHECKING:
-    from incident_commander._reporting.history.record import Record
-    from incident_commander._reporting.reports.surroundings import ReportContext
-    from incident_commander.api.incident import Incident
+lazy from incident_commander._reporting.history.record import Record
+lazy from incident_commander._reporting.history.records import format_month, months_until, read_records
+lazy from incident_commander._reporting.reports.page import render_page
+lazy from incident_commander._reporting.reports.pdf import render_pdf
+lazy from incident_commander._reporting.reports.surroundings import ReportContext, read_report_context
+lazy from incident_commander._reporting.views.incident_report import incident_report
+lazy from incident_commander.api.incident import Incident
 
 _TIMEOUT_SECONDS = 60.0
 
@@ -42,9 +43,6 @@ class ReportFiles:
 
     async def write(self, incident: Incident) -> File:
         """Gather the Incident's context and render its report. May raise ``NotDelivered``."""
-        from incident_commander._reporting.history.records import format_month, months_until, read_records
-        from incident_commander._reporting.reports.surroundings import read_report_context
-
         async with self._lock:
             now = self._clock.now()
             context = await read_report_context(
@@ -78,16 +76,10 @@ async def _render_in_subprocess(payload: bytes) -> File:
 
 def render_report_file(incident: Incident, context: ReportContext, now: datetime, records: Sequence[Record]) -> File:
     """Render the report as a PDF, which chats and phones preview, or as HTML if ReportLab is not installed."""
-    from incident_commander._reporting.views.incident_report import incident_report
-
     document = incident_report(incident, context, now, records)
     title = f"Report about {incident.key}"
     if find_spec("reportlab") is not None:
-        from incident_commander._reporting.reports.pdf import render_pdf
-
         return File(f"{incident.metadata.name}.pdf", "application/pdf", render_pdf(document), title)
-    from incident_commander._reporting.reports.page import render_page
-
     return File(f"{incident.metadata.name}.html", "text/html", render_page(document).encode(), title)
 
 

@@ -14,6 +14,7 @@ from incident_commander._adapters.telemetry.tracing import get_tracer, trace_cal
 from incident_commander._facts.kube import fields
 from incident_commander.api.incident import Phase
 from incident_commander.errors import ConfigurationError
+lazy from incident_commander._adapters.telemetry.otlp import IncidentTracer
 
 _TERMINAL_PHASES = frozenset(phase.value for phase in Phase if phase.terminal)
 _API_PATH = re.compile(r"/(?:api|apis/[^/]+)/[^/]+(?:/namespaces/[^/]+)?/([^/]+)(?:/[^/]+(/[^/]+)?)?")
@@ -29,8 +30,6 @@ def configure_tracing(environment: Mapping[str, str], service: str, instance: st
     """
     try:
         if _is_requested(environment):
-            from incident_commander._adapters.telemetry.otlp import IncidentTracer
-
             return use_tracer(IncidentTracer(service, instance))
     except ImportError:
         _log.error("Tracing is disabled", problem="the SDK is missing: pip install 'incident-commander[otel]'")

@@ -1,11 +1,7 @@
 """The errors raised when a decision is refused. Nothing has been written when one is raised."""
 
-from typing import TYPE_CHECKING
-
 from incident_commander.errors import Refusal
-
-if TYPE_CHECKING:
-    from incident_commander.api.incident import Incident
+lazy from incident_commander.api.incident import Incident
 
 
 class DecisionRefused(Refusal):

@@ -3,7 +3,6 @@
 import re
 from collections.abc import Sequence
 from datetime import timedelta
-from typing import TYPE_CHECKING
 
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.mounts import iter_env_references, iter_volume_references
@@ -12,10 +11,7 @@ from incident_commander._facts.redaction.tenancy import OTHER_NAMESPACE, SHARED_
 from incident_commander.api.incident import Incident
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.pattern import Pattern
-
-if TYPE_CHECKING:
-    from incident_commander._facts.changes.edited import ObjectChange
-
+lazy from incident_commander._facts.changes.edited import ObjectChange
 
 _MAX_ALERT_SPREAD = timedelta(minutes=20)
 _OBJECT_REF = re.compile(r"(?<![\w/.-])[A-Z][a-z][A-Za-z]*/([a-z0-9-]+)/([a-z0-9.-]*[a-z0-9])")

@@ -3,6 +3,7 @@
 from datetime import datetime
 
 from pydantic import ValidationError
+lazy import structlog
 
 from incident_commander._core.ports import Cluster, Metrics
 from incident_commander._facts.kube import fields
@@ -54,8 +55,6 @@ async def read_service_profile(cluster: Cluster, incident: Incident) -> ServiceP
         try:
             profiles.append(ServiceProfile.model_validate(obj))
         except ValidationError as error:
-            import structlog  # slow to import, and rarely needed in the CLI
-
             structlog.get_logger(__name__).warning(
                 "Skipping an invalid ServiceProfile", profile=fields.name(obj), error=str(error)
             )

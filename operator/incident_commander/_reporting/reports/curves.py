@@ -10,6 +10,7 @@ from math import isfinite
 from incident_commander._core.ports import Series
 from incident_commander._reporting.reports.document import Marker, Plot
 from incident_commander._reporting.reports.surroundings import Measured, ReportContext
+lazy from incident_commander._facts.metrics.series import to_arrays
 
 _MAX_PLOTS, _MAX_SERIES, _MAX_TITLE_LENGTH = 4, 6, 100
 _MIN_VARIATION = 0.05
@@ -84,8 +85,6 @@ def _select_varying(series: Sequence[Series], min_variation: float) -> list[Seri
     """Return the series with the largest range of values."""
     if not series:
         return []
-    from incident_commander._facts.metrics.series import to_arrays  # imports NumPy
-
     ranges = [
         (float(values.max() - values.min()), line) for line in series if len(values := to_arrays(line.points)[1]) > 1
     ]

@@ -7,6 +7,7 @@ from incident_commander._facts.redaction.outbound import redact
 from incident_commander._facts.text.phrases import to_printable
 from incident_commander._reporting.formatting.markdown import escape_markdown, format_code
 from incident_commander._reporting.reports.document import Bars, Block, Diff, Document, Items, Line, Plot, Prose, Table
+lazy from incident_commander._facts.metrics.series import plot as drawn
 
 _MAX_TEXT_LENGTH = 2000
 _MAX_BAR_WIDTH = 30
@@ -75,8 +76,6 @@ def _render_row(cells: Sequence[str], *, raw: bool = False) -> str:
 
 
 def _render_plot(plot: Plot) -> Iterator[str]:
-    from incident_commander._facts.metrics.series import plot as drawn  # imports NumPy
-
     began = next((marker.at.timestamp() for marker in plot.markers if marker.name == "alert"), None)
     for name, series in plot.series:
         yield from [to_printable(name)] if len(plot.series) > 1 else []

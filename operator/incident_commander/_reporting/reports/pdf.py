@@ -2,8 +2,15 @@
 
 import io
 from collections.abc import Iterator, Sequence
+from importlib.util import find_spec
 from typing import Any
 from xml.sax.saxutils import escape
+
+lazy from reportlab import platypus
+lazy from reportlab.graphics.shapes import Drawing, PolyLine, Rect, String
+lazy from reportlab.lib.colors import HexColor
+lazy from reportlab.lib.styles import ParagraphStyle
+lazy from reportlab.pdfbase import pdfmetrics, ttfonts
 
 from incident_commander._facts.redaction.outbound import redact
 from incident_commander._facts.text.phrases import ASCII_FALLBACKS, to_printable
@@ -43,12 +50,10 @@ _DIFF_COLOURS = {"+": "#dafbe1", "-": "#ffebe9", "": _SOFT}
 def render_pdf(document: Document) -> bytes:
     """Render a redacted report as PDF. Raises ``ConfigurationError`` if ReportLab is not installed."""
     document = redact(document)
-    try:
-        from reportlab import platypus
-    except ImportError:
+    if find_spec("reportlab") is None:
         raise ConfigurationError(
             "a PDF needs ReportLab: install it with `pip install 'incident-commander[pdf]'`, or print the HTML"
-        ) from None
+        )
     out = io.BytesIO()
     # ``invariant`` makes the output reproducible.
     template = platypus.SimpleDocTemplate(
@@ -66,10 +71,6 @@ class _Pages:
     """A converter from report blocks to ReportLab flowables."""
 
     def __init__(self) -> None:
-        from reportlab import platypus
-        from reportlab.pdfbase import pdfmetrics, ttfonts
-
-        self._pages = platypus
         for names in _FONTS:
             try:
                 fonts = [ttfonts.TTFont(f"Report{bold}", f"{name}.ttf") for bold, name in enumerate(names)]
@@ -92,7 +93,7 @@ class _Pages:
             ]
             width = _CONTENT_WIDTH / len(cells)
             yield self._table([cells], [width] * len(cells), [("BACKGROUND", (0, 0), (-1, -1), _SOFT)])
-            yield self._pages.Spacer(0, 8)
+            yield platypus.Spacer(0, 8)
         rows = [
             [self._text(label, 9, bold=True, colour=_QUIET), self._text(text, 9.5)] for label, text in document.summary
         ]
@@ -100,14 +101,14 @@ class _Pages:
             yield self._table(rows, [95, _CONTENT_WIDTH - 95])
         for section in document.sections:
             yield from self._render_section(section)
-        yield self._pages.Spacer(0, 16)
+        yield platypus.Spacer(0, 16)
         yield self._text(document.footer, 8, colour=_QUIET)
 
     def _render_section(self, section: Section) -> Iterator[Any]:
         first, *rest = [part for block in section.blocks for part in self._render_block(block)]
         head = self._text(section.title, 13, bold=True, before=16, after=6)
         # Keep a heading with its first block, except for tables, which may span pages.
-        yield from [head, first] if isinstance(first, self._pages.Table) else [self._pages.KeepTogether([head, first])]
+        yield from [head, first] if isinstance(first, platypus.Table) else [platypus.KeepTogether([head, first])]
         yield from rest
 
     def _text(
@@ -121,8 +122,6 @@ class _Pages:
         **spacing: float,
     ) -> Any:
         """Build a ReportLab paragraph from untrusted text, replacing characters that the font lacks."""
-        from reportlab.lib.styles import ParagraphStyle
-
         style = ParagraphStyle(
             "",
             fontName=f"Report{int(bold)}",
@@ -137,12 +136,12 @@ class _Pages:
             char if ord(char) in self._glyphs else ASCII_FALLBACKS.get(char, "?")
             for char in to_printable(text, _MAX_TEXT_LENGTH)
         )
-        return self._pages.Paragraph(escape(printable), style)
+        return platypus.Paragraph(escape(printable), style)
 
     def _table(self, rows: Sequence[Sequence[Any]], widths: Sequence[float], style: Sequence[Any] = ()) -> Any:
         """Build a left-aligned ReportLab table with additional ``style`` commands."""
         plain = [("VALIGN", (0, 0), (-1, -1), "TOP"), ("LEFTPADDING", (0, 0), (-1, -1), 4)]
-        return self._pages.Table(rows, colWidths=widths, style=[*plain, *style], hAlign="LEFT")
+        return platypus.Table(rows, colWidths=widths, style=[*plain, *style], hAlign="LEFT")
 
     def _render_block(self, block: Block) -> Iterator[Any]:
         match block:
@@ -194,9 +193,6 @@ def _compute_widths(table: Table) -> list[float]:
 
 
 def _draw_plot(plot: Plot) -> Any:
-    from reportlab.graphics.shapes import Drawing, PolyLine, String
-    from reportlab.lib.colors import HexColor
-
     height = 150.0
     tones = {tone.value: colour for tone, colour in TONES.items()} | {"grid": _LINE, "axis": _QUIET}
     canvas = Drawing(_CONTENT_WIDTH, height)
@@ -214,7 +210,4 @@ def _draw_plot(plot: Plot) -> Any:
 
 
 def _draw_bar(length: float) -> Any:
-    from reportlab.graphics.shapes import Drawing, Rect
-    from reportlab.lib.colors import HexColor
-
     return Drawing(_CONTENT_WIDTH * 0.58, 9, Rect(0, 0, length, 8, fillColor=HexColor(COLOURS[0]), strokeColor=None))

@@ -151,7 +151,7 @@ async def test_the_callers_variable_applies_only_before_installation(monkeypatch
         "incident_commander._cli.checks.examination.gather_cluster_facts", AsyncMock(return_value=facts)
     )
     monkeypatch.setenv("INCIDENT_COMMANDER_PROMETHEUS_URL", "http://env:9090")
-    monkeypatch.setattr("incident_commander._cli.doctor.report.run_doctor", run := Mock(return_value=0))
+    monkeypatch.setattr("incident_commander._cli.commands.doctor.run_doctor", run := Mock(return_value=0))
     CliRunner().invoke(app, ["--prometheus-url", flag] if flag else [], catch_exceptions=False)
     result = await examine_cluster(world.cluster(), Servers(), world.clock.now, run.call_args.args[0])
     assert result.facts.prometheus == expected

@@ -27,7 +27,7 @@ def test_no_process_pays_for_what_others_run() -> None:
 
 @pytest.mark.parametrize("role", Role)
 def test_only_the_diagnosis_agent_watches_finished_incidents(role: Role, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("incident_agents._voters.assembly.build_agent", Mock())
+    monkeypatch.setattr("incident_commander._processes.runtime.components.build_agent", Mock())
     process = MagicMock(settings=Settings(changes=False, fix_proposals=False))
     add_agent(process, role, role.value, Mock(), [], Mock())
     assert process.add.call_args.kwargs["only_open"] is (role is not Role.DIAGNOSIS)

@@ -1,7 +1,6 @@
 """The options and the adapter of each provider."""
 
 import asyncio
-import importlib
 import os
 import re
 from functools import partial
@@ -27,6 +26,7 @@ from incident_commander._adapters.options import (
 )
 from incident_commander._core.ports import Driver, Options, Question
 from incident_commander.errors import ConfigurationError, ModelFailure, NotAnswered
+lazy from incident_commander._adapters.llm.providers.request import send_request
 
 _EXTRA = "models"
 
@@ -43,12 +43,10 @@ class LibraryModel(PricedModel):
 
     async def _ask(self, question: Question) -> ProviderResponse:
         provider, key = self._provider, self._read_key()
-        await asyncio.to_thread(importlib.import_module, f"{__package__}.request")  # Probes must not wait for it.
-        from incident_commander._adapters.llm.providers.request import send_request
-
+        send = await asyncio.to_thread(lambda: send_request)  # Probes must not wait for this slow import.
         url = parse_address(self._options.get("url", provider.default_url))
         path = re.sub(provider.library_suffix, "", url.raw_path.rstrip("/")) or provider.url_path
-        return await send_request(provider, self._options, url.with_path(path, encoded=True), key, question)
+        return await send(provider, self._options, url.with_path(path, encoded=True), key, question)
 
     def _read_key(self) -> str:
         variable = self._provider.key_variable

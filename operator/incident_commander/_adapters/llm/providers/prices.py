@@ -4,6 +4,9 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from decimal import Decimal
 
+lazy from genai_prices import Usage, calc_price
+lazy from genai_prices.types import TieredPrices
+
 from incident_commander._adapters.llm.price import PRICES, get_price
 from incident_commander._adapters.llm.providers.table import Provider
 from incident_commander._core.ports import Options, Price
@@ -30,9 +33,6 @@ def find_price(provider: Provider, options: Options) -> Price:
 
 def _look_up(price_list: str, model: str) -> Price | None:
     """Return the listed price. Higher tiers begin at 100,000 prompt tokens, which no task reaches."""
-    from genai_prices import Usage, calc_price
-    from genai_prices.types import TieredPrices
-
     try:
         listed = calc_price(Usage(), model, provider_id=price_list).model_price
     except LookupError:

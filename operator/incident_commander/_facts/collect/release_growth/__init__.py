@@ -7,6 +7,7 @@ from incident_commander._facts.forecasting.runway import Runway, format_runway
 from incident_commander.api.incident import Incident
 from incident_commander.api.revision_curves import RevisionComparison
 from incident_commander.api.statement import Forecast
+lazy from incident_commander._facts.collect.release_growth.gather import compare_with_previous
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,8 +28,6 @@ async def read_release_growth(
         return None
     if not (runway.measures_target and series.lifetimes):
         return None
-    from incident_commander._facts.collect.release_growth.gather import compare_with_previous  # It imports numpy.
-
     return await compare_with_previous(cluster, metrics, clock, target, runway, series)
 
 

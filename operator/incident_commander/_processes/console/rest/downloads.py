@@ -12,6 +12,7 @@ from incident_commander._reporting.reports.document import Document
 from incident_commander._reporting.reports.markdown import render_markdown
 from incident_commander._reporting.reports.page import render_page
 from incident_commander._reporting.views.document import DocumentView, build_document_view
+lazy from incident_commander._reporting.reports.pdf import render_pdf
 
 _FORMATS = {
     "html": ("text/html", "html"),
@@ -45,6 +46,4 @@ def _render(document: Document, file_format: ReportFormat) -> str | bytes:
         raise ApiError(
             406, "FormatUnavailable", "PDF support is not installed", "pip install 'incident-commander[pdf]'"
         )
-    from incident_commander._reporting.reports.pdf import render_pdf
-
     return render_pdf(document)
