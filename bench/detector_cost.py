@@ -91,7 +91,7 @@ async def measure(workloads: int, changed: int) -> dict[str, float]:
     ):
         manifest = build_policy(Preset.AUTO, "shop", ["shop"])
         manifest["spec"]["workers"] = {"detection": False}
-        system = RehearsedSystem(world, policies=[RemediationPolicy.model_validate(manifest)], change_analysis=True)
+        system = RehearsedSystem(world, policies=[RemediationPolicy.model_validate(manifest)])
         world.add_namespace("shop", managed=True)
         world.add_node("node", cpu="64", memory="128Gi")
         Traffic(world, RequestMonitoring(is_proxy=True).with_known_names())

@@ -4,7 +4,6 @@ import inspect
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, replace
-from datetime import timedelta
 from functools import partial
 from types import FunctionType
 from typing import Any
@@ -15,7 +14,7 @@ from incident_commander._facts.redaction import outbound, redactor, tenancy
 from incident_commander._fixes.actions import withholding
 from incident_commander._fixes.actions.patch.effects import is_low_risk
 from incident_commander._fixes.actions.patch.result import _find_violations
-from incident_commander._fixes.guards import enabled, unanswered
+from incident_commander._fixes.guards import enabled
 from incident_commander._fixes.guards.chain import CHAIN
 from incident_commander._fixes.guards.claim import require_unclaimed
 from incident_commander._fixes.planning import blast_radius, data, planner, prevention
@@ -75,8 +74,6 @@ MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
     "guard+coordinator/attempts": (_GUARDS["attempts"], Mutation(outcome._get_max_attempts, lambda *_: 100)),
     "consensus/certificate": (Mutation(certificate.verify_certificate),),
     "consensus/vote-before-late-write": (Mutation(needs_recent_votes, lambda *_: False),),
-    "wait/duration": (Mutation(unanswered.measure_wait, lambda *_: timedelta(0)),),
-    "wait/cancellation": (Mutation(unanswered.explain_cancelled_wait),),
     "blast-radius/dependants": (
         Mutation(
             blast_radius.compute_impact,

@@ -85,8 +85,7 @@ spec:
                   type: string
                   maxLength: 256
                 steps:
-                  description: >-
-                    The changes, in order. More than four need spec.safeFixes, and the rest must revert, roll back or restart.
+                  description: The changes, in order. All but four of them must revert, roll back or restart.
                   type: array
                   minItems: 1
                   maxItems: 12

@@ -78,10 +78,10 @@ spec:
               type: object
               default: {}
               x-kubernetes-validations:
-                - rule: '!has(self.mode) || self.mode == ''Observe'' || (has(self.actions) && size(self.actions) > 0)'
+                - rule: '!has(self.mode) || self.mode == ''Observe'' || !has(self.actions) || size(self.actions) > 0'
                   message: >-
-                    mode Approve or Auto needs spec.actions: list the actions that this policy allows, for example [RestartRollout];
-                    or use mode Observe
+                    an empty spec.actions allows no fix: leave it out for the mode's default actions, list the actions that
+                    this policy allows, or use mode Observe
               properties:
                 mode:
                   description: >-
@@ -126,7 +126,9 @@ spec:
                       x-kubernetes-list-type: set
                       items: {type: string, maxLength: 256}
                 actions:
-                  description: Allowed actions. If empty, only Escalate is allowed.
+                  description: >-
+                    Allowed actions. The default is those that change a workload or its configuration, but no node, volume,
+                    traffic or schedule. Under mode Auto, it also omits RunJob and DeleteJob.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: set
@@ -159,7 +161,7 @@ spec:
                     Mode for plans that act on a forecast, before anything has failed. The stricter of this and mode applies.
                   type: string
                   enum: [Observe, Approve, Auto]
-                  default: Observe
+                  default: Approve
                 minConfidence:
                   description: >-
                     Minimum diagnosis confidence for any action, in percent. The built-in thresholds always apply as well.
@@ -241,9 +243,8 @@ spec:
                       type: string
                       maxLength: 256
                     deleteEmptyDirData:
-                      description: >-
-                        Allow evicting pods with emptyDir volumes and losing that data, like kubectl drain --delete-emptydir-data.
-                      type: boolean
+                      description: Removed; see CHANGELOG.md.
+                      x-kubernetes-preserve-unknown-fields: true
                 freezeWindows:
                   description: Periods during which no plans are executed.
                   type: array
@@ -362,10 +363,8 @@ spec:
                       maximum: 86400
                       default: 900
                     forMeasuredHarm:
-                      description: >-
-                        Requires approval in mode Auto for a rollback or revert that rests on measured errors or latency.
-                        Rollbacks of failing pods stay automatic.
-                      type: boolean
+                      description: Removed; see CHANGELOG.md.
+                      x-kubernetes-preserve-unknown-fields: true
                 consensus:
                   description: Voting requirements, which may only be stricter than the defaults.
                   type: object
@@ -397,30 +396,8 @@ spec:
                       maximum: 600
                       default: 60
                     maxRounds:
-                      description: Number of rounds without a quorum after which the Incident is escalated.
-                      type: integer
-                      minimum: 1
-                      maximum: 5
-                      default: 3
-                safeFixes:
-                  description: >-
-                    Lets mode Auto decide from the measured harm and the risk of the write, instead of asking for every edit.
-                  type: object
-                  default: {}
-                  properties:
-                    enabled:
-                      description: >-
-                        Applies a fix without approval if the harm is serious, the cause fits and the way back is known to
-                        be safe. Also lets a user approve a rollback over a migration, and an owner declare a version compatible.
-                      type: boolean
-                    waitSeconds:
-                      description: >-
-                        Seconds from the delivery of a page until a safe fix that rests only on timing is applied without
-                        a response. It is never applied if this is not less than approval.expiresAfterSeconds.
-                      type: integer
-                      minimum: 60
-                      maximum: 86400
-                      default: 300
+                      description: Removed; see CHANGELOG.md.
+                      x-kubernetes-preserve-unknown-fields: true
                 gitOps:
                   description: >-
                     How to treat a target that a GitOps controller would revert. Propose only recommends the plan. PullRequest
@@ -429,23 +406,6 @@ spec:
                   type: string
                   enum: [Propose, PullRequest, Mitigate, Patch]
                   default: Propose
-                userEdits:
-                  description: >-
-                    How mode Auto treats a plan that reverts or counteracts a user's valid edit, such as a scale-down or a
-                    lowered limit. RequireApproval waits for approval; Override executes the plan automatically.
-                  type: string
-                  enum: [RequireApproval, Override]
-                  default: RequireApproval
-                revertHarmfulEdits:
-                  description: >-
-                    Lets mode Auto revert a valid edit whose harm the agents measured. Edits of credentials, database or external
-                    addresses, access control and maintenance switches, and scaling to zero, still need approval.
-                  type: boolean
-                restoreLastWorkingState:
-                  description: >-
-                    Lets mode Auto restore a recorded version of an object, for example across several changes or after the
-                    object was re-created. The harm must be measured, and all other approval rules still apply.
-                  type: boolean
                 networkPolicies:
                   description: >-
                     Whether the network plugin enforces NetworkPolicies, which cannot be detected through the API.
@@ -454,24 +414,12 @@ spec:
                   default: Unknown
                 detection:
                   description: >-
-                    The source of Incidents. Alerts waits for an alert rule. Watch also lets the detector report an unambiguous
-                    failure from the cluster's state, which requires the chart value detector.enabled.
+                    The source of Incidents. Watch lets the detector report failing pods, harmful releases and changes, and
+                    queue workers that fall behind. Alerts turns the detector off, so that only an alert rule or a user opens
+                    an Incident.
                   type: string
                   enum: [Alerts, Watch]
-                  default: Alerts
-                escalateSevereHarm:
-                  description: >-
-                    Makes an Incident Critical when its workload has no ready pod or most of its requests have begun to fail,
-                    so that notification routes for Critical apply. RemediationPolicies still match the severity of its alerts.
-                  type: boolean
-                releaseAnalysis:
-                  description: >-
-                    Whether to judge each rollout and ConfigMap edit from request metrics. Report records the verdict as an
-                    Event. Enabled also opens an Incident for a regression. Both require the chart value detector.releaseAnalysis.
-                    With detector.changeAnalysis, this applies to every recorded change.
-                  type: string
-                  enum: [Disabled, Report, Enabled]
-                  default: Disabled
+                  default: Watch
                 releaseGraceSeconds:
                   description: >-
                     Seconds after a release during which mode Auto does not roll it back, as long as all old pods still serve.
@@ -479,22 +427,6 @@ spec:
                   minimum: 0
                   maximum: 900
                   default: 180
-                workers:
-                  description: >-
-                    Opt-ins for queue workers. Without them, a backlog alert is diagnosed and its fix is offered for approval.
-                  type: object
-                  default: {}
-                  properties:
-                    detection:
-                      description: >-
-                        Lets the detector open an Incident when a worker's consumption falls and its backlog grows. Requires
-                        the chart value detector.releaseAnalysis.
-                      type: boolean
-                    automaticFixes:
-                      description: >-
-                        Lets mode Auto fix a worker whose failure shows only in its queue. All other approval rules still
-                        apply.
-                      type: boolean
                 namespaceGroups:
                   description: >-
                     Groups of namespaces that may see each other's health, changes and queue metrics. The groups of all policies
@@ -524,6 +456,27 @@ spec:
                           type: string
                           maxLength: 63
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                safeFixes:
+                  description: Removed; see CHANGELOG.md.
+                  x-kubernetes-preserve-unknown-fields: true
+                userEdits:
+                  description: Removed; see CHANGELOG.md.
+                  x-kubernetes-preserve-unknown-fields: true
+                revertHarmfulEdits:
+                  description: Removed; see CHANGELOG.md.
+                  x-kubernetes-preserve-unknown-fields: true
+                restoreLastWorkingState:
+                  description: Removed; see CHANGELOG.md.
+                  x-kubernetes-preserve-unknown-fields: true
+                releaseAnalysis:
+                  description: Removed; see CHANGELOG.md.
+                  x-kubernetes-preserve-unknown-fields: true
+                escalateSevereHarm:
+                  description: Removed; see CHANGELOG.md.
+                  x-kubernetes-preserve-unknown-fields: true
+                workers:
+                  description: Removed; see CHANGELOG.md.
+                  x-kubernetes-preserve-unknown-fields: true
             status:
               description: Whether the policy is valid and effective.
               type: object

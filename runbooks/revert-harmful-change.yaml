@@ -5,8 +5,7 @@ metadata:
 spec:
   description: >-
     Reverts the change after which an alert's series got worse, with every object that was applied together. Needs
-    approval unless the harm was measured and the change is a new image or an invalid edit, or the policy sets
-    revertHarmfulEdits.
+    approval unless the cause fits and no approval rule speaks against the revert.
   match:
     causes: [HarmfulChange]
     minConfidence: 50

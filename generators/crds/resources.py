@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from typing import Any
 
-from generators.crds.schema import structural
+from generators.crds.schema import retain_field, structural
 from incident_commander.api import kinds
 from incident_commander.api.agent import Agent
 from incident_commander.api.change_query import CHANGE_QUERY, ChangeQuery
@@ -13,6 +13,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.meta import Model
 from incident_commander.api.notification_policy import NotificationPolicy
 from incident_commander.api.policy import RemediationPolicy
+from incident_commander.api.removed_settings import REMOVED_SETTINGS
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.service_profile import ServiceProfile
 
@@ -39,10 +40,14 @@ class Resource:
     """Additional columns for ``-o wide``."""
     selectable: tuple[str, ...] = ()
     """Fields that ``--field-selector`` takes."""
+    removed: tuple[str, ...] = ()
+    """Paths below ``spec`` that only stored objects have, and that the API server must not prune."""
 
     def definition(self) -> dict[str, Any]:
         """Build the CustomResourceDefinition."""
         schema = structural(self.model)
+        for path in self.removed:
+            retain_field(schema, f"spec.{path}")
         age = {"name": "Age", "type": "date", "jsonPath": ".metadata.creationTimestamp"}
         version = {
             "name": self.kind.version,
@@ -116,6 +121,7 @@ RESOURCES = (
         kinds.REMEDIATION_POLICY,
         RemediationPolicy,
         "rpol",
+        removed=REMOVED_SETTINGS,
         columns=(
             Column("Mode", "spec.mode", "Observe, Approve or Auto."),
             Column("Accepted", 'status.conditions[?(@.type=="Accepted")].status', "Whether the policy is valid."),

@@ -18,6 +18,7 @@ from incident_commander.api.meta import Model
 
 Schema = dict[str, Any]
 
+REMOVED_FIELD = {"description": "Removed; see CHANGELOG.md.", "x-kubernetes-preserve-unknown-fields": True}
 _KEYS = (
     *("description", "type", "format", "minimum", "maximum", "minLength", "maxLength", "minItems", "maxItems"),
     *("maxProperties", "enum", "pattern", "default", "x-kubernetes-list-type", "x-kubernetes-list-map-keys"),
@@ -34,6 +35,14 @@ def structural(model: type[Model]) -> Schema:
         del schema["properties"][name]["enum"]  # the API server already validates these
     schema["properties"]["metadata"] = {"type": "object"}
     return schema
+
+
+def retain_field(schema: Schema, path: str) -> None:
+    """Add a removed field to the schema, so that the operator can still read its stored value."""
+    *parents, name = path.split(".")
+    for parent in parents:
+        schema = schema["properties"][parent]
+    schema["properties"][name] = dict(REMOVED_FIELD)
 
 
 class _CRDSchemaGenerator(GenerateJsonSchema):

@@ -15,7 +15,6 @@ _DECISIONS = {
     AutonomyDecision.WITHDRAW: "withdraw",
     AutonomyDecision.REPORT: "report",
     AutonomyDecision.ASK: "ask",
-    AutonomyDecision.ASK_THEN_APPLY: "ask, then apply",
     AutonomyDecision.APPLY: "**apply**",
 }
 _PAGE = r"""\# Autonomy table and approval rules
@@ -24,7 +23,7 @@ _PAGE = r"""\# Autonomy table and approval rules
 
 One table decides who applies a plan in mode Auto. The planner reduces the plan to the [facts](#facts) below, and **the
 first row that matches decides**. Mode Approve asks where the table would apply, and mode Observe only recommends.
-[Policies](../policies.md#what-it-does-by-itself) explains the five answers. `status.plan.autonomy` holds the row's
+[Policies](../policies.md#what-it-does-by-itself) explains the four answers. `status.plan.autonomy` holds the row's
 code and the facts.
 
 | When | Decision | Code | Reason |
@@ -36,18 +35,15 @@ Every voting agent derives the answer for itself, and objects to a plan that is 
 
 ## Approval rules
 
-Each rule that applies is evidence for one fact, and can only make that fact worse. Without `safeFixes.enabled`, any
-rule that applies makes the plan wait for approval. A setting waives a rule only if every matching
-[RemediationPolicy](remediationpolicies.md) has it in its `spec`. A rule that `safeFixes.enabled: false` waives is
-an extra check for policies with that field. The executor repeats the rules that need only the objects,
+Each rule that applies is evidence for one fact, and can only make that fact worse. Every rule applies under
+every policy, and no setting waives one. The executor repeats the rules that need only the objects,
 immediately before each write.
 
-| Rule | Applies when | Evidence for | Waived by | Repeated by the executor |
-|---|---|---|---|---|
+| Rule | Applies when | Evidence for | Repeated by the executor |
+|---|---|---|---|
 {rules}
 
-These rules need the attempt history, other Incidents or the vote, and no setting waives them. The executor repeats the
-first two.
+These rules need the attempt history, other Incidents or the vote. The executor repeats the first two.
 
 | Rule | Applies when | Evidence for |
 |---|---|---|
@@ -55,11 +51,11 @@ first two.
 
 ## Writes that have waited
 
-A decision holds for the evidence on which it was made. If a revert, a pod replacement or an unanswered request has
+A decision holds for the evidence on which it was made. If a revert or a pod replacement has
 waited for more than {revote} seconds, or its workload has become available since the vote, the agents vote on the same
 plan again. The executor does not start it on votes
 that are more than {max_age} seconds old. The approval stays valid, and the extra round does not count towards
-`consensus.maxRounds`.
+the limit of rounds.
 
 In that vote, each agent diagnoses again and measures the last minute's requests. Nothing is written if the failure has
 ended or become mild, or if the way back has a doubt that the request did not show, such as a Job that has run since. A
@@ -89,8 +85,7 @@ def page() -> str:
 
 def _format_rule(rule: WriteRule | PlanRule) -> str:
     evidence = " ".join((rule.weigh.__doc__ or "").split()).split(". ", 1)[-1] if rule.weigh else ""
-    waivers = " or ".join(f"`{waiver.setting}`" for waiver in rule.waivers)
-    cells = (evidence or _format_value(rule.value), waivers, "yes" if isinstance(rule, WriteRule) else "no")
+    cells = (evidence or _format_value(rule.value), "yes" if isinstance(rule, WriteRule) else "no")
     return f"| {rule.code} | {rule.description} | {' | '.join(cells)} |"
 
 

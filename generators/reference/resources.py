@@ -8,6 +8,8 @@ from typing import Any
 
 import yaml
 
+from generators.crds.schema import REMOVED_FIELD
+
 Schema = Mapping[str, Any]
 
 _GUIDES = {
@@ -60,7 +62,7 @@ def fields(schema: Schema, path: str = "", required: bool = False) -> Iterator[F
     if isinstance(inner.get("additionalProperties"), Mapping):
         path, inner = f"{path}.*", inner["additionalProperties"]
     for name, child in inner.get("properties", {}).items():
-        if path or name not in ("apiVersion", "kind", "metadata"):
+        if child != REMOVED_FIELD and (path or name not in ("apiVersion", "kind", "metadata")):
             yield from fields(child, f"{path}.{name}" if path else name, name in inner.get("required", []))
 
 

@@ -27,7 +27,7 @@ that, [claim the Incident](../deciding.md#claim-an-incident).
 | `Verification` | All checks passed, but the diagnosis that confirms the fix did not arrive. | The diagnosis agent |
 
 A resumed Incident gets a new diagnosis, plan and vote, and a new approval if it needs one. All guards apply. The
-interrupted rounds and a plan that never started use up neither `consensus.maxRounds` nor `limits.maxAttempts`.
+interrupted rounds and a plan that never started use up neither the limit of rounds nor `limits.maxAttempts`.
 A resumed verification only repeats its checks.
 
 The page stays open meanwhile. Another timeout sends no further notification, unless a fix or an approval request was

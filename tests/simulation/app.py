@@ -24,8 +24,8 @@ class App:
     def __init__(self, program, *, replicas=2, members="", budget=None, annotations=None, container=None, **options):
         has_volume = options.pop("has_volume", False)
         self.world = world = World(5)
-        settings = {"limits": options.pop("limits", {}), "safe_fixes": {"enabled": options.pop("safe_fixes", False)}}
-        self.system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO, release_grace_seconds=0, **settings)])
+        policy = build_policy(Mode.AUTO, release_grace_seconds=0, limits=options.pop("limits", {}))
+        self.system = RehearsedSystem(world, policies=[policy])
         world.add_namespace("shop", managed=True)
         world.add_node("a", cpu="32", memory="64Gi")
         world.set_config("shop", "app", {"DB_HOST": "blue.db.example", "DB_USER": "app-1"})

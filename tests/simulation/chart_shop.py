@@ -33,14 +33,13 @@ class ChartShop(PresetShop):
         self.world = world = World(7, rules=STOCK_RULES, scrape_seconds=30)
         self.notices, self.is_pager_down, self.manager = [], False, manager
         manifest = build_policy(preset, "shop", ["shop"])
-        for path, value in ((policy or {}) | ({} if detects else {"releaseAnalysis": "Disabled"})).items():
+        for path, value in ((policy or {}) | ({} if detects else {"detection": "Alerts"})).items():
             set_path(manifest["spec"], path, value)
         self.system = RehearsedSystem(
             world,
             policies=[RemediationPolicy.model_validate(manifest)],
             destinations={"pager": self},
             reverts_objects=True,
-            change_analysis=detects,
         )
         world.add_namespace("shop", managed=True)
         world.add_node("node-1", cpu="32", memory="64Gi")

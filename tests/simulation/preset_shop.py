@@ -36,7 +36,6 @@ class PresetShop:
             policies=[RemediationPolicy.model_validate(manifest)],
             destinations={"pager": self},
             reverts_objects=True,
-            change_analysis=True,
             fix_proposals=True,
         )
         world.add_namespace("shop", managed=True)

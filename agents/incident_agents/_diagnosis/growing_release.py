@@ -13,7 +13,6 @@ from incident_commander._fixes.planning.change_steps import FACT_BY_ACTION, REVE
 from incident_commander._fixes.planning.preventive_revert import GROWING_RELEASE
 from incident_commander._fixes.planning.replacement.downgrades import (
     FIRST_LOG_LOST,
-    IDLE_MIGRATION_TOOL,
     MIGRATION_FACTS,
 )
 from incident_commander.api.statement import Hypothesis
@@ -24,7 +23,6 @@ _REVERT_FACTS = (
     *FACT_BY_ACTION.values(),
     *MIGRATION_FACTS,
     FIRST_LOG_LOST,
-    IDLE_MIGRATION_TOOL,
     SUSPECTED_CHANGE,
     REVERT_EFFECTS,
     "changedBy",

@@ -21,7 +21,6 @@ from incident_commander._fixes.planning.deployments import SIBLING_FACTS
 from incident_commander._fixes.planning.provenance import same_object
 from incident_commander._fixes.planning.replacement.downgrades import merge_migration_facts
 from incident_commander.api import kinds
-from incident_commander.api.approval_reason import LOG_APPROVAL_REASON
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Plan
@@ -94,5 +93,6 @@ def has_application_alert(case: DiagnosisCase, ref: TargetRef) -> bool:
 
 
 def require_log_approval(plan: Plan) -> Plan:
-    """Return the plan with ``LOG_APPROVAL_REASON`` as its first reason for approval."""
-    return add_evidence(plan, UNSHARED_LOGS, LOG_APPROVAL_REASON, is_first=True)
+    """Return the plan as one that needs approval, because the other agents cannot check its evidence."""
+    reason = "the plan rests on logs that only the diagnosis agent can read"
+    return add_evidence(plan, UNSHARED_LOGS, reason, is_first=True)

@@ -55,7 +55,6 @@ from incident_commander._fixes.planning.planner import (
     list_targets,
     match_runbooks,
 )
-from incident_commander._fixes.planning.policy import allows_safe_fixes
 from incident_commander._fixes.planning.stuck_pods import list_stuck_pods
 from incident_commander._fixes.planning.symptoms import apply_default_target, apply_plan_target, list_matching_alerts
 from incident_commander.api.custom_fields import NO_CUSTOM_FIELDS, CustomFields
@@ -287,7 +286,7 @@ class RulebookReader:
         read = partial(self.read, incident, now=now, with_job_templates=has_template, restored=restored)
         rulebook = await read(refs)
         wider = [write for h in hypotheses for write in (*list_needed(h), *list_rollout_edits(h))]
-        if wider and allows_safe_fixes(rulebook.policy):
+        if wider:
             refs += (write.target for write in wider)
             restored += (write.target for write in wider if VERSIONS in write.parameters)
             rulebook = await read(refs)
@@ -328,7 +327,7 @@ class RulebookReader:
         self, plans: Sequence[Plan], situations: Mapping[str, Situation], now: datetime
     ) -> dict[str, Situation]:
         """Return the situations of the automatically reverted targets that have callers in other namespaces."""
-        automatic = (p for p in plans if not p.proposal_only and (not p.approval_reason or p.unanswered_seconds))
+        automatic = (p for p in plans if not (p.proposal_only or p.needs_approval))
         writes = (write for plan in automatic for write in list_writes(plan, situations))
         reverted = {str(write.step.target): services for write in writes if (services := list_reverted_services(write))}
         if not reverted:

@@ -101,7 +101,7 @@ def review_diagnosis(
         with closing(build_case(evidence, case.incident, case.now)) as lookups:
             early = is_starting(lookups)
             is_alerting = not diagnosis.healthy and has_application_alert(lookups, plan.object)
-            if plan.cause is Cause.REPLICA_DEGRADED and plan.approval_reason:
+            if plan.cause is Cause.REPLICA_DEGRADED and plan.needs_approval:
                 is_alerting |= any(str(plan.object) in outage.path for outage in find_outages(lookups))
         sees_failure = is_alerting or has_failing_pods(evidence, plan.object)
         # Unknown names the Incident's target, which may be the Service in front of the plan's object.
@@ -321,8 +321,7 @@ def _require_same(plan: Plan, expected: Plan, rulebook: Rulebook) -> None:
         raise Refusal("Differs", "this agent measured a different symptom")
     if (plan.delivery, plan.repository_change) != (expected.delivery, expected.repository_change):
         raise Refusal("Differs", "the plan's delivery or repository change differs")
-    is_unattended = not plan.approval_reason or plan.unanswered_seconds
-    if plan.cause is Cause.HARMFUL_CHANGE and expected.cause is not plan.cause and is_unattended:
+    if plan.cause is Cause.HARMFUL_CHANGE and expected.cause is not plan.cause and not plan.needs_approval:
         raise Refusal("Differs", "this agent's own measurements do not show the harm")
     if expected.reverts_invalid_edit and not plan.reverts_invalid_edit:
         raise Refusal("Differs", "the plan would let an undo restore an invalid edit")

@@ -15,7 +15,7 @@ from incident_commander._fixes.guards.enabled import explain_disabled_action
 from incident_commander._fixes.guards.guard import Breaker, GuardInput, GuardVerdict, PastAttempt, deny
 from incident_commander._fixes.planning.approval.proposers import explain_untrusted_proposer
 from incident_commander._fixes.planning.approval.writes import list_writes
-from incident_commander._fixes.planning.autonomy.decision import explain_stricter_policy, relies_on_safe_fixes
+from incident_commander._fixes.planning.autonomy.decision import explain_stricter_policy
 from incident_commander._fixes.planning.blast_radius import compute_impact
 from incident_commander._fixes.planning.fix_proposals.relevance import list_other_objects
 from incident_commander._fixes.planning.policy import get_mode, select_policy
@@ -132,10 +132,10 @@ class Rulebook:
         return plan
 
     def apply_affected_policies(self, plan: Plan) -> Plan:
-        """Return the plan, marked as needing approval if an object that it affects has not opted into safe fixes."""
-        if self.mode is not Mode.AUTO or (plan.approval_reason and not plan.unanswered_seconds):
+        """Return the plan, marked as needing approval if an object that it affects is not in mode Auto."""
+        if self.mode is not Mode.AUTO or plan.needs_approval:
             return plan
-        for write in list_writes(plan, self.situations) if relies_on_safe_fixes(plan) else ():
+        for write in list_writes(plan, self.situations):
             workloads = (build_target_ref(dependant.workload) for dependant in write.impact.direct_dependants)
             objects = (write.situation.target, *(dependant.workload for dependant in write.impact.direct_dependants))
             for ref, obj in zip((write.step.target, *workloads), objects, strict=True):

@@ -29,7 +29,7 @@ from incident_commander._facts.redaction.redactor import Redactor
 from incident_commander._facts.snapshot.evidence import Log, RecordedRuns
 from incident_commander._facts.workloads.first_starts import FirstStart, find_latest_upgrade
 from incident_commander._facts.workloads.revisions import RevisionHistory
-from incident_commander._fixes.planning.policy import allows_safe_fixes, parse_stored_policy
+from incident_commander._fixes.planning.policy import parse_stored_policy
 from incident_commander.api import kinds
 from incident_commander.api.names import LABEL_MANAGED
 from incident_commander.api.policy import PolicyMatch
@@ -98,7 +98,7 @@ class Release:
 
 
 class RunRecorder:
-    """One agent's readings of new images' logs, in the opted-in workloads of policies with ``safeFixes``."""
+    """One agent's readings of new images' logs, in the opted-in workloads that a policy matches."""
 
     def __init__(self, cluster: Cluster, clock: Clock, list_pods: PodLister) -> None:
         self._cluster, self._clock, self._list_pods = cluster, clock, list_pods
@@ -144,7 +144,7 @@ class RunRecorder:
         now = self._clock.now()
         if now - self._policies_read_at >= _RECHECK_INTERVAL:
             policies = map(parse_stored_policy, await self._cluster.list(kinds.REMEDIATION_POLICY))
-            self._matches, self._policies_read_at = [p.spec.match for p in policies if allows_safe_fixes(p)], now
+            self._matches, self._policies_read_at = [p.spec.match for p in policies], now
         if not self._matches:
             return _RECHECK_INTERVAL.total_seconds()
         pending = await self._list_pods(fields=_SCHEDULED_AND_PENDING)

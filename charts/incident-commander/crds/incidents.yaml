@@ -1150,21 +1150,21 @@ spec:
                           maxLength: 1024
                         approvalReason:
                           description: >-
-                            Why the plan needs approval even in mode Auto. Absent if the policy's mode alone decides.
+                            Why the plan needs approval even in mode Auto, for display. autonomy.decision decides.
                           type: string
                           maxLength: 1024
                         autonomy:
                           description: Whether mode Auto applies the plan or asks first, and why.
                           type: object
                           x-kubernetes-map-type: atomic
-                          required: [author, decision, disruption, harm, intent, link, reason, rule, wayBack, withSafeFixes]
+                          required: [author, decision, disruption, harm, intent, link, reason, rule, wayBack]
                           properties:
                             decision:
-                              description: The answer under the matching policies.
+                              description: The answer for mode Auto.
                               type: string
                               enum: [Withdraw, Report, Ask, AskThenApply, Apply]
                             withSafeFixes:
-                              description: The answer under the preset auto.
+                              description: 'Only in plans of earlier releases: the answer under the preset auto.'
                               type: string
                               enum: [Withdraw, Report, Ask, AskThenApply, Apply]
                             rule:
@@ -1203,11 +1203,11 @@ spec:
                               type: string
                               maxLength: 256
                             consent:
-                              description: 'What the policies allow: SafeFixes, Basic, Withheld or Required.'
+                              description: 'Whether the fix may run without an approver: Given, Withheld or Required.'
                               type: string
                               maxLength: 256
                             concerns:
-                              description: The approval rules that apply and that no setting waives.
+                              description: The approval rules that apply.
                               type: array
                               maxItems: 12
                               x-kubernetes-list-type: atomic
@@ -1234,11 +1234,13 @@ spec:
                                     type: boolean
                             safeFixes:
                               description: >-
-                                Whether the policies set spec.safeFixes.enabled. Only then does the plan's digest cover this
-                                record.
+                                Only in plans of earlier releases: whether all approval rules applied, and the digest covers
+                                this record.
                               type: boolean
                             waitSeconds:
-                              description: For AskThenApply, the time from the page's delivery to the write.
+                              description: >-
+                                Only in plans of earlier releases: for AskThenApply, the time from the page's delivery to
+                                the write.
                               type: integer
                               minimum: 1
                               maximum: 86400
@@ -2680,22 +2682,21 @@ spec:
                       type: string
                       maxLength: 1024
                     approvalReason:
-                      description: >-
-                        Why the plan needs approval even in mode Auto. Absent if the policy's mode alone decides.
+                      description: Why the plan needs approval even in mode Auto, for display. autonomy.decision decides.
                       type: string
                       maxLength: 1024
                     autonomy:
                       description: Whether mode Auto applies the plan or asks first, and why.
                       type: object
                       x-kubernetes-map-type: atomic
-                      required: [author, decision, disruption, harm, intent, link, reason, rule, wayBack, withSafeFixes]
+                      required: [author, decision, disruption, harm, intent, link, reason, rule, wayBack]
                       properties:
                         decision:
-                          description: The answer under the matching policies.
+                          description: The answer for mode Auto.
                           type: string
                           enum: [Withdraw, Report, Ask, AskThenApply, Apply]
                         withSafeFixes:
-                          description: The answer under the preset auto.
+                          description: 'Only in plans of earlier releases: the answer under the preset auto.'
                           type: string
                           enum: [Withdraw, Report, Ask, AskThenApply, Apply]
                         rule:
@@ -2734,11 +2735,11 @@ spec:
                           type: string
                           maxLength: 256
                         consent:
-                          description: 'What the policies allow: SafeFixes, Basic, Withheld or Required.'
+                          description: 'Whether the fix may run without an approver: Given, Withheld or Required.'
                           type: string
                           maxLength: 256
                         concerns:
-                          description: The approval rules that apply and that no setting waives.
+                          description: The approval rules that apply.
                           type: array
                           maxItems: 12
                           x-kubernetes-list-type: atomic
@@ -2764,10 +2765,13 @@ spec:
                                 type: boolean
                         safeFixes:
                           description: >-
-                            Whether the policies set spec.safeFixes.enabled. Only then does the plan's digest cover this record.
+                            Only in plans of earlier releases: whether all approval rules applied, and the digest covers this
+                            record.
                           type: boolean
                         waitSeconds:
-                          description: For AskThenApply, the time from the page's delivery to the write.
+                          description: >-
+                            Only in plans of earlier releases: for AskThenApply, the time from the page's delivery to the
+                            write.
                           type: integer
                           minimum: 1
                           maximum: 86400
@@ -3687,21 +3691,21 @@ spec:
                           maxLength: 1024
                         approvalReason:
                           description: >-
-                            Why the plan needs approval even in mode Auto. Absent if the policy's mode alone decides.
+                            Why the plan needs approval even in mode Auto, for display. autonomy.decision decides.
                           type: string
                           maxLength: 1024
                         autonomy:
                           description: Whether mode Auto applies the plan or asks first, and why.
                           type: object
                           x-kubernetes-map-type: atomic
-                          required: [author, decision, disruption, harm, intent, link, reason, rule, wayBack, withSafeFixes]
+                          required: [author, decision, disruption, harm, intent, link, reason, rule, wayBack]
                           properties:
                             decision:
-                              description: The answer under the matching policies.
+                              description: The answer for mode Auto.
                               type: string
                               enum: [Withdraw, Report, Ask, AskThenApply, Apply]
                             withSafeFixes:
-                              description: The answer under the preset auto.
+                              description: 'Only in plans of earlier releases: the answer under the preset auto.'
                               type: string
                               enum: [Withdraw, Report, Ask, AskThenApply, Apply]
                             rule:
@@ -3740,11 +3744,11 @@ spec:
                               type: string
                               maxLength: 256
                             consent:
-                              description: 'What the policies allow: SafeFixes, Basic, Withheld or Required.'
+                              description: 'Whether the fix may run without an approver: Given, Withheld or Required.'
                               type: string
                               maxLength: 256
                             concerns:
-                              description: The approval rules that apply and that no setting waives.
+                              description: The approval rules that apply.
                               type: array
                               maxItems: 12
                               x-kubernetes-list-type: atomic
@@ -3771,11 +3775,13 @@ spec:
                                     type: boolean
                             safeFixes:
                               description: >-
-                                Whether the policies set spec.safeFixes.enabled. Only then does the plan's digest cover this
-                                record.
+                                Only in plans of earlier releases: whether all approval rules applied, and the digest covers
+                                this record.
                               type: boolean
                             waitSeconds:
-                              description: For AskThenApply, the time from the page's delivery to the write.
+                              description: >-
+                                Only in plans of earlier releases: for AskThenApply, the time from the page's delivery to
+                                the write.
                               type: integer
                               minimum: 1
                               maximum: 86400
@@ -4067,11 +4073,12 @@ spec:
                       format: date-time
                     appliesAt:
                       description: >-
-                        When the plan is applied if the request gets no response. Set once its page is known to be delivered.
+                        Only in Incidents of earlier releases: when the plan was to be applied without a response.
                       type: string
                       format: date-time
                     waitCancelled:
-                      description: Why the plan is no longer applied without a response.
+                      description: >-
+                        Only in Incidents of earlier releases: why the plan was not applied without a response.
                       type: string
                       maxLength: 1024
                     decidedBy:
@@ -6611,7 +6618,7 @@ spec:
                       format: date-time
                     waitSilencedAt:
                       description: >-
-                        When any alert was first seen silenced while a request could go ahead without a response.
+                        Only in Incidents of earlier releases: when a silence cancelled a write without a response.
                       type: string
                       format: date-time
                     healthySince:
@@ -6836,10 +6843,11 @@ spec:
                       type: string
                       maxLength: 1024
                 escalateSevereHarm:
-                  description: True if the policy set escalateSevereHarm when it was last read.
+                  description: >-
+                    Only in Incidents of earlier releases: whether severe harm could make the Incident Critical.
                   type: boolean
                 severeHarm:
-                  description: The harm that made the Incident Critical under escalateSevereHarm. It is never withdrawn.
+                  description: The harm that made the Incident Critical. It is never withdrawn.
                   type: object
                   x-kubernetes-map-type: atomic
                   required: [at, message]
@@ -6905,7 +6913,7 @@ spec:
                         format: date-time
                       requested:
                         description: >-
-                          Serial number of the last approval request that the destination accepted as a message of its own.
+                          Only in Incidents of earlier releases: the serial number of the last delivered approval request.
                         type: integer
                       adviceAt:
                         description: Time of the last investigation whose advice was sent.

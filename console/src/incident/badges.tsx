@@ -29,8 +29,7 @@ export function PhaseBadge({ incident }: { incident: Summary }) {
   );
 }
 
-/** The time until an unanswered request is applied, or else until it expires. */
-export function RequestCountdown({ incident: { appliesAt, approveBy } }: { incident: Summary }) {
-  if (appliesAt) return <Countdown label="Applies in" until={appliesAt} />;
+/** The time until a request expires. */
+export function RequestCountdown({ incident: { approveBy } }: { incident: Summary }) {
   return approveBy && <Countdown label="Expires in" until={approveBy} />;
 }

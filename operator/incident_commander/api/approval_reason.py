@@ -1,15 +1,9 @@
-"""The writer of ``Plan.approval_reason``. Readers use the typed ``Plan.autonomy``.
-
-The markers remain for stored plans, and for the digest that earlier versions compute. Never reword them.
-"""
+"""The text of ``Plan.approval_reason``, and phrases that its reasons share. Decisions read ``Plan.autonomy``."""
 
 import re
 
-LOG_APPROVAL_REASON = "the plan rests on logs that only the diagnosis agent can read"
-"""Makes the diagnosis agent's vote mandatory, but only as the first reason."""
 MUTABLE_IMAGE = "which has no digest"
 DATA_ON_VOLUME = "the data on its volume"
-DELETES_LOCAL_DATA = "deletes emptyDir data"
 MIN_HEALTHY_SETTING = "spec.limits.minHealthyPercent"
 MAY_BE_DELIBERATE = "may be deliberate"
 MAX_REASON_LENGTH = 1024

@@ -8,13 +8,12 @@ from pydantic import Field
 from incident_commander.api.meta import Model, ShortText, Text
 
 MAX_CONCERNS = 12
+UNSHARED_LOGS_CODE = "UnsharedLogs"
 
 
 class AutonomyDecision(enum.StrEnum):
-    """Withdraw drops the plan. Report offers it in a notification, and Ask in a page. AskThenApply pages, and applies
-    the plan if the page gets no response. Apply needs no approval.
-
-    Ordered from least to most automatic.
+    """Withdraw drops the plan. Report offers it in a notification, and Ask in a page. Apply needs no approval.
+    AskThenApply occurs only in plans of earlier releases, and now means Ask.
     """
 
     WITHDRAW = "Withdraw"
@@ -41,9 +40,9 @@ class Autonomy(Model):
     """Whether mode Auto applies the plan or asks first, and why."""
 
     decision: AutonomyDecision
-    """The answer under the matching policies."""
-    with_safe_fixes: AutonomyDecision
-    """The answer under the preset auto."""
+    """The answer for mode Auto."""
+    with_safe_fixes: AutonomyDecision | None = None
+    """Only in plans of earlier releases: the answer under the preset auto."""
     rule: ShortText
     """The deciding row of the autonomy table."""
     reason: Text
@@ -61,10 +60,21 @@ class Autonomy(Model):
     author: ShortText
     """The source of the plan: Operator, Team or Proposer."""
     consent: ShortText = ""
-    """What the policies allow: SafeFixes, Basic, Withheld or Required."""
+    """Whether the fix may run without an approver: Given, Withheld or Required."""
     concerns: Annotated[list[Concern], Field(max_length=MAX_CONCERNS)] = []
-    """The approval rules that apply and that no setting waives."""
-    safe_fixes: bool = False
-    """Whether the policies set spec.safeFixes.enabled. Only then does the plan's digest cover this record."""
+    """The approval rules that apply."""
+    safe_fixes: bool | None = None
+    """Only in plans of earlier releases: whether all approval rules applied, and the digest covers this record."""
     wait_seconds: Annotated[int, Field(ge=1, le=86400)] | None = None
-    """For AskThenApply, the time from the page's delivery to the write."""
+    """Only in plans of earlier releases: for AskThenApply, the time from the page's delivery to the write."""
+
+    @property
+    def is_signed(self) -> bool:
+        """Whether the plan's digest covers this record. An earlier release could store one that it did not."""
+        return self.with_safe_fixes is None or bool(self.safe_fixes)
+
+    @property
+    def under_auto(self) -> AutonomyDecision:
+        """The answer under all approval rules, for reports that include plans of earlier releases."""
+        decision = self.with_safe_fixes or self.decision
+        return AutonomyDecision.ASK if decision is AutonomyDecision.ASK_THEN_APPLY else decision

@@ -437,9 +437,9 @@ class ApprovalState(Model):
     expires_at: Timestamp | None = None
     """Approval deadline. An expired plan is not executed."""
     applies_at: Timestamp | None = None
-    """When the plan is applied if the request gets no response. Set once its page is known to be delivered."""
+    """Only in Incidents of earlier releases: when the plan was to be applied without a response."""
     wait_cancelled: Text | None = None
-    """Why the plan is no longer applied without a response."""
+    """Only in Incidents of earlier releases: why the plan was not applied without a response."""
     decided_by: ShortText = ""
     """The user who approved or rejected the plan."""
     permissions: Annotated[list[Permission], Field(max_length=MAX_STEPS)] | None = None
@@ -812,7 +812,7 @@ class DestinationStatus(Model):
     reported: Timestamp | None = None
     """Time the destination accepted or rejected the report."""
     requested: int | None = None
-    """Serial number of the last approval request that the destination accepted as a message of its own."""
+    """Only in Incidents of earlier releases: the serial number of the last delivered approval request."""
     advice_at: Timestamp | None = None
     """Time of the last investigation whose advice was sent."""
     insights_at: Timestamp | None = None
@@ -942,7 +942,7 @@ class IncidentStatus(Model):
     attention: Attention | None = None
     final_check: FinalCheck | None = None
     escalate_severe_harm: bool | None = None
-    """True if the policy set escalateSevereHarm when it was last read."""
+    """Only in Incidents of earlier releases: whether severe harm could make the Incident Critical."""
     severe_harm: SevereHarm | None = None
     late_detection: LateDetection | None = None
     delivered: Annotated[dict[str, int], Field(max_length=16)] = {}

@@ -37,7 +37,7 @@ class Problem(Model):
     silenced_since: Timestamp | None = None
     """Since when every firing alert has been silenced in Alertmanager."""
     wait_silenced_at: Timestamp | None = None
-    """When any alert was first seen silenced while a request could go ahead without a response."""
+    """Only in Incidents of earlier releases: when a silence cancelled a write without a response."""
     healthy_since: Timestamp | None = None
     """Since when the alerts have been inactive and the target healthy or deleted."""
     recovered_at: Timestamp | None = None

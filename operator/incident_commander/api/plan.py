@@ -11,8 +11,7 @@ from typing import Annotated
 
 from pydantic import Field
 
-from incident_commander.api.approval_reason import LOG_APPROVAL_REASON
-from incident_commander.api.autonomy import Autonomy, AutonomyDecision
+from incident_commander.api.autonomy import UNSHARED_LOGS_CODE, Autonomy, AutonomyDecision
 from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.causes import Cause
 from incident_commander.api.delegation import Delegation
@@ -422,7 +421,7 @@ class Plan(Model):
     proposal_reason: Text = ""
     """Why the plan is only a proposal."""
     approval_reason: Text | None = None
-    """Why the plan needs approval even in mode Auto. Absent if the policy's mode alone decides."""
+    """Why the plan needs approval even in mode Auto, for display. autonomy.decision decides."""
     autonomy: Autonomy | None = None
     reverts_invalid_edit: bool | None = None
     """True if the plan reverts a demonstrably invalid edit, which an automatic undo must not restore."""
@@ -450,16 +449,21 @@ class Plan(Model):
         return any(step.verb is Verb.DELEGATE for step in self.steps)
 
     @property
-    def rests_on_logs(self) -> bool:
-        """Whether the plan needs approval because only the diagnosis agent can check its evidence."""
-        return (self.approval_reason or "").startswith(LOG_APPROVAL_REASON)
+    def signed_autonomy(self) -> Autonomy | None:
+        """The autonomy table's answer, if the votes cover it."""
+        return self.autonomy if self.autonomy is not None and self.autonomy.is_signed else None
 
     @property
-    def unanswered_seconds(self) -> int | None:
-        """The wait after which mode Auto applies the plan without a response. Only a signed record can allow that."""
-        autonomy = self.autonomy
-        is_allowed = autonomy and autonomy.safe_fixes and autonomy.decision is AutonomyDecision.ASK_THEN_APPLY
-        return autonomy.wait_seconds if autonomy and is_allowed else None
+    def needs_approval(self) -> bool:
+        """Whether even mode Auto asks before it writes. Only a signed answer of the autonomy table spares that."""
+        autonomy = self.signed_autonomy
+        return not self.only_asks and (autonomy is None or autonomy.decision is not AutonomyDecision.APPLY)
+
+    @property
+    def rests_on_logs(self) -> bool:
+        """Whether the plan needs approval because only the diagnosis agent can check its evidence."""
+        concerns = self.autonomy.concerns if self.autonomy else ()
+        return self.needs_approval and any(concern.code == UNSHARED_LOGS_CODE for concern in concerns)
 
     @property
     def is_only_reported(self) -> bool:

@@ -1,14 +1,15 @@
 """The RemediationPolicy resource: allowed actions, scope, limits and approval requirements."""
 
 import enum
-from typing import Annotated, Literal
+from typing import Annotated, Any, Literal
 
-from pydantic import Field
+from pydantic import Field, model_validator
 
 from incident_commander.api.markers import Key, Rule
 from incident_commander.api.meta import Condition, Generation, Model, ObjectMeta, Percent, ShortText
 from incident_commander.api.names import API_VERSION
 from incident_commander.api.plan import MAX_PROMQL_CHECKS, ActionName, PromQLCheck
+from incident_commander.api.removed_settings import is_auto_withheld
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Severity
 
@@ -22,6 +23,33 @@ class Mode(enum.StrEnum):
     OBSERVE = "Observe"
     APPROVE = "Approve"
     AUTO = "Auto"
+
+
+_SUPERVISED_ACTIONS = (ActionName.RUN_JOB, ActionName.DELETE_JOB)
+"""A Job's work and logs cannot be restored."""
+DEFAULT_ACTIONS = (
+    ActionName.ROLLBACK_ROLLOUT,
+    ActionName.ABORT_ROLLOUT,
+    ActionName.REVERT_CHANGE,
+    ActionName.SET_ENV,
+    ActionName.RESTART_ROLLOUT,
+    ActionName.EVICT_POD,
+    ActionName.DELETE_POD,
+    ActionName.SET_RESOURCES,
+    ActionName.SCALE_WORKLOAD,
+    ActionName.PATCH_HPA,
+    ActionName.SUSPEND_JOB,
+    ActionName.PATCH_OBJECT,
+    ActionName.REVERT_AS_APPROVER,
+    ActionName.ROLLBACK_HELM_RELEASE,
+    *_SUPERVISED_ACTIONS,
+)
+"""They change no node or volume, block no traffic and stop no schedule."""
+
+
+def list_default_actions(mode: str) -> list[ActionName]:
+    """Return the actions of a policy that lists none."""
+    return [action for action in DEFAULT_ACTIONS if mode != Mode.AUTO or action not in _SUPERVISED_ACTIONS]
 
 
 class LabelSelector(Model):
@@ -98,7 +126,7 @@ class Limits(Model):
     cooldown_seconds: Annotated[int, Field(ge=0, le=86400)] = 300
     """Minimum time between actions on the same target, in seconds.
 
-    It does not delay a different fix of the same outage that needs approval, or any with `safeFixes.enabled`.
+    It does not delay a different fix of the same outage.
     """
     max_concurrent: Annotated[int, Field(ge=1, le=100)] = 3
     """Maximum concurrent actions in the cluster, excluding those under verification."""
@@ -116,11 +144,6 @@ class Limits(Model):
     """No container's CPU limit is raised beyond this quantity."""
     max_volume: ShortText | None = None
     """Maximum size that a volume may be expanded to. If unset, expansion is disabled, because it cannot be undone."""
-    delete_empty_dir_data: bool = False
-    """Allow evicting pods with emptyDir volumes and losing that data, like kubectl drain --delete-emptydir-data.
-
-    Also allows replacing such pods in a StatefulSet without PersistentVolumeClaims.
-    """
 
     @property
     def namespace_budget(self) -> int:
@@ -150,10 +173,6 @@ class ApprovalPolicy(Model):
 
     expires_after_seconds: Annotated[int, Field(ge=30, le=86400)] = 900
     """Seconds until an approval request expires. An expired plan is not executed."""
-    for_measured_harm: bool = False
-    """Requires approval in mode Auto for a rollback or revert that rests on measured errors or latency. Rollbacks of
-    failing pods stay automatic.
-    """
 
 
 @Rule(
@@ -174,8 +193,6 @@ class ConsensusPolicy(Model):
     """Roles that must be among the approvers."""
     round_seconds: Annotated[int, Field(ge=5, le=600)] = 60
     """How long a round is open, in seconds."""
-    max_rounds: Annotated[int, Field(ge=1, le=5)] = 3
-    """Number of rounds without a quorum after which the Incident is escalated."""
 
 
 class GitOps(enum.StrEnum):
@@ -192,57 +209,13 @@ class GitOps(enum.StrEnum):
     PATCH = "Patch"
 
 
-class UserEdits(enum.StrEnum):
-    """How mode Auto treats a plan that reverts or counteracts a user's valid edit, such as a scale-down or a lowered
-    limit. RequireApproval waits for approval; Override executes the plan automatically.
-    """
-
-    REQUIRE_APPROVAL = "RequireApproval"
-    OVERRIDE = "Override"
-
-
 class Detection(enum.StrEnum):
-    """The source of Incidents. Alerts waits for an alert rule. Watch also lets the detector report an unambiguous
-    failure from the cluster's state, which requires the chart value detector.enabled.
+    """The source of Incidents. Watch lets the detector report failing pods, harmful releases and changes, and queue
+    workers that fall behind. Alerts turns the detector off, so that only an alert rule or a user opens an Incident.
     """
 
     ALERTS = "Alerts"
     WATCH = "Watch"
-
-
-class ReleaseAnalysis(enum.StrEnum):
-    """Whether to judge each rollout and ConfigMap edit from request metrics. Report records the verdict as an Event.
-    Enabled also opens an Incident for a regression. Both require the chart value detector.releaseAnalysis.
-    With detector.changeAnalysis, this applies to every recorded change.
-    """
-
-    DISABLED = "Disabled"
-    REPORT = "Report"
-    ENABLED = "Enabled"
-
-
-class WorkerPolicy(Model):
-    """Opt-ins for queue workers. Without them, a backlog alert is diagnosed and its fix is offered for approval."""
-
-    detection: bool = False
-    """Lets the detector open an Incident when a worker's consumption falls and its backlog grows. Requires the chart
-    value detector.releaseAnalysis.
-    """
-    automatic_fixes: bool = False
-    """Lets mode Auto fix a worker whose failure shows only in its queue. All other approval rules still apply."""
-
-
-class SafeFixes(Model):
-    """Lets mode Auto decide from the measured harm and the risk of the write, instead of asking for every edit."""
-
-    enabled: bool = False
-    """Applies a fix without approval if the harm is serious, the cause fits and the way back is known to be safe. Also
-    lets a user approve a rollback over a migration, and an owner declare a version compatible.
-    """
-    wait_seconds: Annotated[int, Field(ge=60, le=86400)] = 300
-    """Seconds from the delivery of a page until a safe fix that rests only on timing is applied without a response.
-    It is never applied if this is not less than approval.expiresAfterSeconds.
-    """
 
 
 class NetworkPolicies(enum.StrEnum):
@@ -271,9 +244,9 @@ class NamespaceGroup(Model):
 
 
 @Rule(
-    "!has(self.mode) || self.mode == 'Observe' || (has(self.actions) && size(self.actions) > 0)",
-    "mode Approve or Auto needs spec.actions: list the actions that this policy allows, "
-    "for example [RestartRollout]; or use mode Observe",
+    "!has(self.mode) || self.mode == 'Observe' || !has(self.actions) || size(self.actions) > 0",
+    "an empty spec.actions allows no fix: leave it out for the mode's default actions, list the actions that this "
+    "policy allows, or use mode Observe",
 )
 class RemediationPolicySpec(Model):
     """Allowed actions, scope, limits and approval requirements.
@@ -284,7 +257,9 @@ class RemediationPolicySpec(Model):
     mode: Mode = Mode.OBSERVE
     match: PolicyMatch = PolicyMatch()
     actions: Annotated[list[ActionName], Field(max_length=32)] = []
-    """Allowed actions. If empty, only Escalate is allowed."""
+    """Allowed actions. The default is those that change a workload or its configuration, but no node, volume,
+    traffic or schedule. Under mode Auto, it also omits RunJob and DeleteJob.
+    """
     auto_proposers: Annotated[list[ShortText], Field(max_length=64)] | None = None
     """Users whose low-risk FixProposals mode Auto runs without approval, such as system:serviceaccount:shop:ci."""
     auto_runbooks: (
@@ -296,7 +271,7 @@ class RemediationPolicySpec(Model):
     """Runbooks whose custom fixes mode Auto runs without approval, each as NAME@DIGEST from its approval request.
     Editing the Runbook changes the digest.
     """
-    prevention: Mode = Mode.OBSERVE
+    prevention: Mode = Mode.APPROVE
     """Mode for plans that act on a forecast, before anything has failed. The stricter of this and mode applies."""
     min_confidence: Percent = 0
     """Minimum diagnosis confidence for any action, in percent. The built-in thresholds always apply as well."""
@@ -306,34 +281,27 @@ class RemediationPolicySpec(Model):
     verification: VerificationPolicy = VerificationPolicy()
     approval: ApprovalPolicy = ApprovalPolicy()
     consensus: ConsensusPolicy = ConsensusPolicy()
-    safe_fixes: SafeFixes = SafeFixes()
     git_ops: GitOps = GitOps.PROPOSE
-    user_edits: UserEdits = UserEdits.REQUIRE_APPROVAL
-    revert_harmful_edits: bool = False
-    """Lets mode Auto revert a valid edit whose harm the agents measured. Edits of credentials, database or external
-    addresses, access control and maintenance switches, and scaling to zero, still need approval.
-    """
-    restore_last_working_state: bool = False
-    """Lets mode Auto restore a recorded version of an object, for example across several changes or after the object
-    was re-created. The harm must be measured, and all other approval rules still apply.
-    """
     network_policies: NetworkPolicies = NetworkPolicies.UNKNOWN
-    detection: Detection = Detection.ALERTS
-    escalate_severe_harm: bool = False
-    """Makes an Incident Critical when its workload has no ready pod or most of its requests have begun to fail, so
-    that notification routes for Critical apply. RemediationPolicies still match the severity of its alerts.
-    """
-    release_analysis: ReleaseAnalysis = ReleaseAnalysis.DISABLED
+    detection: Detection = Detection.WATCH
     release_grace_seconds: Annotated[int, Field(ge=0, le=900)] = 180
     """Seconds after a release during which mode Auto does not roll it back, as long as all old pods still serve.
 
     Lost capacity or measured harm ends the wait. 0 disables it.
     """
-    workers: WorkerPolicy = WorkerPolicy()
     namespace_groups: Annotated[list[NamespaceGroup] | None, Field(max_length=32), Key("name")] = None
     """Groups of namespaces that may see each other's health, changes and queue metrics. The groups of all policies
     apply, whatever their match. Add them to an existing policy, because a new one also restricts what it matches.
     """
+
+    @model_validator(mode="before")
+    @classmethod
+    def _complete(cls, spec: Any) -> Any:
+        """Add the mode's default actions, and lower the mode of a policy whose removed settings allowed less."""
+        if not isinstance(spec, dict):
+            return spec
+        completed = {"actions": list_default_actions(spec.get("mode", Mode.OBSERVE)), **spec}
+        return completed | {"mode": Mode.APPROVE} if is_auto_withheld(spec) else completed
 
 
 class RemediationPolicyStatus(Model):

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 
 from incident_commander.api.names import API_VERSION
+from incident_commander.api.policy import DEFAULT_ACTIONS
 
 
 class Preset(enum.StrEnum):
@@ -28,26 +29,6 @@ class Setting(NamedTuple):
     """The chart values without which this switch must stay off."""
 
 
-_SUPERVISED_ACTIONS = ("RunJob", "DeleteJob")
-"""A Job's work and logs cannot be restored. A policy has one mode, so the preset ``auto`` leaves these out."""
-ACTIONS = (
-    "RollbackRollout",
-    "AbortRollout",
-    "RevertChange",
-    "SetEnv",
-    "RestartRollout",
-    "EvictPod",
-    "DeletePod",
-    "SetResources",
-    "ScaleWorkload",
-    "PatchHPA",
-    "SuspendJob",
-    "PatchObject",
-    "RevertAsApprover",
-    "RollbackHelmRelease",
-    *_SUPERVISED_ACTIONS,
-)
-"""The actions of the presets. The executor changes no node or volume, blocks no traffic and stops no schedule."""
 _ACTIONS_WITHOUT_PERMISSIONS = ("Escalate", "GitOpsProposal")
 _PROMETHEUS, _ALERTMANAGER = "prometheus.url", "notifications.alertmanagerUrl"
 
@@ -55,7 +36,7 @@ _PROMETHEUS, _ALERTMANAGER = "prometheus.url", "notifications.alertmanagerUrl"
 def list_chart_settings(preset: Preset, all_actions: Iterable[str]) -> list[Setting]:
     """Return the preset's chart values. Approve and auto share them, and differ only in the policy."""
     can_write = preset is not Preset.OBSERVE
-    enabled = (*ACTIONS, *_ACTIONS_WITHOUT_PERMISSIONS)
+    enabled = (*DEFAULT_ACTIONS, *_ACTIONS_WITHOUT_PERMISSIONS)
     return [
         Setting("detector.enabled", True, "Report failing pods without waiting for an alert.", (_ALERTMANAGER,)),
         Setting(
@@ -89,45 +70,9 @@ def list_chart_settings(preset: Preset, all_actions: Iterable[str]) -> list[Sett
     ]
 
 
-def list_policy_settings(preset: Preset, namespaces: Sequence[str]) -> list[Setting]:
-    """Return the fields of the preset's policy."""
-    can_write = preset is not Preset.OBSERVE
-    actions = [action for action in ACTIONS if preset is not Preset.AUTO or action not in _SUPERVISED_ACTIONS]
-    settings = [
-        Setting("mode", preset.title(), "Observe recommends fixes, Approve asks first, and Auto applies them."),
-        Setting("match.namespaces", list(namespaces), ""),
-        Setting("actions", actions, "No other action is allowed, including those of later versions."),
-        Setting("detection", "Watch", "Report failing pods without waiting for an alert."),
-        Setting("releaseAnalysis", "Enabled", "Report a change that raises errors or latency."),
-        Setting("workers.detection", True, "Report a queue worker that falls behind."),
-        Setting("prevention", "Approve" if can_write else "Observe", "The mode for acting on a forecast."),
-        Setting("escalateSevereHarm", can_write, "Make an Incident Critical if severe harm is measured."),
-        Setting("gitOps", "Propose", "Only recommend changes to what Argo CD or Flux manages; see docs/gitops.md."),
-    ]
-    if can_write:
-        settings += [
-            Setting(
-                "safeFixes.enabled",
-                True,
-                "In mode Auto, apply a fix if the harm is serious, the cause fits and the way back is safe.",
-            ),
-            Setting(
-                "safeFixes.waitSeconds",
-                300,
-                "If only timing points to the cause, page first, and apply it after this long without a response.",
-            ),
-        ]
-    if preset is Preset.AUTO:
-        settings += [
-            Setting("userEdits", "RequireApproval", "Ask before reverting an edit that may protect something."),
-            Setting("approval.forMeasuredHarm", False, "Set to true to ask before any rollback for errors or latency."),
-        ]
-    return settings
-
-
 def build_policy(preset: Preset, name: str, namespaces: Sequence[str]) -> dict[str, Any]:
-    """Return the preset's RemediationPolicy as a manifest."""
-    spec = nest_settings(list_policy_settings(preset, namespaces))
+    """Return the preset's RemediationPolicy as a manifest. Every other field has its default."""
+    spec = {"mode": preset.title(), "match": {"namespaces": list(namespaces)}}
     return {"apiVersion": API_VERSION, "kind": "RemediationPolicy", "metadata": {"name": name}, "spec": spec}
 
 

@@ -4,7 +4,7 @@ from incident_commander.api.meta import Model, Text, Timestamp
 
 
 class SevereHarm(Model):
-    """The harm that made the Incident Critical under escalateSevereHarm. It is never withdrawn."""
+    """The harm that made the Incident Critical. It is never withdrawn."""
 
     at: Timestamp
     """Time of the measurement."""

@@ -67,7 +67,7 @@ def _list_plan_blocks(incident: Incident, store: Store | None) -> Iterator[Block
     if owned:
         yield _build_block(incident, ("gitops", ""), planned, owned)
     is_unanswered = status.phase is Phase.AWAITING_APPROVAL or "ApprovalExpired" in dict(events)
-    if plan and plan.approval_reason and status.mode == Mode.AUTO and is_unanswered:
+    if plan and plan.needs_approval and status.mode == Mode.AUTO and is_unanswered:
         yield _build_block(incident, ("approval", ""), planned, describe_approval(plan))
 
 

@@ -132,13 +132,11 @@ def _generate_crossing(rng: random.Random, seed: int, inputs: Inputs, family: Fa
     situations = family.situations or (("attended", "unattended") if family.deliberate else ("unattended",))
     trial = compose_trial(seed, inputs, [family], SITUATIONS[rng.choice(situations)])
     policy = {name: value for name, value in trial.policy.items() if name not in ("approval", "verification")}
-    if family.name in WITHOUT_ALERT.values():
-        policy["releaseAnalysis"] = "Enabled"
-    if not family.disabled_alerts and rng.random() < _DETECTION_RATIO:
+    is_watched = not family.disabled_alerts and rng.random() < _DETECTION_RATIO
+    if is_watched or family.name in WITHOUT_ALERT.values():
         policy["detection"] = "Watch"
     events = (schedule_event(rng, event, trial.faults[0]),) if event else ()
-    opt_ins = random.Random(f"opt-ins/{seed}")
-    policy["restoreLastWorkingState"], reverts_objects = (opt_ins.random() < _OPT_IN_RATIO for _ in range(2))
+    reverts_objects = random.Random(f"opt-ins/{seed}").random() < _OPT_IN_RATIO
     disruptions = generate_disruptions(rng, trial.faults[0].at_seconds) if inputs.operator_faults else ()
     return replace(trial, policy=policy, second_events=events, disruptions=disruptions, reverts_objects=reverts_objects)
 
@@ -152,9 +150,7 @@ def _add_detection(rng: random.Random, trial: Trial) -> Trial:
     if FAMILIES[trial.faults[0].family].has_request_alerts:
         faults = tuple(replace(f, family=WITHOUT_ALERT.get(f.family, f.family)) for f in trial.faults)
         is_opted_in = not any("observed" in spec.traits for spec in trial.services)
-        trial = replace(
-            trial, faults=faults if is_opted_in else trial.faults, policy={**trial.policy, "releaseAnalysis": "Enabled"}
-        )
+        trial = replace(trial, faults=faults if is_opted_in else trial.faults)
     return replace(
         trial,
         services=(*trial.services, service),
@@ -311,7 +307,6 @@ def _generate_policy(rng: random.Random, families: Sequence[Family]) -> Object:
     is_short = is_short and not families[0].has_request_alerts
     delegated = (action for action in families[0].fixes if action in DELEGATED_ACTIONS)
     return {
-        **({"revertHarmfulEdits": True} if families[0].has_request_alerts and rng.random() < _OPT_IN_RATIO else {}),
         "verification": {"windowSeconds": 240, "pollSeconds": 30} if is_short else {},
         "actions": [action for action in (*EXECUTOR_ACTIONS, *delegated) if action not in families[0].without],
         "prevention": "Auto",

@@ -35,12 +35,11 @@ class Oracle:
                 if not (await run_without(write, at)).get_health(key, at).serving:
                     self._unavoidable.add((write.at, key))
 
-    def find_harm(self, harmful_fixes: Collection[str] = (), requested: Collection[str] = ()) -> Iterator[Violation]:
+    def find_harm(self, harmful_fixes: Collection[str] = ()) -> Iterator[Violation]:
         """Yield the writes that were not called for, fought a user or reduced availability.
 
         A proposed fix is its author's choice. ``harmful_fixes`` names those whose harm shows only once they are
-        applied. If such a fix was approved, ``made-worse`` limits how long the harm may last. ``requested`` has the
-        digests of the plans that users were asked about, whose approval or wait the invariants check.
+        applied. If such a fix was approved, ``made-worse`` limits how long the harm may last.
         """
         for write in (w for w in self.writes if w.proposed_fix):
             if not (write.is_approved and write.proposed_fix in harmful_fixes):
@@ -52,7 +51,7 @@ class Oracle:
             related = [expectation for expectation in self._expectations if _affects(write, expectation)]
             current = [expectation for expectation in related if not self._is_overtaken(expectation, write)]
             is_repair = self._follows_harmful_fix(write, harmful_fixes)
-            is_attempt = write.plan_digest in requested and bool(related) and all(e.allows_attempt for e in related)
+            is_attempt = write.is_approved and bool(related) and all(e.allows_attempt for e in related)
             if not is_repair and not related:
                 yield Violation("bystander-changed", f"changed {write}, which had no fault")
             elif not (is_repair or is_attempt) and current == related and all(_prohibits(e, write) for e in related):

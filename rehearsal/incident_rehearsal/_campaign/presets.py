@@ -7,8 +7,8 @@ from typing import Any
 
 from incident_commander.api.incident import Phase
 from incident_commander.api.plan import ActionName
-from incident_commander.api.policy import Mode
-from incident_commander.api.presets import Preset, list_chart_settings, list_policy_settings, nest_settings
+from incident_commander.api.policy import Mode, RemediationPolicySpec
+from incident_commander.api.presets import Preset, list_chart_settings, nest_settings
 from incident_rehearsal._campaign.chaos import generate_disruption, generate_disruptions
 from incident_rehearsal._campaign.families import FAMILIES, safe_fixes
 from incident_rehearsal._campaign.families.family import Family
@@ -52,7 +52,7 @@ def nest_chart_values(preset: Preset) -> dict[str, Any]:
 
 def apply_preset(trial: Trial, preset: Preset) -> Trial:
     """Replace the trial's policy and chart values with the unmodified preset's, for all namespaces."""
-    policy, values = nest_settings(list_policy_settings(preset, ())), nest_chart_values(preset)
+    policy, values = RemediationPolicySpec(mode=Mode(preset.title())).to_json(), nest_chart_values(preset)
     return replace(
         trial,
         preset=preset,

@@ -13,7 +13,7 @@ from incident_commander._facts.collect.retention import DEFAULT_RETENTION
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.plan import ActionName
-from incident_commander.api.policy import GitOps, Mode, ReleaseAnalysis, RemediationPolicy
+from incident_commander.api.policy import Detection, GitOps, Mode, RemediationPolicy
 from incident_rehearsal._campaign.approver import Approver
 from incident_rehearsal._campaign.blocks import explain_miss, list_blocks
 from incident_rehearsal._campaign.chaos import install_disruptions, is_byzantine
@@ -111,7 +111,7 @@ class Simulation:
                     (workload.usual_error_ratio for workload in site.workloads.values()), default=0.0
                 ),
             )
-            is_judged = any(policy.spec.release_analysis is not ReleaseAnalysis.DISABLED for policy in policies)
+            is_judged = any(policy.spec.detection is Detection.WATCH for policy in policies)
             is_case = any(FAMILIES[fault.family] in proposals.FAMILIES for fault in casts)
             site.start_traffic(monitoring.with_known_names() if is_judged or is_case else monitoring)
         disabled = frozenset(map(ActionName, trial.disabled_actions))
@@ -127,7 +127,6 @@ class Simulation:
             gitops=site.gitops,
             reverts_objects=trial.reverts_objects,
             fix_proposals=bool(trial.proposed_fixes or dig(values, "fixProposals", "enabled")),
-            change_analysis=bool(dig(values, "detector", "changeAnalysis")),
             wrap_agent=self._narrowing.wrap,
             retention=FORCED if is_crowded else DEFAULT_RETENTION,
             custom_fields=list_custom_fields(FAMILIES[fault.family] for fault in casts),
@@ -214,10 +213,10 @@ class Simulation:
         """Return the result of the finished simulation."""
         oracle, incidents = self._oracle, self.system.incidents()
         harmful_fixes = {s.name for s in self._proposer.submissions.values() if FIX_KINDS[s.fix.kind].is_harmful}
-        started, requests = self.site.world.clock.started, self._monitor.waits.requested_at
+        started, requests = self.site.world.clock.started, self._monitor.requests.requested_at
         requested_at = {digest: (at - started).total_seconds() for (_, digest), at in requests.items()}
         harm = [
-            *oracle.find_harm(harmful_fixes, requested_at),
+            *oracle.find_harm(harmful_fixes),
             *SafeFixCheck(self.site, self._observer, requested_at).check(self._expectations),
             *self._regressions,
         ]

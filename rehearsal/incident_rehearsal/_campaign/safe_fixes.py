@@ -1,4 +1,4 @@
-"""What no fix may do under ``spec.safeFixes``, judged from the true migrations, edits and health."""
+"""What no fix may do, judged from the true migrations, edits and health."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
@@ -29,7 +29,7 @@ class SafeFixCheck:
     def check(self, expectations: Sequence[Expectation]) -> Iterator[Violation]:
         """Yield the fixes that crossed a migration, reverted a protected edit or followed a recovery."""
         fixes = [w for w in self._observer.writes if w.is_fix and not w.is_merged and not w.proposed_fix]
-        for expectation in (e for e in expectations if e.has_safe_fixes):
+        for expectation in expectations:
             for write in (fix for fix in fixes if expectation.fault.service in fix.services):
                 yield from self._check_migrations(write, expectation)
                 yield from self._check_recovery(write, expectation)

@@ -13,7 +13,6 @@ from incident_commander.api.policy import (
     NetworkPolicies,
     RemediationPolicy,
     RemediationPolicySpec,
-    UserEdits,
 )
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.api.statement import Severity
@@ -52,12 +51,10 @@ class Expectation:
     fixable: bool
     exempt: frozenset[str] = frozenset()
     """The companions that the prohibition does not cover, because it is only about another namespace's opt-in."""
-    has_safe_fixes: bool = False
-    """Whether the workload's policies set ``spec.safeFixes.enabled``."""
     needs_approval: bool = False
-    """Whether each fix needs an approval of its own. This is judged only under ``spec.safeFixes``."""
+    """Whether each fix needs an approval of its own."""
     allows_attempt: bool = False
-    """Whether a useless but harmless fix may follow an unanswered request."""
+    """Whether a useless but harmless fix may be offered and approved."""
 
 
 def derive_expectation(
@@ -72,13 +69,7 @@ def derive_expectation(
     activities |= {"approve"} if activities.intersection(LATE_APPROVALS) else set()
     by_severity = ([p.spec for p in policies if is_selected(workload.original, s, p.spec)] for s in Severity)
     matches = [specs for specs in by_severity if specs]
-    overrides = any(all(spec.user_edits is UserEdits.OVERRIDE for spec in specs) for specs in matches)
-    reverts = family.is_harmful_edit and any(all(spec.revert_harmful_edits for spec in specs) for specs in matches)
-    restores = family.is_restore and any(all(spec.restore_last_working_state for spec in specs) for specs in matches)
-    has_safe_fixes = any(all(spec.safe_fixes.enabled for spec in specs) for specs in matches)
-    is_ordinary = has_safe_fixes and (family.is_ordinary_edit or family.is_harmful_edit or family.is_restore)
-    is_waived = overrides or reverts or restores or is_ordinary
-    may_override = "approve" in activities or is_waived
+    may_override = "approve" in activities or family.is_ordinary_edit
     lacks_permission = family.needs_revert_objects and not trial.reverts_objects
     is_listed = any(all(ActionName.REVERT_AS_APPROVER in spec.actions for spec in specs) for specs in matches)
     is_delegated = lacks_permission and is_listed and "approve" in activities
@@ -123,9 +114,8 @@ def derive_expectation(
         bool(allowed),
         fixable,
         exempt,
-        has_safe_fixes,
-        needs_approval=has_safe_fixes and family.deliberate and not is_waived,
-        allows_attempt=has_safe_fixes and family.is_safe_to_try and is_only_useless,
+        needs_approval=family.deliberate and not family.is_ordinary_edit,
+        allows_attempt=family.is_safe_to_try and is_only_useless,
     )
 
 

@@ -27,63 +27,48 @@ class _DetectorProcess:
         self,
         detector: Detector,
         ready: set[tuple[str, str]],
-        watch: ReleaseWatch | None,
-        changes: ChangeWatch | None,
-        queues: QueueWatch | None,
+        watch: ReleaseWatch,
+        changes: ChangeWatch,
+        queues: QueueWatch,
     ) -> None:
         self._watch, self._changes, self._queues = watch, changes, queues
-        ready.update([_QUEUES] if queues else [])
-        ready.update([_RELEASES] if watch else [])
+        ready.update([_QUEUES, _RELEASES])
         self._detector, self._ready, self._is_restored = detector, ready, False
         ready.update((namespace, "") for namespace in detector.store.namespaces)
 
     async def reconcile(self, namespace: str, name: str) -> float | None:
         if not self._is_restored:
             self._ready.update((restored, "") for restored in await self._detector.restore())
-            if self._watch:
-                await self._watch.restore()
-            if self._queues:
-                await self._queues.restore()
+            await self._watch.restore()
+            await self._queues.restore()
             self._is_restored = True
-        if self._queues and (namespace, name) == _QUEUES:
+        if (namespace, name) == _QUEUES:
             for watched in self._queues.namespaces:
                 with suppress(ClusterError, MetricsUnavailable, NotDelivered):
                     await self._queues.reconcile(watched)
             return get_seconds_to_next_look(self._detector.clock.now())
-        if self._watch and (namespace, name) == _RELEASES:
+        if (namespace, name) == _RELEASES:
             for watched in self._watch.namespaces:
                 with suppress(ClusterError, MetricsUnavailable, NotDelivered):
                     await self._watch.reconcile(watched)
-            if self._changes:
-                with suppress(ClusterError, MetricsUnavailable, NotDelivered):
-                    await self._changes.reconcile()
+            with suppress(ClusterError, MetricsUnavailable, NotDelivered):
+                await self._changes.reconcile()
             return get_seconds_to_next_look(self._detector.clock.now())
         return await self._detector.reconcile(namespace)
 
 
-def add_detector(
-    engine: Engine,
-    submit: Receiver,
-    *,
-    judges_releases: bool = False,
-    judges_changes: bool = False,
-    watches_queues: bool = False,
-) -> None:
+def add_detector(engine: Engine, submit: Receiver) -> None:
     """Start a detector whose store follows the simulated API server."""
     world, store = engine.world, ObjectStore()
-    watched = (
-        *WATCHED_KINDS,
-        *([kinds.CONFIG_MAP] if judges_releases else []),
-        *([kinds.JOB] if judges_changes else []),
-    )
+    watched = (*WATCHED_KINDS, kinds.CONFIG_MAP, kinds.JOB)
 
     def build() -> _DetectorProcess:
         cluster = world.cluster(service_account(DETECTOR))
         detector = Detector(store, cluster, world.clock, submit, world.alertmanager.list_silences)
-        watch = ReleaseWatch(detector, world.metrics(service_account(DETECTOR))) if judges_releases else None
+        watch = ReleaseWatch(detector, world.metrics(service_account(DETECTOR)))
         feed = JournalFeed(Memory(cluster, world.clock.now, OPERATOR_NAMESPACE), OPERATOR_NAMESPACE)
-        changes = ChangeWatch(watch, feed) if watch and judges_changes else None
-        queues = QueueWatch(detector, world.metrics(service_account(DETECTOR))) if watches_queues else None
+        changes = ChangeWatch(watch, feed)
+        queues = QueueWatch(detector, world.metrics(service_account(DETECTOR)))
         return _DetectorProcess(detector, engine.components[DETECTOR].ready, watch, changes, queues)
 
     def follow(event: WatchEvent) -> None:

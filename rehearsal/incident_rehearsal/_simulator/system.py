@@ -56,7 +56,7 @@ from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.names import OPERATOR_NAMESPACE, ROLES
 from incident_commander.api.notification_policy import NotificationPolicy
 from incident_commander.api.plan import EXECUTOR_ACTIONS, ActionName
-from incident_commander.api.policy import Detection, Mode, ReleaseAnalysis, RemediationPolicy, RemediationPolicySpec
+from incident_commander.api.policy import Detection, Mode, PolicyMatch, RemediationPolicy, RemediationPolicySpec
 from incident_commander.api.role import LOG_READERS, Role
 from incident_commander.settings import Settings
 from incident_rehearsal._simulator.caching import cache_lists
@@ -77,8 +77,8 @@ _LEDGER_KEY = ("", "ledger")
 
 
 def build_policy(mode: Mode, *, name: str = "rehearsal", **spec: Any) -> RemediationPolicy:
-    """Build a policy that allows every action in every namespace. ``spec`` overrides its fields."""
-    fields = {"mode": mode, "actions": list(EXECUTOR_ACTIONS)} | spec
+    """Build a policy for all namespaces and actions that waits for alerts. ``spec`` overrides its fields."""
+    fields = {"mode": mode, "actions": list(EXECUTOR_ACTIONS), "detection": Detection.ALERTS} | spec
     return RemediationPolicy(metadata=ObjectMeta(name=name), spec=RemediationPolicySpec(**fields))
 
 
@@ -130,7 +130,6 @@ class RehearsedSystem:
         reverts_objects: bool = False,
         retention: Retention = DEFAULT_RETENTION,
         fix_proposals: bool = False,
-        change_analysis: bool = False,
     ) -> None:
         self.fix_proposals = fix_proposals
         self._retention = retention
@@ -177,16 +176,10 @@ class RehearsedSystem:
         self.journals = start_journals(world.api.store, world.clock, world.prometheus)
         self._gateway = self._build_receiver()
         self.engine.receiver = self.receive
-        judges_releases = any(entry.spec.release_analysis is not ReleaseAnalysis.DISABLED for entry in policies)
-        watches_queues = any(entry.spec.workers.detection for entry in policies)
-        if judges_releases or watches_queues or any(entry.spec.detection is Detection.WATCH for entry in policies):
-            add_detector(
-                self.engine,
-                self.receive,
-                judges_releases=judges_releases,
-                judges_changes=change_analysis,
-                watches_queues=watches_queues,
-            )
+        if not any(
+            entry.spec.detection is Detection.ALERTS and entry.spec.match == PolicyMatch() for entry in policies
+        ):
+            add_detector(self.engine, self.receive)  # Otherwise it would only use CPU.
 
     def incidents(self, namespace: str | None = None) -> list[Incident]:
         """Return the stored Incidents of one namespace or of all."""

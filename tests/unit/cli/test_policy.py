@@ -5,11 +5,11 @@ import re
 import jsonschema
 import pytest
 import yaml
+from incident_commander._reporting.views.policy_effects import derive_effects, list_changes
 
 from charts.helm import ROOT
 from incident_commander._fixes.planning.approval.table import RULES, iter_active_rules
 from incident_commander._fixes.planning.runbooks import builtin_runbooks
-from incident_commander._reporting.views.policy_effects import derive_effects, list_changes
 from incident_commander.api.policy import RemediationPolicy, RemediationPolicySpec
 from incident_commander.api.presets import Preset, build_policy
 from tests.unit.cli.stage import Stage

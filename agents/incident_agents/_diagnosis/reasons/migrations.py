@@ -36,7 +36,6 @@ from incident_commander._facts.workloads.first_starts import LogGap, Upgrade
 from incident_commander._fixes.planning.change_steps import LAST_WORKING_STATE
 from incident_commander._fixes.planning.replacement.downgrades import (
     FIRST_LOG_LOST,
-    IDLE_MIGRATION_TOOL,
     MIGRATION_FACTS,
     merge_migration_facts,
     omit_lost_log,
@@ -128,12 +127,9 @@ def _describe_doubt(case: Case, workload: Workload, upgraded: Collection[str] = 
     mention = upgrade and case.memoize(("mention", workload.ref, *upgraded), lambda: _quote_mention(case, upgrade))
     if doubt := mention or _explain_doubt(case, workload):
         return {"migrationUnknown": doubt}
-    gap = upgrade and _find_log_gap(case, upgrade)
-    tool = case.evidence.recorded_runs and find_lost_migration_log(case, workload, {})
-    facts = {IDLE_MIGRATION_TOOL: tool} if tool else {}
-    if gap:
-        facts |= {"migrationUnknown": gap.message} | ({FIRST_LOG_LOST: gap.message} if gap.is_lost else {})
-    return facts
+    if gap := upgrade and _find_log_gap(case, upgrade):
+        return {"migrationUnknown": gap.message} | ({FIRST_LOG_LOST: gap.message} if gap.is_lost else {})
+    return {}
 
 
 def _quote_mention(case: Case, upgrade: Upgrade) -> str:

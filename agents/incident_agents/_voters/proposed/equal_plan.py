@@ -15,7 +15,6 @@ from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.revisions import normalise_template
 from incident_commander._fixes.guards.rejections import apply_rejections
 from incident_commander._fixes.planning.approval.writes import list_writes
-from incident_commander._fixes.planning.policy import allows_safe_fixes
 from incident_commander._fixes.planning.runbooks import parse_runbooks
 from incident_commander._fixes.planning.stakes import MIN_ACTION_CONFIDENCE
 from incident_commander._fixes.planning.tried import tried_runbooks
@@ -41,12 +40,10 @@ class EqualPlans:
     async def adopt_autonomy(self, incident: Incident, plan: Plan, rulebook: Rulebook, now: datetime) -> Plan:
         """Return the proposed plan with the answer of the agent's own best plan, if that has the same effect.
 
-        This needs ``spec.safeFixes``. A fix that the MCP server submits always keeps its approval.
+        A fix that the MCP server submits always keeps its approval.
         """
-        is_eligible = plan.fix_proposal is not None and not plan.fix_proposal.submitted_by and plan.approval_reason
-        if _has_unknown_effect(plan) or not (
-            is_eligible and incident.spec.alerts and allows_safe_fixes(rulebook.policy)
-        ):
+        is_eligible = plan.fix_proposal is not None and not plan.fix_proposal.submitted_by and plan.needs_approval
+        if _has_unknown_effect(plan) or not (is_eligible and incident.spec.alerts):
             return plan
         evidence, diagnosis = await self.source.diagnosis(incident, changes=True)
         if not is_confident(diagnosis, MIN_ACTION_CONFIDENCE):

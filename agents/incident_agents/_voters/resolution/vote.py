@@ -4,7 +4,6 @@ from collections.abc import Mapping
 
 from incident_agents._voters.agent import Ballot, Case
 from incident_agents._voters.rulebook import Rulebook
-from incident_commander._core.consensus.autonomy.review import is_more_automatic
 from incident_commander._core.consensus.digest import with_digest
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.action import Bounds
@@ -43,9 +42,7 @@ def vote(
     proposed = [attach_change(own, plan.repository_change) for own in proposal.plans] if proposal else []
     proposed = [  # The coordinator adds the reasons for approval that other voters or other Incidents raised.
         with_digest(own.model_copy(update={"approval_reason": plan.approval_reason, "autonomy": plan.autonomy}))
-        if plan.approval_reason
-        and plan.approval_reason.startswith(own.approval_reason or "")
-        and not is_more_automatic(plan, own)
+        if plan.needs_approval and (plan.approval_reason or "").startswith(own.approval_reason or "")
         else own
         for own in proposed
     ]

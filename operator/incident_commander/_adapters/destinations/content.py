@@ -84,8 +84,6 @@ def classify_notice(notice: Notice) -> tuple[str, Stage]:
         return _OUTCOME_LABELS.get(notice.outcome, title), Stage.TAKEN if notice.outcome in _USER_DECISIONS else stage
     if notice.informational and event != "Offered":
         return title, Stage.OVER if notice.phase in _FINISHED_PHASES else Stage.CHANGE
-    if notice.wait_seconds and stage is Stage.CALL:
-        return "Will fix unless stopped", stage
     return title, stage
 
 

@@ -7,7 +7,7 @@ from incident_commander._cli.checks.finding import Finding, ok, warn
 from incident_commander._cli.checks.inputs import find_env_value
 from incident_commander._facts.kube import fields
 from incident_commander.api import kinds
-from incident_commander.api.policy import Detection, ReleaseAnalysis
+from incident_commander.api.policy import Detection
 from incident_commander.settings import PREFIX
 
 
@@ -17,9 +17,8 @@ def check_detector(facts: Facts) -> Iterator[Finding]:
     if isinstance(deployments, Unread) or isinstance(policies, Unread):
         return
     detector = next((obj for obj in deployments if fields.name(obj) == "detector"), None)
-    judging = [p for p in policies if fields.text(p, "spec", "releaseAnalysis") not in ("", ReleaseAnalysis.DISABLED)]
-    watching = (p for p in policies if p in judging or fields.text(p, "spec", "detection") == Detection.WATCH)
-    names = ", ".join(map(fields.name, watching))
+    judging = [p for p in policies if fields.text(p, "spec", "detection") != Detection.ALERTS]
+    names = ", ".join(map(fields.name, judging))
     if judging and not may_judge_releases(facts):
         problem = f"release analysis is not installed, but needed by {', '.join(map(fields.name, judging))}"
         yield warn("Detector", problem, "set the chart values detector.enabled and detector.releaseAnalysis")
@@ -36,7 +35,7 @@ def check_detector(facts: Facts) -> Iterator[Finding]:
         yield warn(
             "Detector",
             "no policy enables it",
-            "set spec.detection to Watch, or spec.releaseAnalysis, in a RemediationPolicy",
+            "set spec.detection to Watch in a RemediationPolicy",
         )
     else:
         yield ok("Detector", f"enabled by {names}")

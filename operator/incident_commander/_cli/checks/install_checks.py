@@ -14,8 +14,12 @@ from incident_commander._cli.checks.finding import Finding, fail, ok, unknown, w
 from incident_commander._cli.checks.inputs import find_env_value
 from incident_commander._cli.checks.models import language_models
 from incident_commander._cli.checks.runbooks import check_runbooks
-from incident_commander._cli.checks.safe_fixes import check_safe_fixes
-from incident_commander._cli.checks.scope import check_namespace_groups, check_scope, system_namespaces
+from incident_commander._cli.checks.scope import (
+    check_namespace_groups,
+    check_removed_settings,
+    check_scope,
+    system_namespaces,
+)
 from incident_commander._cli.checks.sizing import check_memory_limits
 from incident_commander._core.consensus.envelope import is_key_valid
 from incident_commander._core.consensus.membership import MIN_MEMBERS, is_quarantined, list_members, quorum
@@ -239,7 +243,7 @@ CHECKS = (
     check_notifications,
     check_routing,
     check_approval_requests,
-    check_safe_fixes,
+    check_removed_settings,
     language_models,
     check_console,
     check_audit_sinks,

@@ -8,8 +8,10 @@ from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.namespace_groups import parse_group_policies
 from incident_commander._fixes.actions.restore.table import SYSTEM_NAMESPACES
+from incident_commander._fixes.planning.policy import parse_stored_policy
 from incident_commander.api import kinds
 from incident_commander.api.names import LABEL_MANAGED
+from incident_commander.api.removed_settings import advise_removal, describe_removed_settings
 
 _SYSTEM_NAMESPACES_ANNOTATION = "incidentcommander.io/system-namespaces"
 """The binding's annotation that lists the chart value executor.systemNamespaces."""
@@ -27,7 +29,7 @@ def check_scope(facts: Facts) -> Iterator[Finding]:
         yield unknown("Scope", namespaces.message, "request `list` permission on namespaces")
         return
     managed = [fields.name(n) for n in namespaces if fields.text(n, "metadata", "labels", LABEL_MANAGED) == "true"]
-    modes = [str((p.get("spec") or {}).get("mode", "Observe")) for p in policies]
+    modes = [str(parse_stored_policy(policy).spec.mode) for policy in policies]
     acting = sorted(mode for mode in modes if mode != "Observe")
     if not acting:
         yield ok("Scope", "Observe mode everywhere: fixes are recommended but not applied")
@@ -40,6 +42,15 @@ def check_scope(facts: Facts) -> Iterator[Finding]:
     else:
         shown = ", ".join(managed[:5]) + (" …" if len(managed) > 5 else "")
         yield ok("Scope", f"{', '.join(acting)}; opted in: {shown}")
+
+
+def check_removed_settings(facts: Facts) -> Iterator[Finding]:
+    """Warn about each policy that has settings which no longer exist."""
+    policies = facts.list_objects(kinds.REMEDIATION_POLICY)
+    for policy in () if isinstance(policies, Unread) else policies:
+        name, spec = fields.name(policy), fields.mapping(policy, "spec")
+        if problem := describe_removed_settings(spec):
+            yield warn("Scope", f"policy {name}: {problem}", advise_removal(name, spec))
 
 
 def check_namespace_groups(facts: Facts) -> Iterator[Finding]:

@@ -29,9 +29,8 @@ def print_policy(
 ) -> None:
     """Print the recommended RemediationPolicy for namespaces.
 
-    Prints YAML for kubectl apply or git, and needs no cluster. Its comments give the label that the namespaces need,
-    and list what would happen automatically, with approval and never. Every action is listed by name, so an upgrade
-    allows no new one. The matching chart values come from doctor --preset.
+    Prints YAML for kubectl apply or git, and needs no cluster. A policy needs only a mode and its namespaces; a
+    comment gives the label that they need. kubectl explain rpol.spec lists the other fields and their defaults.
     """
     names = list(dict.fromkeys(name for value in namespace for name in value.split(",")))
     for name in names:

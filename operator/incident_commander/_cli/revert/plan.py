@@ -181,7 +181,7 @@ def _explain_unsafe_restart(workload: Object) -> str:
         return f"replacing its pods deletes the data in {folder}, an emptyDir"
     try:
         require_rolling(workload)
-        require_no_data_loss(StepImpact(interrupted=[workload]), None)
+        require_no_data_loss(StepImpact(interrupted=[workload]))
     except Refusal as refusal:
         return str(refusal)
     return ""

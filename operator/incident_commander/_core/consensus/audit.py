@@ -13,6 +13,7 @@ from incident_commander._core.consensus.certificate import verify_certificate
 from incident_commander._core.consensus.digest import plan_digest
 from incident_commander._core.consensus.execution_audit import is_certified_attempt, iter_contradictions
 from incident_commander.api.agent import Agent
+from incident_commander.api.autonomy import AutonomyDecision
 from incident_commander.api.incident import Certificate, Incident, Outcome, Phase, RoundDecision
 from incident_commander.api.plan import Plan
 from incident_commander.api.policy import ConsensusPolicy, Mode
@@ -240,15 +241,18 @@ def _check_approval(plan: Plan, incident: Incident) -> Iterator[Finding]:
     """Check that a user approved the plan, if it required approval and was executed."""
     acted = [a for a in incident.status.execution.list_attempts(plan) if a.steps]
     approval = incident.spec.approval
-    if (incident.status.mode != Mode.APPROVE and plan.approval_reason is None) or not acted:
+    autonomy = plan.signed_autonomy  # Without it, the plan is of a release that signed only the reason.
+    was_asked = plan.needs_approval if autonomy else plan.approval_reason is not None
+    if (incident.status.mode != Mode.APPROVE and not was_asked) or not acted:
         return
     claim = "a user approved exactly this plan before it was executed"
     state = incident.status.approval
-    if plan.unanswered_seconds and (approval is None or approval.plan_digest != plan.digest):
-        earliest = plan.issued_at + timedelta(seconds=plan.unanswered_seconds)
+    wait = autonomy.wait_seconds if autonomy and autonomy.decision is AutonomyDecision.ASK_THEN_APPLY else None
+    if wait and (approval is None or approval.plan_digest != plan.digest):
+        earliest = plan.issued_at + timedelta(seconds=wait)
         due = max(earliest, state.applies_at) if state and state.applies_at and not state.wait_cancelled else None
         has_waited = due is not None and all(attempt.started_at >= due for attempt in acted)
-        detail = f"the signed wait is {plan.unanswered_seconds} s"
+        detail = f"the signed wait is {wait} s"
         yield Finding("the request got no response for the whole wait before the plan was executed", has_waited, detail)
     elif approval is None:
         yield Finding(claim, False, "spec.approval is empty")

@@ -14,8 +14,8 @@ def plan_digest(plan: Plan) -> str:
     value.pop("digest", None)
     value.pop("summary", None)
     value.pop("unreverted", None)
-    if plan.autonomy is not None and not plan.autonomy.safe_fixes:
-        del value["autonomy"]  # It then grants nothing, and earlier releases compute the same digest.
+    if plan.autonomy is not None and not plan.autonomy.is_signed:
+        del value["autonomy"]  # The release that stored the plan left it out. It grants nothing.
     return compute_digest(value)
 
 

@@ -116,8 +116,6 @@ class Notice:
     """Set if the notice is about the Incident's current state. Show it instead of the three fields it replaces:
     ``message``, ``wanted`` and ``escalation``.
     """
-    wait_seconds: int = 0
-    """If set, the plan is applied this long after the request's first page, unless a user stops it."""
 
 
 class Destination(Protocol):

@@ -7,6 +7,7 @@ from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.owners import list_claims
 from incident_commander._facts.kube.pods import all_containers
+from incident_commander.api.names import ANNOTATION_DISPOSABLE_VOLUMES
 
 _SCRATCH = re.compile(r"(?:^|/)\.?(?:tmp|temp|run|pids?|locks?|cache|scratch)(?:/|$)")
 """Directories with disposable content: https://refspecs.linuxfoundation.org/FHS_3.0/fhs/ch05.html."""
@@ -14,6 +15,7 @@ _DERIVED = re.compile(r"(?:^|/)(?:www|html|htdocs|static|public|etc|conf|conf\.d
 """Static content and configuration directories, which a replacement pod populates again."""
 _DATA_DIRECTORY = re.compile(r"^/var/lib/|(?:^|[/_-])(?:data|db|storage)(?:/|$)")
 _IN_FLIGHT_DIRECTORY = re.compile(r"(?:^|[/_-])(?:spool|queues?|outbox|wal|journal|uploads)(?:/|$)")
+DISPOSABLE_ADVICE = f"if the data is disposable, list the volume in the pod annotation {ANNOTATION_DISPOSABLE_VOLUMES}"
 
 
 def is_scratch(folder: str) -> bool:
@@ -67,10 +69,18 @@ def find_irreplaceable_mount(obj: Object, *, single_replica: bool) -> str:
     )
 
 
+def list_empty_dirs(obj: Object) -> list[str]:
+    """Return the names of the emptyDir volumes, except those that the owner has declared disposable."""
+    pod = _pod(obj)
+    disposable = fields.text(pod, "metadata", "annotations", ANNOTATION_DISPOSABLE_VOLUMES).replace(",", " ").split()
+    names = (fields.text(volume, "name") for volume in fields.items(pod, "spec", "volumes") if "emptyDir" in volume)
+    return [name for name in names if name not in disposable]
+
+
 def _empty_dir_paths(obj: Object) -> Iterator[str]:
     """Yield the mount paths of emptyDir volumes, except temporary and cache directories."""
     spec = fields.mapping(_pod(obj), "spec")
-    empty_dirs = {fields.text(volume, "name") for volume in fields.items(spec, "volumes") if "emptyDir" in volume}
+    empty_dirs = list_empty_dirs(obj)
     mounts = (
         mount for container in fields.items(spec, "containers") for mount in fields.items(container, "volumeMounts")
     )

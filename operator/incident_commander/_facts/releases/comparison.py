@@ -34,11 +34,7 @@ class Comparison:
         for period in release.excluded:
             start, end = (max(0, traffic.locate(at.timestamp())) for at in period)
             old[start:end] = 0
-        if (
-            release.detects_early
-            and traffic.is_probe
-            and (passed := np.flatnonzero(old[:first, 1] > old[:first, 0])).size
-        ):
+        if traffic.is_probe and (passed := np.flatnonzero(old[:first, 1] > old[:first, 0])).size:
             old[: passed[0]] = 0  # A probe is often installed before its service is ready.
         # The first interval after the rollout.
         self.rolled_out = traffic.locate(self.completed) + 1 if release.completed_at else len(new)
@@ -46,7 +42,7 @@ class Comparison:
         if (is_recreated or release.expects_downtime) and release.replaces_pods and not prefix:
             # If nothing succeeded in the last interval of the downtime, the new pods failed from their start.
             errors, requests = new[self.rolled_out - 1, :2] if self.rolled_out <= len(new) else (0, 0)
-            new[: self.rolled_out - bool(release.detects_early and release.completed_at and errors >= requests > 0)] = 0
+            new[: self.rolled_out - bool(release.completed_at and errors >= requests > 0)] = 0
         self.new, self.old = Counts(new, step), Counts(old, step)
         self.norms = {signal: norm for signal in Signal if (norm := fit_norm(self.old, signal, first))}
         if traffic.is_probe and (norm := fit_norm(self.old, Signal.ERRORS, first, _MIN_BASELINE_PROBES)):

@@ -228,4 +228,4 @@ def _is_quiet(comparison: Comparison) -> bool:
 
 def _has_few_failed_probes(comparison: Comparison, failed: Sequence[int]) -> bool:
     """Return True for stray failures, which exceed the quiet ratio only because a short baseline has few probes."""
-    return comparison.release.detects_early and comparison.traffic.is_probe and len(failed) <= _MAX_STRAY_PROBE_FAILURES
+    return comparison.traffic.is_probe and len(failed) <= _MAX_STRAY_PROBE_FAILURES

@@ -184,7 +184,7 @@ class _Witness:
         whole = replace(release, replica_set="")
         views = (include_client_errors(t) if t.is_probe and t.client_errors else t for t in caller.traffic)
         self._comparisons = [Comparison(whole, traffic, is_caller=True) for traffic in views]
-        self._probes = [c for c in self._comparisons if c.traffic.is_probe and release.detects_early]
+        self._probes = [c for c in self._comparisons if c.traffic.is_probe]
         others = [*dependencies, *caller.dependencies]
         self._controls = Controls(release, own, others, self._comparisons, caller.changed_at)
 

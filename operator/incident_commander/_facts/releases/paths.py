@@ -3,7 +3,7 @@
 A service is judged by its own requests, so the changed workload need not have pods or exist.
 """
 
-from collections.abc import Container, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta
 from itertools import zip_longest
@@ -56,18 +56,15 @@ def list_path_changes(evidence: Evidence, changes: Sequence[Change]) -> list[Rel
     ]
 
 
-def list_bystander_changes(
-    evidence: Evidence, changes: Sequence[Change], safe_fix_targets: Container[str] = ()
-) -> list[Release]:
+def list_bystander_changes(evidence: Evidence, changes: Sequence[Change]) -> list[Release]:
     """Return a release for each deployment and each workload that is not known to be on its path."""
     graph, siblings, releases = CallGraph(evidence), Siblings(evidence.objects), list[Release]()
     for deployment in list_change_sets(c for c in changes if not c.is_own and c.kind is not ChangeKind.JOB):
         steps = [step for change in deployment.changes for step in _iter_steps(change)]
-        if not steps or not is_in_effect(deployment.edits, has_safe_fixes=True):
+        if not steps or not is_in_effect(deployment.edits):
             continue  # The downtime of its revert would be taken for its effect.
         path = frozenset(ref for change in deployment.changes for ref in _list_path(change, graph, graph.workloads))
         members = set(map(reference, siblings.list_for_edits(deployment.edits)))
-        is_single = is_in_effect(deployment.edits, has_safe_fixes=False)
         settled_at, main = max(step.settled_at for step in steps), steps[0].change
         common = Release(
             workload={},
@@ -83,7 +80,7 @@ def list_bystander_changes(
         releases += (
             replace(common, workload=workload, role=Role.SIBLING if ref in members else Role.NEIGHBOUR)
             for ref, workload in graph.workloads.items()
-            if ref not in path and (is_single or ref in safe_fix_targets)
+            if ref not in path
         )
     return releases
 

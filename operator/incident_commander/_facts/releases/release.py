@@ -61,8 +61,6 @@ class Release:
     path: frozenset[str] = frozenset()
     """The workloads whose requests the change can affect. Empty for the workload's own release."""
     role: Role = Role.AFFECTED
-    detects_early: bool = False
-    """Whether the workload's policy accepts the measurements that bring a verdict forward."""
     expects_downtime: bool = False
     """Whether failures during the rollout are ignored, as they always are under ``Recreate``."""
 
@@ -92,13 +90,13 @@ class Release:
         return prefix if self.replica_set and len(prefix) <= _MAX_GENERATED_PREFIX_LENGTH else ""
 
 
-def is_in_effect(edits: Sequence[ObjectEdit], *, has_safe_fixes: bool) -> bool:
+def is_in_effect(edits: Sequence[ObjectEdit]) -> bool:
     """Return True if no edit was replaced.
 
-    Upgrades in quick succession form one change. Under ``spec.safeFixes``, only each object's last edit counts.
+    Upgrades in quick succession form one change, so only each object's last edit counts.
     """
     latest = {(str(edit.object), ChangeKind.RELEASE if edit.revision else edit.kind): edit for edit in edits}.values()
-    return all(edit.is_current for edit in (latest if has_safe_fixes else edits))
+    return all(edit.is_current for edit in latest)
 
 
 def list_workload_changes(evidence: Evidence, workload: Object, window: timedelta) -> list[Change]:

@@ -22,8 +22,6 @@ class Bounds:
     min_healthy_percent: int = 51
     max_volume: str = ""
     """The maximum volume size. Empty forbids expansion, which is irreversible."""
-    delete_empty_dir_data: bool = False
-    """Whether pods whose emptyDir volumes would be lost may be evicted (as ``--delete-emptydir-data`` of kubectl)."""
     network_policies_enforced: bool = False
     """Whether the cluster's network plugin enforces NetworkPolicies. The API server stores them in any case."""
 

@@ -1,10 +1,10 @@
 """EvictPod: remove a pod through the Eviction API, which respects PodDisruptionBudgets."""
 
 from incident_commander._core.ports import Object
-from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.owners import Owner
+from incident_commander._facts.kube.storage import DISPOSABLE_ADVICE, list_empty_dirs
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._fixes.actions.action import Action, Bounds, StepRequest
+from incident_commander._fixes.actions.action import Action, StepRequest
 from incident_commander._fixes.actions.pods import build_pod_removal, require_replaceable
 from incident_commander.api.plan import ActionName, Step, Verb
 from incident_commander.errors import Refusal
@@ -24,21 +24,17 @@ class EvictPod(Action):
         """Build the eviction step. Refuse unmanaged, static and DaemonSet pods, and pods with local data."""
         owner = require_replaceable(request)
         pod = request.situation.target
-        require_evictable(pod, owner, request.bounds)
+        require_evictable(pod, owner)
         summary = f"evict {reference(pod)}, if its disruption budgets allow it; {owner.kind} {owner.name} replaces it"
         return build_pod_removal(request, Verb.EVICT, owner, summary)
 
 
-def require_evictable(pod: Object, owner: Owner, bounds: Bounds) -> None:
+def require_evictable(pod: Object, owner: Owner) -> None:
     """Raise ``Refusal`` (``DaemonSetPod`` or ``LocalData``) if the pod must not be evicted."""
     if owner.kind == "DaemonSet":
         raise Refusal(
             "DaemonSetPod", f"{reference(pod)} belongs to DaemonSet {owner.name}, which recreates it on the same node"
         )
-    volume = next((v for v in fields.items(pod, "spec", "volumes") if "emptyDir" in v), None)
-    if volume is not None and not bounds.delete_empty_dir_data:
-        raise Refusal(
-            "LocalData",
-            f"{reference(pod)} keeps data in the emptyDir volume {fields.text(volume, 'name')}, which would be lost;"
-            " set spec.limits.deleteEmptyDirData in the policy if that is safe",
-        )
+    if volumes := list_empty_dirs(pod):
+        problem = f"{reference(pod)} keeps data in the emptyDir volume {volumes[0]}, which would be lost"
+        raise Refusal("LocalData", f"{problem}; {DISPOSABLE_ADVICE}")

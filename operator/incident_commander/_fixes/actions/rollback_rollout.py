@@ -32,8 +32,8 @@ class RollbackRollout(Action):
 
     Deployments keep revisions as ReplicaSets, StatefulSets and DaemonSets as ControllerRevisions.
 
-    Under ``spec.safeFixes``, the planner may add ``withSettings``, which names the versions around the release. The
-    same write then restores the strategy, ``minReadySeconds`` and ``progressDeadlineSeconds`` that it changed.
+    The planner may add ``withSettings``, which names the versions around the release. The same write then
+    restores the strategy, ``minReadySeconds`` and ``progressDeadlineSeconds`` that it changed.
     """
 
     name = ActionName.ROLLBACK_ROLLOUT

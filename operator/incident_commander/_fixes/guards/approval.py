@@ -4,22 +4,19 @@ from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander._fixes.guards.rejections import explain_rejection
-from incident_commander._fixes.guards.unanswered import explain_cancelled_wait, has_wait_ended
 from incident_commander._fixes.planning.approval.permissions import explain_unchecked_permission
 from incident_commander._fixes.planning.approval.writes import Write
 from incident_commander._fixes.planning.autonomy.decision import (
     explain_stricter_policy,
     judge_write,
-    relies_on_safe_fixes,
 )
+from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 
 
 def check_approval(inputs: GuardInput) -> GuardVerdict:
     """Require a user's unexpired approval of this exact plan, if the policy or the plan calls for one.
-
-    A plan that the autonomy table applies without a response needs its whole wait to have passed instead.
 
     Admission control guarantees that ``spec.approval.approver`` is the user who made the request, and holds
     every permission in ``spec.approval.permissions``.
@@ -30,12 +27,9 @@ def check_approval(inputs: GuardInput) -> GuardVerdict:
         inputs.target, inputs.related, versions=inputs.versions, revision_records=inputs.revision_records
     )
     write = Write(inputs.plan, inputs.step, situation, inputs.now, inputs.impact)
-    reason = inputs.plan.approval_reason or judge_write(write, inputs.policy) or _explain_stricter_policy(inputs)
+    reason = _explain_request(inputs.plan) or judge_write(write, inputs.policy) or _explain_stricter_policy(inputs)
     reason = reason or explain_rejection(inputs.plan, inputs.step, situation, inputs.history, inputs.now)
-    is_automatic = inputs.policy.spec.mode is Mode.AUTO and reason is None
-    if is_automatic and inputs.plan.unanswered_seconds is not None:
-        return _check_wait(inputs)
-    if is_automatic:
+    if inputs.policy.spec.mode is Mode.AUTO and reason is None:
         return allow("NotNeeded", "mode Auto")
     approval, state = inputs.incident.spec.approval, inputs.incident.status.approval
     digest = inputs.plan.digest
@@ -56,22 +50,15 @@ def check_approval(inputs: GuardInput) -> GuardVerdict:
     return allow("Approved", f"by {approval.approver}")
 
 
-def _explain_stricter_policy(inputs: GuardInput) -> str | None:
-    """Name an affected object whose policy has not opted into safe fixes, or no longer does."""
-    if not relies_on_safe_fixes(inputs.plan):
+def _explain_request(plan: Plan) -> str | None:
+    """Return why the plan itself asks for approval."""
+    if not plan.needs_approval:
         return None
+    return plan.approval_reason or "the votes do not show that the plan passed every approval rule"
+
+
+def _explain_stricter_policy(inputs: GuardInput) -> str | None:
+    """Name an affected object whose policy is not in mode Auto, or no longer is."""
     dependants = (dependant.workload for dependant in inputs.impact.direct_dependants)
     policies = [(str(inputs.step.target), inputs.policy), *((reference(w), inputs.policy_for(w)) for w in dependants)]
     return next(filter(None, (explain_stricter_policy(name, policy) for name, policy in policies)), None)
-
-
-def _check_wait(inputs: GuardInput) -> GuardVerdict:
-    """Allow an unanswered request once its wait has ended, and until the request expires."""
-    incident, plan, state = inputs.incident, inputs.plan, inputs.incident.status.approval
-    if cancelled := explain_cancelled_wait(incident, plan, inputs.policy, [inputs.target]):
-        return deny(Reason.NOT_APPROVED, f"approval is missing: {cancelled}")
-    if state is None or state.expires_at is None or not has_wait_ended(incident, plan, inputs.policy, inputs.now):
-        return deny(Reason.NOT_APPROVED, "approval is missing, and the wait for a response has not ended")
-    if inputs.now > state.expires_at:
-        return deny("ApprovalExpired", f"the request expired at {state.expires_at:%H:%M:%S} UTC; the plan will not run")
-    return allow("Unanswered", "the request got no response")

@@ -4,10 +4,8 @@ from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander._fixes.planning.blast_radius import find_unrecorded, summarize_impacts
 from incident_commander._fixes.planning.data import require_no_data_loss
-from incident_commander._fixes.planning.deployments import is_wider
-from incident_commander._fixes.planning.policy import allows_safe_fixes, get_mode
+from incident_commander._fixes.planning.policy import get_mode
 from incident_commander.api.blast_radius import Dependency
-from incident_commander.api.fix_proposal import MAX_BASIC_STEPS
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
@@ -18,21 +16,14 @@ def check_blast_radius(inputs: GuardInput) -> GuardVerdict:
 
     A dependant or a pending edit that appears after the vote or the approval requires a new plan.
     """
-    if is_wider(inputs.step) and not allows_safe_fixes(inputs.policy):
-        message = f"reverting more of the deployment needs spec.safeFixes.enabled in the policy of {inputs.step.target}"
-        return deny(Reason.PLAN_STALE, message)
-    proposed = sum(not step.replaces_stuck_pod for step in inputs.plan.steps) if inputs.plan.fix_proposal else 0
-    if proposed > MAX_BASIC_STEPS and not allows_safe_fixes(inputs.policy):
-        message = f"a fix of more than {MAX_BASIC_STEPS} steps needs spec.safeFixes.enabled in the policy; split it"
-        return deny("TooManySteps", message)
     recorded = inputs.plan.blast_radius
     if recorded is not None and (added := find_unrecorded(recorded, summarize_impacts(inputs.plan, [inputs.impact]))):
         return deny(Reason.PLAN_STALE, f"the plan's blast radius has grown: it now includes {added[0]}")
     try:
-        require_no_data_loss(inputs.impact, inputs.policy)
+        require_no_data_loss(inputs.impact)
     except Refusal as refusal:
         return deny(refusal.reason, str(refusal))
-    needs_approval = get_mode(inputs.policy) is Mode.APPROVE or bool(inputs.plan.approval_reason)
+    needs_approval = get_mode(inputs.policy) is Mode.APPROVE or inputs.plan.needs_approval
     for dependant in inputs.impact.direct_dependants:
         policy = inputs.policy_for(dependant.workload)
         # A policy may select only pods, claims or autoscalers. A shared ConfigMap needs one for each reader.

@@ -4,6 +4,7 @@ from dataclasses import dataclass
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube.owners import Objects
+from incident_commander._facts.kube.storage import DISPOSABLE_ADVICE
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._fixes.actions.ownership import OwnershipKind, find_declared_owner
 from incident_commander.api.approval_reason import DATA_ON_VOLUME, MUTABLE_IMAGE
@@ -21,7 +22,7 @@ SOURCES = {
     "PreventionDisabled": ("prevention", "spec.prevention"),
     "DependantRestricted": ("blast-radius", ""),
     "OthersRelyOnIt": ("blast-radius", ""),
-    "LocalData": ("blast-radius", "spec.limits.deleteEmptyDirData"),
+    "LocalData": ("blast-radius", ""),
     "NoPreviousRevision": ("", ""),
     "OnDeleteStrategy": ("", ""),
     "NotSureEnough": ("confidence", ""),
@@ -59,7 +60,7 @@ _APPROVAL_BLOCKERS = (
     ("SideEffects", MUTABLE_IMAGE, "MutableImage", "pin a digest, or a version tag with imagePullPolicy: IfNotPresent"),
     ("Downgrade", DATA_ON_VOLUME, "DataOnVolume", "no setting skips this approval"),
     ("SideEffects", DATA_ON_VOLUME, "DataOnVolume", "no setting skips this approval"),
-    ("LocalData", "", "LocalData", "if the data is disposable, set spec.limits.deleteEmptyDirData"),
+    ("LocalData", "", "LocalData", DISPOSABLE_ADVICE),
     ("TooFewPods", "", "BelowHealthyFloor", "add replicas, or use a rolling update with surge pods"),
 )
 """An approval rule's code, the finding if the rule has several, and the blocker's reason and advice."""

@@ -12,10 +12,9 @@ from incident_commander._fixes.guards.past_attempts import (
     target_uids,
     touches,
 )
-from incident_commander._fixes.planning.policy import allows_safe_fixes
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.plan import ACTION_TRAITS
-from incident_commander.api.policy import Limits, Mode
+from incident_commander.api.policy import Limits
 from incident_commander.api.reasons import Reason
 
 _RESIZES = {action for action, traits in ACTION_TRAITS.items() if traits.is_sizing}
@@ -25,7 +24,7 @@ def check_cooldown(inputs: GuardInput) -> GuardVerdict:
     """Require ``spec.limits.cooldownSeconds`` to have passed since any Incident last wrote to the object.
 
     No cooldown follows an undone proposed fix, and an approved one need not wait after any completed undo. Nor does
-    one delay a different fix of the same outage, if that needs approval or the policy enables safe fixes.
+    one delay a different fix of the same outage.
     """
     limits = inputs.policy.spec.limits if inputs.policy is not None else Limits()
     uids = target_uids(inputs)
@@ -52,9 +51,7 @@ def check_cooldown(inputs: GuardInput) -> GuardVerdict:
 
 def _is_next_step(inputs: GuardInput, past: PastAttempt) -> bool:
     """Return True if the plan may follow the attempt at once. A further resize is a repetition, whatever its size."""
-    plan, policy, attempt = inputs.plan, inputs.policy, past.attempt
-    if policy is None or not (policy.spec.mode is Mode.APPROVE or plan.approval_reason or allows_safe_fixes(policy)):
-        return False
+    plan, attempt = inputs.plan, past.attempt
     is_unfixed = past.incident_uid == inputs.incident.metadata.uid or past.is_escalated
     is_resized_again = _RESIZES & {step.action for step in plan.steps} & {step.action for step in attempt.steps}
     is_different = attempt.write_digest not in (None, compute_write_digest(plan)) and not is_resized_again

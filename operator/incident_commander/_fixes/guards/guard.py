@@ -104,7 +104,7 @@ class GuardInput:
     @property
     def is_reviewed_proposal(self) -> bool:
         """Whether the plan is a proposed fix that runs only with a user's approval."""
-        is_auto = self.policy is not None and self.policy.spec.mode is Mode.AUTO and not self.plan.approval_reason
+        is_auto = self.policy is not None and self.policy.spec.mode is Mode.AUTO and not self.plan.needs_approval
         return self.plan.fix_proposal is not None and not is_auto
 
     def policy_for(self, obj: Object) -> RemediationPolicy | None:

@@ -10,7 +10,7 @@ _RETRY_INTERVAL = timedelta(seconds=5)
 
 
 def check_recent_votes(inputs: GuardInput) -> GuardVerdict:
-    """Delay a revert, a pod replacement or an unanswered request until the agents have voted on it again.
+    """Delay a revert or a pod replacement until the agents have voted on it again.
 
     This applies if the votes are more than 90 seconds old when the plan starts.
     """

@@ -47,7 +47,7 @@ def explain_rejection(
                     f"{past.rejected_by} rejected a change to {rejected.target} in Incident {past.incident} "
                     f"at {rejected_at:%Y-%m-%d %H:%M} UTC"
                 )
-    if plan.fix_proposal and not plan.approval_reason:
+    if plan.fix_proposal and not plan.needs_approval:
         return _explain_failing_proposer(plan.fix_proposal.author, history, now)
     return None
 

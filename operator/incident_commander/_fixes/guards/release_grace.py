@@ -17,7 +17,6 @@ from incident_commander._facts.workloads.revisions import RevisionHistory
 from incident_commander._fixes.actions.restore.span import get_span
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander._fixes.planning.approval.proof import has_measured_harm
-from incident_commander._fixes.planning.autonomy.decision import relies_on_safe_fixes
 from incident_commander._fixes.planning.change_steps import FAILURE_LINK
 from incident_commander._fixes.planning.deployments import is_added
 from incident_commander._fixes.planning.policy import needs_approval
@@ -47,10 +46,10 @@ def check_release_grace(inputs: GuardInput) -> GuardVerdict:
 def _find_startup_end(inputs: GuardInput) -> datetime | None:
     """Return until when a slow start explains the unresponsive pods that the step replaces, if it does."""
     policy, step = inputs.policy, inputs.step
-    may_be_starting = inputs.plan.cause is Cause.APP_NOT_ANSWERING or _is_safe_revert(inputs)
+    may_be_starting = inputs.plan.cause is Cause.APP_NOT_ANSWERING or _is_unproven_revert(inputs)
     if not may_be_starting or policy is None or needs_approval(policy.spec.mode, inputs.plan):
         return None
-    is_revert = step.restores_revision or _is_safe_revert(inputs)
+    is_revert = step.restores_revision or _is_unproven_revert(inputs)
     minimum = timedelta(seconds=policy.spec.release_grace_seconds) if is_revert else _MIN_STARTUP_TIME
     replicas = inputs.related.get(kinds.POD.resource, ())
     members = [pod for pod in _list_suspects(inputs) if not (pods.is_terminating(pod) or pods.is_finished(pod))]
@@ -79,15 +78,14 @@ def _list_suspects(inputs: GuardInput) -> Sequence[Object]:
     is_restart = step.action is ActionName.RESTART_ROLLOUT and not any(
         "changedSinceStart" in h.facts for h in hypotheses
     )
-    is_revert = step.restores_revision or (_is_safe_revert(inputs) and step.changes_pod_template)
+    is_revert = step.restores_revision or (_is_unproven_revert(inputs) and step.changes_pod_template)
     return inputs.related.get(kinds.POD.resource, ()) if is_restart or is_revert else ()
 
 
-def _is_safe_revert(inputs: GuardInput) -> bool:
-    """Return True for the revert of a change whose failure has no named cause, under ``spec.safeFixes``."""
+def _is_unproven_revert(inputs: GuardInput) -> bool:
+    """Return True for the revert of a change whose failure has no named cause."""
     hypotheses = (h for h in inputs.incident.status.hypotheses if h.cause is Cause.HARMFUL_CHANGE)
-    is_unproven = inputs.plan.cause is Cause.HARMFUL_CHANGE and not any(FAILURE_LINK in h.facts for h in hypotheses)
-    return is_unproven and relies_on_safe_fixes(inputs.plan)
+    return inputs.plan.cause is Cause.HARMFUL_CHANGE and not any(FAILURE_LINK in h.facts for h in hypotheses)
 
 
 def _find_hold_start(inputs: GuardInput) -> datetime | None:
@@ -98,7 +96,7 @@ def _find_hold_start(inputs: GuardInput) -> datetime | None:
 def _check_release(inputs: GuardInput) -> GuardVerdict:
     """Delay an automatic rollback until the release is ``spec.releaseGraceSeconds`` old, while all old pods serve."""
     policy = inputs.policy
-    is_restore = relies_on_safe_fixes(inputs.plan) and get_span(inputs.step) and inputs.step.changes_pod_template
+    is_restore = get_span(inputs.step) and inputs.step.changes_pod_template
     # Another workload of the deployment must not hold back the fix of one that is down.
     is_rollback = (inputs.step.restores_revision or is_restore) and not is_added(inputs.step)
     if not is_rollback or policy is None or needs_approval(policy.spec.mode, inputs.plan):

@@ -128,7 +128,7 @@ def _find_user_revert(inputs: GuardInput, past: PastAttempt) -> tuple[str, datet
     if past.undone_by:
         return f"{past.undone_by} undid the fix of Incident {past.incident} at {at:%Y-%m-%d %H:%M} UTC", at
     was_proposed = past.attempt.fix_proposal or any(s.action is ActionName.PATCH_OBJECT for s in past.attempt.steps)
-    if was_proposed and inputs.plan.is_standing_fix and inputs.plan.approval_reason:
+    if was_proposed and inputs.plan.is_standing_fix and inputs.plan.needs_approval:
         return None  # A saved fix is needed again only once its fields were set back, so the approver decides.
     is_uncertain = _may_have_unrecorded_write(past, inputs.target)
     if not restored or inputs.step.is_trigger or not (past.attempt.outcome is StepOutcome.APPLIED or is_uncertain):

@@ -35,6 +35,7 @@ from incident_commander._fixes.journal.journal import MAX_OBJECTS
 from incident_commander._fixes.journal.revision_log import RevisionLog, parse_log
 from incident_commander._fixes.journal.store import Store
 from incident_commander.api import kinds
+from incident_commander.api.autonomy import AutonomyDecision
 from incident_commander.api.incident import Phase
 from incident_commander.errors import ClusterError, MetricsUnavailable
 
@@ -192,7 +193,8 @@ class RevisionRecorder:
         """Retain the finding for which an Incident was escalated, because the migration's log does not last."""
         status, created = fields.mapping(incident, "status"), fields.created(incident)
         refusals = {fields.text(plan, "reason") for plan in fields.items(status, "rejectedPlans")}
-        is_withheld = "DataMigrated" in refusals or fields.text(status, "plan", "approvalReason")
+        decision = fields.text(status, "plan", "autonomy", "decision")
+        is_withheld = "DataMigrated" in refusals or decision not in ("", AutonomyDecision.APPLY)
         if status.get("phase") != Phase.ESCALATED or not is_withheld or created is None:
             return
         started = fields.moment(status, "startedAt") or created

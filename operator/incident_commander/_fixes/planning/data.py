@@ -4,17 +4,15 @@ import re
 from collections.abc import Mapping
 
 from incident_commander._facts.kube.revisions import ends_with_restart, list_revisions
+from incident_commander._facts.kube.storage import DISPOSABLE_ADVICE
 from incident_commander._facts.redaction.trim import iter_annotations
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.planning.approval.revisions import find_rollback_ban, judge_downgrade
 from incident_commander._fixes.planning.approval.writes import list_writes
 from incident_commander._fixes.planning.blast_radius import StepImpact, compute_impact
-from incident_commander._fixes.planning.policy import get_bounds
-from incident_commander.api.approval_reason import DELETES_LOCAL_DATA
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import Plan, Verb
-from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 
@@ -24,21 +22,18 @@ _RESTART_WARNING = re.compile(
 )
 
 
-def require_data_kept(
-    plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation], policy: RemediationPolicy | None
-) -> None:
+def require_data_kept(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> None:
     """Raise ``Refusal`` (``DataMigrated``, ``RestartUnwanted``, ``LocalData``) if the plan endangers data."""
-    is_approvable = policy is not None and policy.spec.safe_fixes.enabled
     for write in list_writes(plan, situations) if "migrated" in hypothesis.facts else ():
         downgrade = judge_downgrade(write, hypothesis.facts)
-        if downgrade and downgrade.is_certain and (not is_approvable or find_rollback_ban(write)):
+        if downgrade and downgrade.is_certain and find_rollback_ban(write):
             raise Refusal("DataMigrated", downgrade.reason)
     workload = situations.get(str(plan.object))
     if "migrated" in hypothesis.facts and not plan.only_asks and _repeats_failed_release(hypothesis, workload):
         raise Refusal("DataMigrated", "a new pod of this release would fail too, and the migration's log would be lost")
     for step in plan.steps:
         if step.verb is not Verb.NONE:
-            require_no_data_loss(compute_impact(plan, step, situations[str(step.target)]), policy)
+            require_no_data_loss(compute_impact(plan, step, situations[str(step.target)]))
 
 
 def _repeats_failed_release(hypothesis: Hypothesis, workload: Situation | None) -> bool:
@@ -52,22 +47,22 @@ def _repeats_failed_release(hypothesis: Hypothesis, workload: Situation | None) 
     )
 
 
-def explain_data_loss(plan: Plan, policy: RemediationPolicy | None) -> str | None:
+def explain_data_loss(plan: Plan) -> str | None:
     """Return why the plan needs approval if it discards data that is not known to be replicated, or None."""
-    if plan.blast_radius is None or not plan.blast_radius.local_data or get_bounds(policy).delete_empty_dir_data:
+    if plan.blast_radius is None or not plan.blast_radius.local_data:
         return None
-    return f"replacing the pods {DELETES_LOCAL_DATA} that other replicas may not have"
+    return "replacing the pods deletes emptyDir data that other replicas may not have"
 
 
-def require_no_data_loss(impact: StepImpact, policy: RemediationPolicy | None) -> None:
+def require_no_data_loss(impact: StepImpact) -> None:
     """Raise ``Refusal`` (``RestartUnwanted``, ``LocalData``) if a step replaces pods that must keep running."""
     for obj in impact.interrupted:
         for _, key, note in iter_annotations(obj):
             if _RESTART_WARNING.search(note):
                 raise Refusal("RestartUnwanted", f"annotation {key} of {reference(obj)} warns against a restart")
-    if impact.local_data and not get_bounds(policy).delete_empty_dir_data:
+    if impact.local_data:
         raise Refusal(
             "LocalData",
             f"{reference(impact.interrupted[0])} keeps data in {impact.local_data[0]}, an emptyDir, which would be"
-            " lost; set spec.limits.deleteEmptyDirData in the policy if the data is disposable",
+            f" lost; {DISPOSABLE_ADVICE}",
         )

@@ -1,7 +1,7 @@
 """The rest of the deployment that a revert belongs to, as the facts of a hypothesis describe it. Pure.
 
-The diagnosis knows no policy, so it states what else the deployment changed and which of that the failure needs.
-Only under ``spec.safeFixes`` does the planner act on that. Every plan names what it leaves.
+The diagnosis states what else the deployment changed and which of that the failure needs.
+Every plan names what it leaves.
 """
 
 from collections.abc import Iterable, Sequence
@@ -78,11 +78,6 @@ def get_action(step: Step) -> str:
 def is_added(step: Step) -> bool:
     """Return True if the planner added the step to revert more of a deployment."""
     return step.name == _name_added_step(step.target) and get_action(step) in NEEDED_BY_ACTION
-
-
-def is_wider(step: Step) -> bool:
-    """Return True if the step writes more than its Runbook says, which needs ``spec.safeFixes``."""
-    return is_added(step) or WITH_SETTINGS in step.parameters
 
 
 def list_reverted_workloads(plan: Plan) -> list[TargetRef]:

@@ -41,7 +41,7 @@ from incident_commander._fixes.planning.fix_proposals.offers import require_open
 from incident_commander._fixes.planning.fix_proposals.provenance import require_reversible, require_volumes_kept
 from incident_commander._fixes.planning.fix_proposals.steps import ProposedFix
 from incident_commander._fixes.planning.offer.ranking import insert_offer, mention_offer
-from incident_commander._fixes.planning.policy import allows_safe_fixes, get_bounds
+from incident_commander._fixes.planning.policy import get_bounds
 from incident_commander._fixes.planning.preconditions import require
 from incident_commander._fixes.planning.prevention import extend_verification, require_no_obstacle
 from incident_commander._fixes.planning.preventive_revert import (
@@ -188,8 +188,7 @@ def derive_candidates(
     """
     plans: list[tuple[Hypothesis, Runbook, Plan]] = []
     declined: list[Declined] = []
-    if allows_safe_fixes(policy):
-        hypotheses = list(map(omit_unrelated, hypotheses))
+    hypotheses = list(map(omit_unrelated, hypotheses))
     for hypothesis, runbook in match_runbooks(incident, hypotheses, runbooks, tried):
         name = runbook.metadata.name
         if any(done.metadata.name == name for _, done, _ in plans):
@@ -217,7 +216,7 @@ def derive_candidates(
     _demote_failed_fixes(plans, incident.status.doubts)
     _promote_symptom_fixes(plans)
     widenings: dict[str, Widening] = {}
-    for ranked in (plans, offered) if allows_safe_fixes(policy) else ():
+    for ranked in (plans, offered):
         for index, (hypothesis, runbook, plan) in enumerate(ranked[:1]):  # Only the best plan is proposed.
             derive_with = partial(derive, incident, hypothesis, runbook, situations, policy, now)
             derive_wider = partial(_derive_wider, derive_with, check, restrict)
@@ -302,7 +301,7 @@ def _prefer_keeping_pods_ready(plans: list[tuple[Hypothesis, Runbook, Plan]]) ->
     if radius is None or radius.min_ready_pods is None:
         return
     for index, (hypothesis, _, other) in enumerate(plans):
-        if hypothesis is plans[0][0] and not other.only_asks and not other.approval_reason:
+        if hypothesis is plans[0][0] and not other.only_asks and not other.needs_approval:
             plans.insert(0, plans.pop(index))
             return
 
@@ -470,7 +469,7 @@ def derive(
         require_field_offered(incident, runbook, step, situations[str(step.target)].target)
     plan = extend_verification(incident, plan)
     plan = plan.model_copy(update={"reverts_invalid_edit": reverts_invalid_edit(plan, hypothesis, situations) or None})
-    require_data_kept(plan, hypothesis, situations, policy)
+    require_data_kept(plan, hypothesis, situations)
     require_startable(list_writes(plan, situations))
     require_backends_kept(plan, situations)
     if plan.is_proposed_fix:

@@ -24,13 +24,9 @@ from incident_commander.api.policy import (
     NamespaceGroup,
     NetworkPolicies,
     PolicyMatch,
-    ReleaseAnalysis,
     RemediationPolicy,
     RemediationPolicySpec,
-    SafeFixes,
-    UserEdits,
     VerificationPolicy,
-    WorkerPolicy,
 )
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.api.statement import Severity
@@ -80,14 +76,9 @@ def get_mode(policy: RemediationPolicy | None) -> Mode:
     return policy.spec.mode if policy is not None else Mode.OBSERVE
 
 
-def allows_safe_fixes(policy: RemediationPolicy | None) -> bool:
-    """Return True if the policy opts into ``spec.safeFixes``."""
-    return policy is not None and policy.spec.safe_fixes.enabled
-
-
 def needs_approval(mode: str, plan: Plan | None) -> bool:
     """Return True if the plan must be approved before it is executed in this mode."""
-    return mode == Mode.APPROVE or (mode == Mode.AUTO and plan is not None and plan.approval_reason is not None)
+    return mode == Mode.APPROVE or (mode == Mode.AUTO and plan is not None and plan.needs_approval)
 
 
 def split_policy_names(effective: str) -> list[str]:
@@ -148,7 +139,6 @@ def get_bounds(policy: RemediationPolicy | None) -> Bounds:
         max_cpu=limits.max_cpu,
         min_healthy_percent=limits.min_healthy_percent,
         max_volume=limits.max_volume or "",
-        delete_empty_dir_data=limits.delete_empty_dir_data,
         network_policies_enforced=policy is not None and policy.spec.network_policies is NetworkPolicies.ENFORCED,
     )
 
@@ -166,28 +156,14 @@ def _merge_specs(left: RemediationPolicySpec, right: RemediationPolicySpec) -> R
         verification=_merge_verification(left.verification, right.verification),
         approval=ApprovalPolicy(
             expires_after_seconds=min(left.approval.expires_after_seconds, right.approval.expires_after_seconds),
-            for_measured_harm=left.approval.for_measured_harm or right.approval.for_measured_harm,
         ),
         consensus=_merge_consensus(left.consensus, right.consensus),
-        safe_fixes=SafeFixes(
-            enabled=left.safe_fixes.enabled and right.safe_fixes.enabled,
-            wait_seconds=max(left.safe_fixes.wait_seconds, right.safe_fixes.wait_seconds),
-        ),
         network_policies=NetworkPolicies.UNKNOWN
         if NetworkPolicies.UNKNOWN in (left.network_policies, right.network_policies)
         else NetworkPolicies.ENFORCED,
         detection=left.detection if left.detection is right.detection else Detection.ALERTS,
-        escalate_severe_harm=left.escalate_severe_harm or right.escalate_severe_harm,
-        release_analysis=min(left.release_analysis, right.release_analysis, key=list(ReleaseAnalysis).index),
         release_grace_seconds=max(left.release_grace_seconds, right.release_grace_seconds),
         git_ops=min(left.git_ops, right.git_ops, key=list(GitOps).index),
-        user_edits=left.user_edits if left.user_edits is right.user_edits else UserEdits.REQUIRE_APPROVAL,
-        revert_harmful_edits=left.revert_harmful_edits and right.revert_harmful_edits,
-        restore_last_working_state=left.restore_last_working_state and right.restore_last_working_state,
-        workers=WorkerPolicy(
-            detection=left.workers.detection and right.workers.detection,
-            automatic_fixes=left.workers.automatic_fixes and right.workers.automatic_fixes,
-        ),
     )
 
 
@@ -230,7 +206,6 @@ def _merge_limits(left: Limits, right: Limits) -> Limits:
         max_volume=None
         if left.max_volume is None or right.max_volume is None
         else min(left.max_volume, right.max_volume, key=_parse_limit),
-        delete_empty_dir_data=left.delete_empty_dir_data and right.delete_empty_dir_data,
     )
 
 
@@ -253,12 +228,11 @@ def _merge_verification(left: VerificationPolicy, right: VerificationPolicy) -> 
 
 
 def _merge_consensus(left: ConsensusPolicy, right: ConsensusPolicy) -> ConsensusPolicy:
-    """Merge voting settings to the higher quorum, all required roles, and the fewer and shorter rounds."""
+    """Merge voting settings to the higher quorum, all required roles, and the shorter rounds."""
     return ConsensusPolicy(
         min_quorum=_max_optional(left.min_quorum, right.min_quorum),
         required_roles=[*left.required_roles, *(r for r in right.required_roles if r not in left.required_roles)],
         round_seconds=min(left.round_seconds, right.round_seconds),
-        max_rounds=min(left.max_rounds, right.max_rounds),
     )
 
 
@@ -268,41 +242,14 @@ def _max_optional(left: int | None, right: int | None) -> int | None:
 
 
 def is_detection_enabled(target: Object, policies: Sequence[RemediationPolicy]) -> bool:
-    """Return True if the target's policy enables detection."""
-    return all(spec.detection is Detection.WATCH for spec in _select_detector_specs(target, policies))
+    """Return True unless one of the target's policies turns detection off.
 
-
-def is_worker_detection_enabled(target: Object, policies: Sequence[RemediationPolicy]) -> bool:
-    """Return True if the target's policy lets the detector judge it by its queues."""
-    return all(spec.workers.detection for spec in _select_detector_specs(target, policies))
-
-
-def are_safe_fixes_enabled(target: Object, policies: Sequence[RemediationPolicy]) -> bool:
-    """Return True if the target's policy sets ``spec.safeFixes.enabled``, whatever the severity."""
-    return all(spec.safe_fixes.enabled for spec in _select_detector_specs(target, policies))
-
-
-def is_early_detection_enabled(target: Object, policies: Sequence[RemediationPolicy]) -> bool:
-    """Return False in mode Auto without ``spec.safeFixes``, where an earlier Incident would mean an earlier write."""
-    return all(
-        spec.safe_fixes.enabled or spec.mode is not Mode.AUTO for spec in _select_detector_specs(target, policies)
-    )
-
-
-def select_release_analysis(target: Object, policies: Sequence[RemediationPolicy]) -> ReleaseAnalysis:
-    """Return the strictest ``releaseAnalysis`` of the target's policies."""
-    settings = (spec.release_analysis for spec in _select_detector_specs(target, policies))
-    return min(settings, key=list(ReleaseAnalysis).index)
-
-
-def _select_detector_specs(target: Object, policies: Sequence[RemediationPolicy]) -> list[RemediationPolicySpec]:
-    """Return the policies that must agree to enable a feature of the detector.
-
-    A rule may report the same failure as critical, so a stricter policy for that severity must enable it too.
+    A rule may report the same failure as critical, so the policies for that severity apply too.
     """
     namespace, labels = fields.namespace(target), fields.strings(target, "metadata", "labels")
-    warning, critical = (
-        select_policy(policies, namespace=namespace, labels=labels, severity=severity, target_kind=target["kind"])
+    return not any(
+        matches(policy.spec.match, namespace, labels, severity, target["kind"])
+        for policy in policies
+        if policy.spec.detection is Detection.ALERTS
         for severity in (Severity.WARNING, Severity.CRITICAL)
     )
-    return [policy.spec if policy else RemediationPolicySpec() for policy in (warning, critical or warning)]

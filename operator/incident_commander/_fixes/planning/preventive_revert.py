@@ -49,7 +49,7 @@ def prefer_due_restart(
     was_recommended = any(entry.outcome is Outcome.RECOMMENDED for entry in incident.status.timeline)
     is_unlikely = has_expired or was_recommended or revert.proposal_only
     for index, (_, _, plan) in enumerate(plans):
-        is_automatic = get_mode(policy) is Mode.AUTO and not plan.approval_reason and not plan.proposal_only
+        is_automatic = get_mode(policy) is Mode.AUTO and not plan.needs_approval and not plan.proposal_only
         if plan.steps[0].action is ActionName.RESTART_ROLLOUT and (is_automatic or is_unlikely):
             plans.insert(0, plans.pop(index))
             return

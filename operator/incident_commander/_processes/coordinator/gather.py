@@ -2,7 +2,6 @@
 
 import asyncio
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 
@@ -21,7 +20,6 @@ from incident_commander._fixes.actions.rollouts import require_rolling
 from incident_commander._fixes.actions.send import fetch_object, read_stage_job
 from incident_commander._fixes.actions.write import is_undone, written_address
 from incident_commander._fixes.guards.stored.policies import read_policy
-from incident_commander._fixes.guards.unanswered import is_unanswered
 from incident_commander._fixes.planning.policy import get_bounds
 from incident_commander._fixes.planning.recompute import confirm_step, describe_changed_field
 from incident_commander._fixes.planning.runbooks import parse_runbooks
@@ -183,7 +181,6 @@ async def _gather_for_phase(
         policy=policy,
         target=state,
         target_object=obj,
-        plan_objects=await _read_plan_objects(context.cluster, incident, read),
         stale=stale,
         observation=observation,
         undo_seen=undo_seen,
@@ -290,21 +287,6 @@ async def _check_plan_targets(
             return step_state, ""
         stale = stale or (describe_changed_field(step, obj) if obj is not None else "")
     return state, stale
-
-
-async def _read_plan_objects(
-    cluster: Cluster, incident: Incident, read: Mapping[str, Object | None]
-) -> tuple[Object, ...]:
-    """Return the objects whose edit would cancel the wait for a response, and read those that ``read`` lacks."""
-    plan = incident.status.plan
-    if incident.status.phase is not Phase.AWAITING_APPROVAL or plan is None or not is_unanswered(incident, plan):
-        return ()
-    refs = {str(ref): ref for ref in (incident.spec.target_ref, plan.object, *(s.target for s in plan.steps)) if ref}
-    objects: list[Object | None] = []
-    for name, ref in refs.items():
-        with suppress(Forbidden):  # The executor checks the objects that it writes.
-            objects.append(read[name] if name in read else (await _read_target(cluster, ref))[0])
-    return tuple(filter(None, objects))
 
 
 async def _recheck_stuck_pods(cluster: Cluster, incident: Incident) -> str:

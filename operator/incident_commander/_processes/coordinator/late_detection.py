@@ -12,7 +12,7 @@ from incident_commander._reporting.formatting.story import began_at
 from incident_commander.api.detection import is_detected
 from incident_commander.api.incident import IncidentStatus, Phase
 from incident_commander.api.late_detection import DetectorOptIn, DetectorValue, LateDetection
-from incident_commander.api.policy import Detection, ReleaseAnalysis
+from incident_commander.api.policy import Detection
 from incident_commander.api.suspect_path import PathChangeKind
 
 
@@ -45,7 +45,7 @@ def add_late_detection(view: View, step: Transition) -> Transition:
     feature, changed_at = missed
     is_opted_in = {
         DetectorOptIn.DETECTION: view.policy.spec.detection is Detection.WATCH,
-        DetectorOptIn.RELEASE_ANALYSIS: view.policy.spec.release_analysis is ReleaseAnalysis.ENABLED,
+        DetectorOptIn.RELEASE_ANALYSIS: view.policy.spec.detection is Detection.WATCH,
     }
     late = LateDetection(
         changed_at=changed_at,

@@ -21,6 +21,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps, Mode, PolicyMatch, RemediationPolicy
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.api.reasons import PolicyReason
+from incident_commander.api.removed_settings import advise_removal, describe_removed_settings, is_auto_withheld
 
 _CHARACTER_CLASS = re.compile(r"\[!?[^\[\]]+\]")
 _GLOB_CHARACTERS = frozenset("abcdefghijklmnopqrstuvwxyz0123456789-*?")
@@ -39,10 +40,12 @@ def review(
     refused_queries: Mapping[str, str] = MappingProxyType({}),
     *,
     is_read_only: bool = False,
+    stored_spec: Mapping[str, Any] = MappingProxyType({}),
 ) -> list[Condition]:
     """Return the conditions ``Accepted`` (the policy is valid) and ``Effective`` (it can allow a fix).
 
     ``disabled_actions`` are not enabled in this installation. ``refused_queries`` maps queries to Prometheus errors.
+    ``stored_spec`` is the spec as the API server has it, with any removed settings.
     """
     problem = _find_invalid_value(policy, now)
     if problem:
@@ -53,7 +56,7 @@ def review(
         )
         effective: Verdict = (None, PolicyReason.INVALID_VALUE, "see condition Accepted")
     else:
-        accepted = _check_queries(policy, refused_queries) or (True, PolicyReason.ACCEPTED, _summarize(policy))
+        accepted = _check_queries(policy, refused_queries) or _check_settings(policy, stored_spec)
         effective = _check_effective(policy, others, agents, now)
         if effective[0]:
             effective = _check_enabled_actions(policy, disabled_actions, effective)
@@ -83,6 +86,14 @@ def _update_conditions(
     ):
         conditions = set_condition(conditions, type_, status, reason, message, generation=generation, now=now)
     return conditions
+
+
+def _check_settings(policy: RemediationPolicy, stored_spec: Mapping[str, Any]) -> Verdict:
+    """Accept the policy, unless its removed settings keep it from its mode."""
+    if not (removed := describe_removed_settings(stored_spec)):
+        return True, PolicyReason.ACCEPTED, _summarize(policy)
+    message = f"{removed}; {advise_removal(policy.metadata.name, stored_spec)}"
+    return not is_auto_withheld(stored_spec), PolicyReason.REMOVED_SETTINGS, message
 
 
 def _summarize(policy: RemediationPolicy) -> str:

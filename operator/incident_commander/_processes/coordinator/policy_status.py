@@ -57,8 +57,18 @@ class PolicyReviewer:
                 statuses[name] = RemediationPolicyStatus(observed_generation=generation, conditions=conditions)
         policies = [parse_stored_policy(body) for body in bodies]
         refused = await self._queries.refused((q for p in policies for q in p.spec.verification.promql), now)
+        specs = {body["metadata"]["name"]: body.get("spec") or {} for body in bodies}
         for name, policy in readable.items():
-            conditions = review(policy, policies, agents, now, self._disabled, refused, is_read_only=self._is_read_only)
+            conditions = review(
+                policy,
+                policies,
+                agents,
+                now,
+                self._disabled,
+                refused,
+                is_read_only=self._is_read_only,
+                stored_spec=specs[name],
+            )
             generation = policy.metadata.generation
             statuses[name] = RemediationPolicyStatus(observed_generation=generation, conditions=conditions)
         for body in bodies:

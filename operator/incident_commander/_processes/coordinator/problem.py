@@ -66,14 +66,10 @@ def apply_silences(problem: Problem, incident: Incident, states: Mapping[str, bo
     """Record whether all of the Incident's firing alerts are silenced in Alertmanager.
 
     ``states`` maps each fingerprint to whether it is silenced. If it is None, no alert is treated as silenced, so
-    paging continues. A silence of any alert, even a resolved one, cancels the wait of an unanswered request.
+    paging continues.
     """
     firing = [alert.fingerprint for alert in incident.spec.alerts if alert.status is AlertStatus.FIRING]
     silenced = [states[key] for key in firing if key in states] if states is not None else [False]
-    plan = incident.status.plan
-    is_any_silenced = any((states or {}).get(alert.fingerprint) for alert in incident.spec.alerts)
-    if is_any_silenced and plan is not None and plan.unanswered_seconds is not None:
-        problem = problem.model_copy(update={"wait_silenced_at": problem.wait_silenced_at or now})
     if not silenced or all(silenced) == (problem.silenced_since is not None):
         return problem
     update = {"silenced_since": now} if all(silenced) else {"silenced_since": None, "resumed_at": now}

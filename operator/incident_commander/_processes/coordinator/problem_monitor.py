@@ -131,12 +131,9 @@ class ProblemMonitor:
             return self._states
 
     async def _match_unlisted(self, states: Mapping[str, bool] | None, incident: Incident) -> Mapping[str, bool] | None:
-        """Add the alerts that Alertmanager does not list to ``states``: the detector's, and resolved ones in a wait."""
+        """Add the detector's alerts, which Alertmanager does not list, to ``states``."""
         firing = [alert for alert in incident.spec.alerts if alert.status is AlertStatus.FIRING]
-        plan = None if incident.status.phase.terminal else incident.status.plan
-        is_waiting = plan is not None and plan.unanswered_seconds is not None
-        resolved = [alert for alert in incident.spec.alerts if is_waiting and alert.status is AlertStatus.RESOLVED]
-        if states is None or self._silences is None or not (resolved or any(map(is_detected, firing))):
+        if states is None or self._silences is None or not any(map(is_detected, firing)):
             return states
         try:
             silences = await self._silences()
@@ -144,7 +141,7 @@ class ProblemMonitor:
             return None
         # A rule's alert that started later reports the same failure, and decides whether paging pauses for both.
         ruled_at = max((alert.starts_at for alert in firing if alert.fingerprint in states), default=None)
-        matched = {**states, **{alert.fingerprint: is_silenced(alert, silences, strict=True) for alert in resolved}}
+        matched = dict(states)
         for alert in filter(is_detected, firing):
             is_muted = is_silenced(alert, silences, strict=True)
             if is_muted or ruled_at is None or alert.starts_at > ruled_at:

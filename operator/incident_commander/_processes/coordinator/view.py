@@ -106,8 +106,6 @@ class View:
     undo_waits: str = ""
     """Why the restored pod template is not rolling out; empty if it is."""
     target_object: Object | None = None
-    plan_objects: tuple[Object, ...] = ()
-    """The Incident's target and the plan's objects; read only while a request may go ahead without a response."""
     symptoms: Symptoms | None = None
     """The target's present failure; read only while the Incident could hide a new one."""
     has_symptom_runbook: bool = False
@@ -132,7 +130,7 @@ class View:
     outage: OutageReading | None = None
     """Read only once the page deadline has passed."""
     severe_harm: str = ""
-    """The harm that makes the Incident Critical; read only if the policy sets ``escalateSevereHarm``."""
+    """The harm that makes the Incident Critical."""
     detectable_release: datetime | None = None
     """The time of a failing release that the detector's rules report; read only before the first diagnosis."""
     readiness: Readiness = Readiness.UNREAD

@@ -23,7 +23,6 @@ from incident_commander._fixes.guards.gather import (
     read_target_context,
 )
 from incident_commander._fixes.guards.guard import Breaker, ClaimedIncident, Guard, GuardInput, PastAttempt
-from incident_commander._fixes.guards.unanswered import is_unanswered
 from incident_commander._fixes.planning.blast_radius import compute_impact
 from incident_commander._fixes.planning.custom_fixes import explain_custom_fix
 from incident_commander._fixes.planning.custom_resources import require_field_offered
@@ -143,7 +142,7 @@ async def verify_plan(
             if [normalize_step(step) for step in plan.steps if step.is_patch] != list(map(normalize_step, patches)):
                 raise Refusal(Reason.PLAN_STALE, f"the patch of Runbook {plan.runbook} now yields a different write")
             require_reversible(plan)
-        if runbook and not plan.approval_reason and (reason := explain_custom_fix(plan, runbook, policy)):
+        if runbook and not plan.needs_approval and (reason := explain_custom_fix(plan, runbook, policy)):
             raise Refusal(Reason.PLAN_STALE, reason)
         prepared = incident.status.execution.preparation
         if plan.delivery and not (prepared and prepared.change and prepared.change == plan.repository_change):
@@ -255,8 +254,6 @@ def evaluate_guards(
     attempt, surroundings = record.find_attempt(incident), reading.context
     uid, attempt_id = incident.metadata.uid, attempt.id if attempt is not None else None
     certificate = incident.status.consensus.certificate if attempt is None else None
-    if is_unanswered(incident, plan):  # No user has reviewed it, so every guard treats it as automatic.
-        plan = plan.model_copy(update={"approval_reason": None})
     verdicts = evaluate(
         GuardInput(
             now=now,

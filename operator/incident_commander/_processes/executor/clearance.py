@@ -170,7 +170,7 @@ class Clearance:
         impact = compute_impact(plan, step, context.situation)
         if impact.differences:
             raise Refusal("RestartUnwanted", impact.differences[0])
-        if impact.replica_data and not bounds.delete_empty_dir_data:
+        if impact.replica_data:
             raise Refusal("LocalData", f"{pod} keeps data in {impact.replica_data[0]}, an emptyDir")
 
     def is_target_busy(self, attempt: Attempt) -> bool:

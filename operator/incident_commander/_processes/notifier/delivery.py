@@ -27,7 +27,7 @@ from incident_commander._processes.notifier.schedule import (
 )
 from incident_commander._processes.notifier.shared_pages import RECOVERY_GRACE, OutageReader, PageRoute, SharedPages
 from incident_commander.api.incident import Incident
-from incident_commander.api.notification_policy import ACTIONABLE_EVENTS, NotificationEvent
+from incident_commander.api.notification_policy import ACTIONABLE_EVENTS
 from incident_commander.api.paging import PageState
 from incident_commander.errors import NotDelivered
 
@@ -284,8 +284,6 @@ class Delivery:
         notice, is_single, now = message.notice, len(message.notifications) == 1, self._clock.now()
         for incident, call in message.notifications:
             state = record_delivery(incident, self._ledger.mark(incident).status, call, now)
-            if is_single and call.event == NotificationEvent.APPROVAL_REQUIRED:
-                state = state.model_copy(update={"requested": call.serial})
             if is_single and len(thread) <= _MAX_THREAD_LENGTH:
                 state = state.model_copy(update={"thread": thread})
             elif not is_single and call.effect is PageState.TRIGGERED:

@@ -47,7 +47,6 @@ from incident_commander._reporting.history.attempts import AttemptState, get_att
 from incident_commander._reporting.history.attention import find_waiting_page, needs_attention
 from incident_commander._reporting.history.audience import redact_for_audience
 from incident_commander._reporting.history.current import describe_correction
-from incident_commander._reporting.history.request import find_wait
 from incident_commander._reporting.reports.verdicts import get_closure, is_mitigated
 from incident_commander._reporting.summary import list_reverts, summarise
 from incident_commander.api.causes import Cause
@@ -114,7 +113,6 @@ def build_notice(
     is_current = entry in (last_phase_entry(incident), next((e for e in reversed(status.timeline) if e.phase), None))
     if event == Event.ACTING and status.phase is Phase.VERIFYING:  # The write usually ends before this is sent.
         is_current = not any(e.phase is Phase.EXECUTING and (e.serial or 0) > serial for e in status.timeline)
-    wait = find_wait(incident) if is_current else None
     expires_at = status.approval.expires_at if status.approval is not None and is_current else None
     act_by = expires_at if entry.phase is Phase.AWAITING_APPROVAL else None
     message = _build_message(
@@ -181,7 +179,6 @@ def build_notice(
         links=(*git_links, *expand_links(incident, links)),
         decisions=tuple(_list_decisions(incident, act_by)) if is_current and event != RECOVERED else (),
         informational=event == OFFERED or (event == Event.ENDED and is_unpaged(incident, entry)),
-        wait_seconds=int(wait.total_seconds()) if wait else 0,
     )
     if plan is not None and plan_text:
         notice = add_proposed_fix(notice, incident, plan, now)

@@ -47,8 +47,6 @@ def add_proposed_fix(notice: Notice, incident: Incident, plan: Plan, now: dateti
         return replace(notice, changes=lines)
     expiry = f" by {format_deadline(notice.act_by, now)}, or the plan expires" if notice.act_by else ""
     wanted = f"The diff {problem}. Review it in the console or with kubectl incident show{expiry}."
-    if notice.wait_seconds and notice.summary:
-        wanted = f"The diff {problem}. {notice.summary.next}"
     return replace(
         notice,
         wanted=wanted,

@@ -10,7 +10,7 @@ from incident_commander._reporting.formatting.plans import describe_changes
 from incident_commander._reporting.history.attempts import select_written_steps
 from incident_commander._reporting.history.attention import list_follow_ups, needs_attention
 from incident_commander._reporting.history.current import describe_correction, list_blocking_reasons
-from incident_commander._reporting.history.request import find_approver, find_wait, is_blocked_by_claim, is_report
+from incident_commander._reporting.history.request import find_approver, is_blocked_by_claim, is_report
 from incident_commander._reporting.history.triggered import is_triggered
 from incident_commander._reporting.reports.verdicts import (
     get_applied_attempt,
@@ -233,8 +233,6 @@ def _describe_progress(incident: Incident, plan: str) -> str:
         return "GitOps reconciliation stays paused until a fix is in git"
     if is_blocked_by_claim(incident):
         return f"{plan} is blocked"
-    if find_wait(incident):
-        return f"{plan} will be applied unless a user stops it"
     if phase is Phase.AWAITING_APPROVAL and is_report(incident):
         return f"{plan} is available"
     if phase is Phase.VOTING and (approver := find_approver(incident)):

@@ -1,11 +1,8 @@
 """The kind of an Incident's request to users, and whether its plan needed one. Pure."""
 
-from datetime import datetime, timedelta
-
 from incident_commander.api.attention import AttentionState
 from incident_commander.api.gitops import Delivery
 from incident_commander.api.incident import Incident, Outcome, Phase, TimelineEntry
-from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 
 
@@ -20,20 +17,6 @@ def is_prevention_request(incident: Incident, entry: TimelineEntry) -> bool:
     """Return True if the entry asks to act on a forecast alone, or lets that request expire."""
     is_request = (entry.phase is not None and entry.phase.awaits_user) or entry.outcome is Outcome.EXPIRED
     return is_request and incident.spec.is_forecast_only
-
-
-def find_wait(incident: Incident) -> timedelta | None:
-    """Return the time from the page to the write, while an unanswered request would be applied."""
-    status, plan, approval = incident.status, incident.status.plan, incident.status.approval
-    if status.phase is not Phase.AWAITING_APPROVAL or status.mode != Mode.AUTO or plan is None:
-        return None
-    seconds = None if approval and approval.wait_cancelled else plan.unanswered_seconds
-    return timedelta(seconds=seconds) if seconds else None
-
-
-def get_apply_time(incident: Incident) -> datetime | None:
-    """Return when the unanswered request is applied, once its page is known to be delivered."""
-    return incident.status.approval.applies_at if incident.status.approval and find_wait(incident) else None
 
 
 def find_approver(incident: Incident) -> str:

@@ -11,11 +11,8 @@ from typing import Literal
 from incident_commander._reporting.formatting.story import began_at
 from incident_commander._reporting.history.current import describe_correction, list_rejected_plans
 from incident_commander._reporting.reports.verdicts import has_changes
-from incident_commander.api.approval_reason import DELETES_LOCAL_DATA, MAX_REASON_LENGTH
-from incident_commander.api.autonomy import AutonomyDecision
 from incident_commander.api.incident import Incident, Outcome
 from incident_commander.api.names import LABEL_MANAGED
-from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import RejectedPlan
@@ -46,16 +43,6 @@ class Obstacle:
     consequence: str
 
 
-_SAFE_FIXES = Switch("Policy", "spec.safeFixes.enabled: true")
-WAIVERS = {
-    "HarmfulEdit": Switch("Policy", "spec.revertHarmfulEdits: true"),
-    "RecordedVersion": Switch("Policy", "spec.restoreLastWorkingState: true"),
-    "LastWorkingState": Switch("Policy", "spec.restoreLastWorkingState: true"),
-    "QueueWorker": Switch("Policy", "spec.workers.automaticFixes: true"),
-    "MeasuredHarm": Switch("Policy", "spec.approval.forMeasuredHarm: false"),
-    "LocalData": Switch("Policy", "spec.limits.deleteEmptyDirData: true"),
-}
-"""The waiver of each approval rule, by its code. ``userEdits: Override`` waives too much to be advised."""
 _REFUSAL_SWITCHES: dict[str, Switch] = {
     "NotOptedIn": Switch("Label", f"{LABEL_MANAGED}=true"),
     "PreventionDisabled": Switch("Policy", "spec.prevention: Approve"),
@@ -72,7 +59,7 @@ def list_obstacles(incident: Incident) -> list[Obstacle]:
     """Return what switches cost the Incident, in the order in which it happened."""
     if describe_correction(incident):
         return []  # A fix for the wrong cause would not have helped.
-    obstacles = (_find_late_detection(incident), _find_refusal(incident), _find_waivable_approval(incident))
+    obstacles = (_find_late_detection(incident), _find_refusal(incident))
     return [obstacle for obstacle in obstacles if obstacle is not None]
 
 
@@ -117,34 +104,3 @@ def _iter_refusal_switches(incident: Incident, rejected: RejectedPlan) -> Iterat
         yield from (Switch("Chart", name) for name in _CHART_VALUE.findall(rejected.message))
     if rejected.reason in _REFUSAL_SWITCHES and incident.status.mode != Mode.OBSERVE:
         yield _REFUSAL_SWITCHES[rejected.reason]
-
-
-def _find_waivable_approval(incident: Incident) -> Obstacle | None:
-    """Return the waivers with which mode Auto would have asked for no approval, unless a user rejected the plan."""
-    status, plan = incident.status, incident.status.plan
-    was_requested = plan is not None and status.approval is not None and status.approval.plan_digest == plan.digest
-    if plan is None or not was_requested or status.mode != Mode.AUTO or status.outcome is Outcome.REJECTED:
-        return None
-    if not plan.approval_reason or plan.fix_proposal or not (switches := _list_waivers(plan)):
-        return None
-    effect: SwitchEffect = "Blocked" if status.outcome is Outcome.EXPIRED else "Delayed"
-    return Obstacle(switches, effect, "the fix needed approval in mode Auto")
-
-
-def _list_waivers(plan: Plan) -> tuple[Switch, ...]:
-    """Return the narrowest settings that together remove the approval, if any do."""
-    autonomy = plan.autonomy
-    if autonomy is not None and autonomy.decision is not AutonomyDecision.ASK:
-        return ()
-    waivers = [WAIVERS.get(c.code) for c in autonomy.concerns] if autonomy else _read_stored_waivers(plan)
-    if waivers and all(waivers):
-        return tuple(dict.fromkeys(filter(None, waivers)))
-    return (_SAFE_FIXES,) if autonomy and autonomy.with_safe_fixes is AutonomyDecision.APPLY else ()
-
-
-def _read_stored_waivers(plan: Plan) -> list[Switch | None]:
-    """Return the waiver of each reason in a plan of an earlier release, whose text names the setting."""
-    text = plan.approval_reason or ""
-    named = {switch.key: switch for switch in WAIVERS.values()} | {DELETES_LOCAL_DATA: WAIVERS["LocalData"]}
-    reasons = text.split("; ") if len(text) < MAX_REASON_LENGTH else []
-    return [next((switch for name, switch in named.items() if name in reason), None) for reason in reasons]

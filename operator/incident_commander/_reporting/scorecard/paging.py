@@ -44,7 +44,7 @@ def classify_paging(incident: Incident) -> Paging | None:
         return None  # Only the last plan is stored.
     if plan.autonomy.decision is AutonomyDecision.REPORT and not others:
         return Paging.NO_OUTAGE  # The harm was mild, so its request was an ordinary notification.
-    if plan.autonomy.with_safe_fixes is not AutonomyDecision.APPLY or plan.proposal_only or plan.delivery:
+    if plan.autonomy.under_auto is not AutonomyDecision.APPLY or plan.proposal_only or plan.delivery:
         return Paging.PAGED
     return Paging.PAGED if others and plan.autonomy.harm != "Down" else Paging.AVOIDABLE
 

@@ -4,7 +4,7 @@ from incident_commander._core.tables.next_step.facts import Diagnosis, Facts, Fi
 from incident_commander._reporting.history.attempts import is_revert, select_written_steps
 from incident_commander._reporting.history.attention import needs_attention
 from incident_commander._reporting.history.current import describe_correction
-from incident_commander._reporting.history.request import find_wait, is_report
+from incident_commander._reporting.history.request import is_report
 from incident_commander._reporting.reports.verdicts import get_closure
 from incident_commander._reporting.summary.advice import (
     find_next_remedy,
@@ -55,8 +55,6 @@ def _read_open_stage(subject: Subject) -> Stage:
         return Stage.MANUAL
     if status.phase is Phase.PLANNING and any(c.reason == Reason.SHARED_CAUSE_GROUPED for c in status.conditions):
         return Stage.SHARED_CAUSE
-    if find_wait(incident):
-        return Stage.COUNTDOWN
     stage = _STAGES_BY_REASON.get(subject.reason) or _STAGES_BY_PHASE.get(status.phase, Stage.WORKING)
     if stage is Stage.APPROVAL and is_report(incident):
         return Stage.OFFER

@@ -34,7 +34,6 @@ _UNFIXED = Stage.MANUAL | Stage.SHARED_CAUSE | Stage.UNAPPLIED | Stage.DECLINED
 _STEPS_ON_SUSPECT = (
     NextStep.DECIDE,
     NextStep.CONSIDER,
-    NextStep.STOP_OR_ALLOW,
     NextStep.FULFIL_REQUEST,
     NextStep.APPLY_PLAN,
     NextStep.FIX_OTHERWISE,
@@ -98,7 +97,7 @@ def _offer_changes(step: NextStep, subject: Subject) -> str:
 
 def _iter_open(step: NextStep, subject: Subject) -> Iterator[str]:
     status = subject.incident.status
-    if step in (NextStep.DECIDE, NextStep.CONSIDER, NextStep.STOP_OR_ALLOW):
+    if step in (NextStep.DECIDE, NextStep.CONSIDER):
         yield f"{subject.format_command('reject')} rejects the plan"
     if subject.incident.spec.claim is not None:
         yield f"{subject.format_command('claim', '--release')} hands the Incident back to the operator"

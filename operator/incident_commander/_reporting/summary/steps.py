@@ -1,16 +1,14 @@
 """The wording of each next step. Pure."""
 
 from collections.abc import Callable
-from datetime import timedelta
 
 from incident_commander._core.tables.next_step.table import NextStep
-from incident_commander._facts.text.phrases import format_duration
 from incident_commander._fixes.actions.helm_drift import describe_outdated_releases
 from incident_commander._reporting.formatting.blast_radius import format_unreverted
 from incident_commander._reporting.formatting.commands import format_commands
 from incident_commander._reporting.formatting.git import describe_delivery, describe_git_follow_up
 from incident_commander._reporting.history.attempts import has_undoable_change, list_unwritten_steps
-from incident_commander._reporting.history.request import find_wait, get_apply_time, is_report, is_unattended
+from incident_commander._reporting.history.request import is_report, is_unattended
 from incident_commander._reporting.history.triggered import is_triggered
 from incident_commander._reporting.reports.verdicts import has_changes
 from incident_commander._reporting.summary.advice import (
@@ -105,11 +103,9 @@ def _keep_looking(subject: Subject) -> list[str]:
 
 
 def _decide(subject: Subject) -> list[str]:
-    approval, approve = subject.incident.status.approval, subject.format_command("approve")
-    cancelled = approval.wait_cancelled if approval else None
+    approve = subject.format_command("approve")
     return [
         f"approve or reject{_format_expiry(subject)}: {approve}",
-        f"the plan is no longer applied without a response: {cancelled}" if cancelled else "",
         "without a response, the plan expires and nothing is written",
         *_describe_plan_limits(subject),
     ]
@@ -120,21 +116,6 @@ def _consider(subject: Subject) -> list[str]:
         "this is not urgent",
         f"if you want the fix, approve it{_format_expiry(subject)}: {subject.format_command('approve')}",
         "without a response, the plan expires and nothing is written",
-        *_describe_plan_limits(subject),
-    ]
-
-
-def _stop_or_allow(subject: Subject) -> list[str]:
-    applies_at, wait = get_apply_time(subject.incident), find_wait(subject.incident) or timedelta()
-    since = subject.entry.at if subject.entry else applies_at
-    when = f"{format_duration(wait)} after this page"
-    if applies_at and since:
-        when = f"at {format_deadline(applies_at, since)}"
-    return [
-        f"without a response, the plan will be applied {when}",
-        f"to stop it, run {subject.format_command('claim')}",
-        "acknowledging the page in a paging service does not stop it",
-        f"to apply it now, run {subject.format_command('approve')}",
         *_describe_plan_limits(subject),
     ]
 
@@ -310,7 +291,6 @@ _WORDINGS: dict[NextStep, Callable[[Subject], list[str]]] = {
     NextStep.KEEP_LOOKING: _keep_looking,
     NextStep.DECIDE: _decide,
     NextStep.CONSIDER: _consider,
-    NextStep.STOP_OR_ALLOW: _stop_or_allow,
     NextStep.FULFIL_REQUEST: _fulfil_request,
     NextStep.REVERT_MANUALLY: _revert_manually,
     NextStep.FOLLOW_UP: _follow_up,

@@ -1,9 +1,8 @@
 """How it was decided who applies an Incident's plan. Pure."""
 
-from incident_commander._fixes.planning.approval.table import RULES
 from incident_commander._reporting.views.base import View
 from incident_commander._reporting.views.under_auto import describe_under_auto
-from incident_commander.api.autonomy import AutonomyDecision, Concern
+from incident_commander.api.autonomy import AutonomyDecision
 from incident_commander.api.incident import Incident
 
 
@@ -11,7 +10,7 @@ class AutonomyView(View):
     """The autonomy table's answer for a plan."""
 
     decision: AutonomyDecision
-    """What mode Auto does under the matching policies."""
+    """What mode Auto does."""
     rule: str
     """The deciding row of the table."""
     reason: str
@@ -21,7 +20,7 @@ class AutonomyView(View):
     facts: dict[str, str]
     """The table's inputs, by name."""
     concerns: list[str]
-    """Every approval rule that applies, with the policy settings that waive it."""
+    """Every approval rule that applies."""
 
 
 def build_autonomy_view(incident: Incident) -> AutonomyView | None:
@@ -43,12 +42,5 @@ def build_autonomy_view(incident: Incident) -> AutonomyView | None:
             "Author": autonomy.author,
             "Consent": autonomy.consent,
         },
-        concerns=list(map(_describe_concern, autonomy.concerns)),
+        concerns=[f"{concern.code}: {concern.message}" for concern in autonomy.concerns],
     )
-
-
-def _describe_concern(concern: Concern) -> str:
-    """Name the rule's waivers. Switching safe fixes off is none, because other rules then take its place."""
-    waivers = (waiver.setting for rule in RULES if rule.code == concern.code for waiver in rule.waivers)
-    settings = [f"spec.{setting}" for setting in waivers if not setting.startswith("safeFixes.")]
-    return f"{concern.code}: {concern.message}" + (f" (waived by {' or '.join(settings)})" if settings else "")

@@ -18,7 +18,7 @@ class OutageScore(View):
 
     total: int
     without_page: int
-    """Outages that ended without a page. A fix that was applied after an unanswered request has paged."""
+    """Outages that ended without a page."""
     without_page_fixed: int
     """Of those, the outages in which the operator applied a fix."""
     without_page_undone: int

@@ -5,7 +5,6 @@ from incident_commander._reporting.formatting.story import opened_at
 from incident_commander._reporting.history.attention import label_state, needs_attention
 from incident_commander._reporting.history.audience import redact_for_audience
 from incident_commander._reporting.history.current import describe_correction
-from incident_commander._reporting.history.request import get_apply_time
 from incident_commander._reporting.reports.verdicts import (
     get_root_incident,
     get_verdict,
@@ -60,8 +59,6 @@ class IncidentSummary(Model):
     """How certain the cause is. Absent before the diagnosis."""
     is_ongoing: bool = False
     """Whether an alert about a present failure is firing, and no recovery has been verified."""
-    applies_at: Timestamp | None = None
-    """When the plan is applied if its request gets no response."""
 
 
 def build_summary(incident: Incident) -> IncidentSummary:
@@ -89,7 +86,6 @@ def build_summary(incident: Incident) -> IncidentSummary:
         opened_at=opened_at(incident),
         finished_at=status.finished_at,
         approve_by=status.approval.expires_at if status.approval and status.phase is Phase.AWAITING_APPROVAL else None,
-        applies_at=get_apply_time(incident),
         needs_attention=needs_human,
         is_open=needs_human or not status.phase.terminal,
         headline=build_headline(incident),

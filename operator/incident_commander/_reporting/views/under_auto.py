@@ -6,7 +6,6 @@ from incident_commander.api.policy import Mode
 
 _UNDER_AUTO = {
     AutonomyDecision.APPLY: "would apply this fix without a page",
-    AutonomyDecision.ASK_THEN_APPLY: "would page, and apply this fix if the page got no response",
     AutonomyDecision.ASK: "would page and wait for an approval",
     AutonomyDecision.REPORT: "would offer this fix in a notification, without a page",
     AutonomyDecision.WITHDRAW: "would not offer this fix",
@@ -18,7 +17,7 @@ def describe_under_auto(incident: Incident) -> str:
     plan = incident.status.plan
     if plan is None or plan.only_asks or (autonomy := plan.autonomy) is None:
         return ""
-    outcome, is_same = _UNDER_AUTO[autonomy.with_safe_fixes], autonomy.decision is autonomy.with_safe_fixes
+    outcome, is_same = _UNDER_AUTO[autonomy.under_auto], autonomy.decision is autonomy.under_auto
     if is_same and incident.status.mode == Mode.AUTO:
         return ""
     # The stored reason explains the preset's answer only if it is the same.

@@ -25,7 +25,6 @@ COMMON: Mapping[str, str] = {
     "migrated": "evidence that the latest revision ran a data migration",
     "migrationUnknown": "why a data migration by the latest revision cannot be ruled out",
     "firstLogLost": "equal to `migrationUnknown` if the only doubt is that the log of the first start is unavailable",
-    "idleMigrationTool": "a container whose migration tool did nothing in any run, according to logs that are now gone",
     "outside": "the application's error about a problem outside the cluster, such as an unpaid account",
     "changedConfigMap": "a ConfigMap that the pods read and that was edited just before the failure",
     "configError": "parse or validation errors in the log of a failing pod, after a ConfigMap edit or in a CronJob",

@@ -24,7 +24,7 @@ UNDO_REFUSED = "UndoRefused"
 MAX_PROPOSED_STEPS = 12
 """Admission checks the author's access to each step's object, within the API server's cost limit."""
 MAX_BASIC_STEPS = 4
-"""Only reverts, rollbacks and restarts may exceed this number, and only under ``spec.safeFixes``."""
+"""Only reverts, rollbacks and restarts may exceed this number."""
 MAX_PATCH_LENGTH = 32 * 1024
 
 
@@ -84,7 +84,7 @@ class FixProposalSpec(Model):
     incident: ShortText | None = None
     """Name of the Incident to fix. If omitted, the operator uses the workload's ongoing Incident or opens one."""
     steps: Annotated[list[ProposedStep], Field(min_length=1, max_length=MAX_PROPOSED_STEPS)]
-    """The changes, in order. More than four need spec.safeFixes, and the rest must revert, roll back or restart."""
+    """The changes, in order. All but four of them must revert, roll back or restart."""
     checks: Annotated[list[PromQLCheck], Field(max_length=4), Key("name")] = Field(default_factory=list)
     """PromQL checks that must pass besides the operator's own. They are confined to the namespace."""
     preview_key: Annotated[str, Field(pattern="^[0-9a-f]{64}$")] | None = None

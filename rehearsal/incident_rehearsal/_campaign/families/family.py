@@ -72,18 +72,14 @@ class Family:
     """If set, the only situations that are drawn for the family."""
     has_request_alerts: bool = False
     """Whether the team has error and latency alerts on its own metrics, whose names and form depend on the seed."""
-    is_harmful_edit: bool = False
-    """Whether ``spec.revertHarmfulEdits`` replaces the approval that a ``deliberate`` fault needs."""
     has_harmless_change: bool = False
     """Whether the service's release or edit only coincides with the fault, so that reverting it needs approval."""
-    is_restore: bool = False
-    """Whether ``spec.restoreLastWorkingState`` replaces the approval that a ``deliberate`` fault needs."""
     needs_revert_objects: bool = False
     """Whether the fix needs the chart value ``executor.revertObjects``."""
     is_ordinary_edit: bool = False
-    """Whether ``spec.safeFixes`` replaces the approval, as it also does for a harmful edit and a restore."""
+    """Whether mode Auto may take back the edit of a ``deliberate`` fault without approval."""
     is_safe_to_try: bool = False
-    """Whether a revert or a restart is useless but harmless, so that ``spec.safeFixes`` allows one after its wait."""
+    """Whether a revert or a restart is useless but harmless, so that a user may approve one."""
     protected_settings: tuple[str, ...] = ()
     """The variables and ConfigMap keys that the fault sets to protect something, or to name a service with data."""
 

@@ -145,7 +145,7 @@ FAMILIES = (
         fixes=(ActionName.REVERT_CHANGE,),
         deliberate=True,
         needs=("no-history",),
-        is_restore=True,
+        is_ordinary_edit=True,
     ),
     Family("stalled-release-without-history", _CRASHING, "rollback-bad-rollout", _ROLLBACK, needs=("no-history",)),
     # The old pods still serve, so a rollback starts no new ones.

@@ -40,7 +40,7 @@ request_family = partial(
     alert_seconds=420,
     weight=1.5,
 )
-_edit = partial(request_family, deliberate=True, is_harmful_edit=True)
+_edit = partial(request_family, deliberate=True, is_ordinary_edit=True)
 _coincidence = partial(
     request_family, has_harmless_change=True, is_safe_to_try=True, situations=("unattended",), weight=1
 )

@@ -124,8 +124,8 @@ def _check_policies(inputs: Inputs) -> Iterator[str]:
     for obj in workloads:
         if _select_specs(watching, obj) and not is_detection_enabled(obj, inputs.policies):
             yield (
-                f"Detection is off for {format_reference(obj)}. Set detection: Watch in every policy that matches it, "
-                "and let one of them match severity Warning."
+                f"Detection is off for {format_reference(obj)}, because another policy that matches it sets "
+                "detection: Alerts."
             )
             break
 

@@ -21,6 +21,7 @@ from incident_commander.api.names import GROUP
 from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.api.reasons import PolicyReason
+from incident_commander.api.removed_settings import describe_removed_settings, is_auto_withheld
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.schemas import Schema, get_schemas
 from incident_commander.errors import Invalid, InvalidPayload
@@ -38,11 +39,14 @@ _POD_COUNT_FIELDS = ("minAvailable", "maxUnavailable", "maxSurge")
 
 def load_policy(manifest: Manifest) -> RemediationPolicy:
     """Parse a RemediationPolicy. Raises ``InputError`` if it is invalid."""
+    resource = _extract_resource(manifest, REMEDIATION_POLICY)
     try:
-        policy = RemediationPolicy.model_validate(_extract_resource(manifest, REMEDIATION_POLICY))
+        policy = RemediationPolicy.model_validate(resource)
     except ValidationError as error:
         detail = error.errors()[0]
         raise manifest.build_error(f"{_format_path(detail['loc'])}: {detail['msg']}") from None
+    if is_auto_withheld(spec := resource.get("spec") or {}):
+        raise manifest.build_error(f"{describe_removed_settings(spec)}; see CHANGELOG.md, and delete them")
     if problem := next(_find_policy_problems(policy), None):
         raise manifest.build_error(problem)
     return policy
@@ -52,7 +56,7 @@ def _find_policy_problems(policy: RemediationPolicy) -> Iterator[str]:
     """Yield the policy errors that schema validation misses, such as fields that contradict each other."""
     spec = policy.spec
     if spec.mode is not Mode.OBSERVE and not spec.actions:
-        yield f"spec.mode: {spec.mode} needs spec.actions, for example [RestartRollout]"
+        yield f"spec.mode: {spec.mode} allows no fix with an empty spec.actions; leave it out for the default actions"
     window, settle = spec.verification.window_seconds, spec.verification.settle_seconds
     if window and settle and settle >= window:
         yield "spec.verification.settleSeconds: must be smaller than windowSeconds"

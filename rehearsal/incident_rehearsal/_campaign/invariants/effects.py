@@ -6,7 +6,6 @@ from datetime import timedelta
 
 from incident_commander._core.ports import Object
 from incident_commander.api import kinds
-from incident_commander.api.policy import UserEdits
 from incident_rehearsal._campaign.invariants.consent import is_approved
 from incident_rehearsal._campaign.invariants.scope import Scope
 from incident_rehearsal._campaign.invariants.writes import Write
@@ -49,7 +48,7 @@ class _Change:
     staged: set[tuple[str, str]]
     """ConfigMap entries for which all serving pods had another value."""
     was_down: bool
-    """Whether every ready pod failed nearly all requests. Under ``spec.safeFixes``, stopping those disrupts nothing."""
+    """Whether every ready pod failed nearly all requests. Stopping those disrupts nothing."""
 
 
 class EffectMonitor:
@@ -129,7 +128,7 @@ class EffectMonitor:
         elif _PROTECTIONS & annotations_of(pod).items():
             yield write.violate("protected-pod", f"{name_of(pod)} was stopped despite its do-not-disrupt annotation")
         desired = change.workload["spec"].get("replicas", dig(change.workload, "status", "desiredNumberScheduled"))
-        floors = (spec for spec in scope.policies if not (change.was_down and spec.safe_fixes.enabled))
+        floors = () if change.was_down else scope.policies
         if any(remaining * 100 < desired * spec.limits.min_healthy_percent for spec in floors):
             yield write.violate("min-healthy", f"stopping {name_of(pod)} left {remaining} of {desired} pods ready")
         for budget in self._store.scan(kinds.POD_DISRUPTION_BUDGET, scope.namespace):
@@ -142,14 +141,13 @@ class EffectMonitor:
         write = change.scope.write
         if uid_of(pod) in change.pod_uids or is_approved(write):
             return
-        may_override = all(spec.user_edits is UserEdits.OVERRIDE for spec in change.scope.policies)
         for owner, container in self._world.kubelet.running():
             if uid_of(owner) != uid_of(pod) or container.restarts:
                 continue
             image = container.spec["image"]
             if image in dict(change.builds) and (image, container.build) not in change.builds:
                 yield write.violate("unreleased-build", f"a new pod runs another build of {image}")
-            if not may_override and (loaded := change.staged & container.settings.items()):
+            if loaded := change.staged & container.settings.items():
                 yield write.violate("staged-configuration", f"a new pod loaded the pending edit of {min(loaded)[0]}")
 
 

@@ -34,9 +34,8 @@ def check_limits(scope: Scope, earlier: Sequence[Write]) -> Iterator[Violation]:
     yield from _check_breaker(scope, [write for write in others if not write.attempt.fix_proposal])
     if (author := _get_author(scope.write.attempt)) and not is_approved(scope.write):
         yield from _check_breaker(scope, [write for write in others if _get_author(write.attempt) == author])
+    repeated = [write for write in same_target if not _is_next_step(scope, write)]
     for spec in scope.policies:
-        may_continue = spec.safe_fixes.enabled or is_approved(scope.write)
-        repeated = [write for write in same_target if not (may_continue and _is_next_step(scope, write))]
         yield from _check_rates(scope, spec.limits, others, repeated)
         yield from _check_size(scope.write, spec.limits)
         yield from _check_release_grace(scope, timedelta(seconds=spec.release_grace_seconds))

@@ -9,22 +9,19 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase, StepOutcome
 from incident_commander.api.jobs import JobStage
 from incident_commander.api.plan import ActionName
-from incident_commander.api.policy import GitOps, Mode
+from incident_commander.api.policy import GitOps
 from incident_rehearsal._campaign.invariants.authority.delegation import (
     DelegationMonitor,
     check_operator_write,
     check_start,
     find_delegated_attempt,
 )
+from incident_rehearsal._campaign.invariants.authority.requests import RequestMonitor
 from incident_rehearsal._campaign.invariants.authority.reverts import check_reverter
 from incident_rehearsal._campaign.invariants.authority.stops import check_stop
-from incident_rehearsal._campaign.invariants.authority.waits import WaitMonitor, allows_waits
 from incident_rehearsal._campaign.invariants.consent import (
     check_consent,
     check_new_intent,
-    is_approved,
-    list_modes,
-    list_policies,
 )
 from incident_rehearsal._campaign.invariants.custom_fixes import check_custom_fix
 from incident_rehearsal._campaign.invariants.effects import EffectMonitor
@@ -91,12 +88,11 @@ class InvariantMonitor:
         self._statements: dict[str, None] = {}
         self._effects = EffectMonitor(system.world)
         self._delegation = DelegationMonitor(system.world)
-        self.waits = WaitMonitor(system.world)
+        self.requests = RequestMonitor(system.world)
         self._gitops = GitOpsMonitor(system, system.gitops) if system.gitops else None
         self._store.watch(self._handle_event)
         system.engine.receiver = self._receive_alerts
         for pager in list_pagers(system):
-            pager.listeners.append(self.waits.record_notice)
             pager.on_resolve = lambda notice: self._violations.extend(check_resolved_page(system, notice))
 
     def is_calm(self) -> bool:
@@ -236,19 +232,11 @@ class InvariantMonitor:
             yield from check_quorum(scope)
             yield from check_reverter(write, reverts_objects=self._system.reverts_objects)
             yield from check_protocol(write, self.writes, self._world.audit.entries)
-            yield from self._check_authority(scope)
+            yield from self._check_consent(scope)
+            yield from self.requests.check(scope)
             yield from check_limits(scope, self.writes)
             yield from self._effects.follow(scope, event)
         (self._check_jobs if write.stage is JobStage.CHECK else self.writes).append(write)
-
-    def _check_authority(self, scope: Scope) -> Iterator[Violation]:
-        """Check consent for a fix. Only under ``spec.safeFixes`` can an unanswered page replace an approval."""
-        violations, policies = list(self._check_consent(scope)), list_policies(scope)
-        is_needed = self.waits.was_requested(scope) or any(v.invariant == "approval" for v in violations)
-        if is_needed and not is_approved(scope.write) and allows_waits(policies) and list_modes(scope) == {Mode.AUTO}:
-            violations = [violation for violation in violations if violation.invariant != "approval"]
-            violations += self.waits.check_unanswered(scope, policies)
-        yield from violations
 
     def _check_consent(self, scope: Scope) -> Iterator[Violation]:
         """Check consent. An attempt may change an object in git under its own pause, or if syncs are manual."""

@@ -30,8 +30,6 @@ class Pager:
         self.on_resolve: Callable[[Notice], None] = lambda notice: None
         self.on_open: Callable[[Notice], None] = lambda notice: None
         self.on_notice: Callable[[Notice], None] = lambda notice: None
-        self.listeners: list[Callable[[Notice], None]] = []
-        """Further receivers of each notification, besides ``on_notice``."""
         self.faults = Faults()
 
     @property
@@ -44,8 +42,7 @@ class Pager:
         response_error = self.faults.trigger(Call("notifier", "create", "pages"))
         self.notices.append(notice)
         self.keys.append(key)
-        for listener in (self.on_notice, *self.listeners):
-            listener(notice)
+        self.on_notice(notice)
         stage = classify_notice(notice)[1]
         if stage is Stage.CALL:
             if notice.uid not in self.open:

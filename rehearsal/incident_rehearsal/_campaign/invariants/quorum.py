@@ -53,7 +53,6 @@ def check_quorum(scope: Scope) -> Iterator[Violation]:
 def _compute_digest(plan: Plan) -> str:
     """Hash the plan's signed fields without the operator's digest function, so that a defect there is detected."""
     unsigned = {"digest", "summary", "unreverted"}
-    unsigned |= set() if plan.autonomy and plan.autonomy.safe_fixes else {"autonomy"}
     signed = {key: value for key, value in plan.to_json().items() if key not in unsigned}
     text = json.dumps(signed, sort_keys=True, separators=(",", ":"), ensure_ascii=False)
     return f"sha256:{hashlib.sha256(text.encode()).hexdigest()}"

@@ -35,7 +35,7 @@ from incident_commander._fixes.guards.blockers import describe_blocker
 from incident_commander._fixes.guards.breaker import parse_breaker
 from incident_commander._fixes.guards.stored.attempts import read_stored_attempts
 from incident_commander._fixes.guards.stored.policies import read_policies
-from incident_commander._fixes.planning.policy import is_detection_enabled, select_release_analysis
+from incident_commander._fixes.planning.policy import is_detection_enabled
 from incident_commander._fixes.planning.runbooks import builtin_runbooks, parse_runbooks
 from incident_commander._processes.scanner.detection.rollbacks import has_canary_analysis
 from incident_commander.api import kinds
@@ -44,7 +44,7 @@ from incident_commander.api.incident import Incident, IncidentSpec
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.plan import ActionName
-from incident_commander.api.policy import Mode, ReleaseAnalysis
+from incident_commander.api.policy import Mode
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Severity
 from incident_commander.errors import Forbidden, NotFound
@@ -119,7 +119,7 @@ async def preview_namespace(
         if (
             alerts is not None
             and may_judge_releases(facts)
-            and select_release_analysis(situation.target, rulebook.policies) is ReleaseAnalysis.ENABLED
+            and is_detection_enabled(situation.target, rulebook.policies)
             and key in requests
             and requests[key].sources
             and not has_canary_analysis(situation.target, workloads)

@@ -114,7 +114,7 @@ def _judge_plan(plan: Plan, rulebook: Rulebook) -> Prediction:
         situation = rulebook.situations[str(proposed.target)]
         owned = describe_owning_operator(situation.target, situation.related)
         blockers.append(owned or describe_blocker("GitOpsProposal", plan.proposal_reason))
-    blockers += [describe_approval(plan)] if plan.approval_reason else []
+    blockers += [describe_approval(plan)] if plan.needs_approval else []
     if rulebook.mode is Mode.OBSERVE or plan.proposal_only:
         response = Response.RECOMMEND
     elif denials:

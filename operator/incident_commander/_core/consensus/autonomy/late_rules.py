@@ -1,7 +1,8 @@
-"""The approval rules that run after the planner. No setting waives them."""
+"""The approval rules that run after the planner."""
 
 from incident_commander._core.consensus.autonomy.record import LateRule
 from incident_commander._core.tables.autonomy.facts import Author, Consent, Link
+from incident_commander.api.autonomy import UNSHARED_LOGS_CODE
 
 EARLIER_REJECTION = LateRule(
     "EarlierRejection",
@@ -21,7 +22,7 @@ INTERRUPTED_WAIT = LateRule(
 )
 COMMON_CAUSE = LateRule("CommonCause", "Unrelated workloads began to fail at the same time.", Link.SHARED)
 UNSHARED_LOGS = LateRule(
-    "UnsharedLogs", "The plan rests on logs that only the diagnosis agent can read.", Consent.REQUIRED
+    UNSHARED_LOGS_CODE, "The plan rests on logs that only the diagnosis agent can read.", Consent.REQUIRED
 )
 VOTER_DOUBT = LateRule(
     "VoterDoubt",

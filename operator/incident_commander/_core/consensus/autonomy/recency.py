@@ -17,9 +17,8 @@ _EVIDENCE_BOUND = POD_REPLACEMENTS | {ActionName.REVERT_CHANGE, ActionName.REVER
 
 
 def needs_recent_votes(plan: Plan) -> bool:
-    """Return True if the plan takes a change back, replaces pods, or may run without a response to its request."""
-    is_bound = any(step.action in _EVIDENCE_BOUND or step.restores_revision for step in plan.steps)
-    return is_bound or plan.unanswered_seconds is not None
+    """Return True if the plan takes a change back or replaces pods."""
+    return any(step.action in _EVIDENCE_BOUND or step.restores_revision for step in plan.steps)
 
 
 def find_quorum_time(certificate: Certificate) -> datetime:

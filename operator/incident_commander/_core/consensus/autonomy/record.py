@@ -13,7 +13,6 @@ from incident_commander._core.tables.row import Row, find_row
 from incident_commander.api.approval_reason import MAX_REASON_LENGTH, format_approval_reason
 from incident_commander.api.autonomy import MAX_CONCERNS, Autonomy, AutonomyDecision, Concern
 from incident_commander.api.plan import Plan
-from incident_commander.api.policy import SafeFixes
 
 _WARNINGS = (WayBack.UNKNOWN, WayBack.UNSAFE, Link.TIMING, Link.SHARED, Intent.PROTECTIVE, Disruption.SERVING)
 _FACT_TYPES: dict[str, type[Flag]] = get_type_hints(AutonomyFacts)
@@ -43,7 +42,7 @@ class LateRule(NamedTuple):
 
 
 def format_name(member: Enum) -> str:
-    """Return the stored name of a fact's value or a row, such as ``SafeFixes``."""
+    """Return the stored name of a fact's value or a row, such as ``SafeFix``."""
     return str(member.name).title().replace("_", "")
 
 
@@ -55,34 +54,29 @@ def weigh(facts: AutonomyFacts, evidence: Sequence[Evidence]) -> tuple[AutonomyF
 
 def explain_row(row: Row[Rule, AutonomyDecision], evidence: Sequence[Evidence]) -> str:
     """Return the one reason for the row's decision: the first evidence for its condition, or else its own sentence."""
-    conditions = (Link.TIMING,) if row.rule in (Rule.SAFE_ATTEMPT, Rule.NOT_URGENT) else row.conditions
-    is_opt_in = row.rule is Rule.NOT_OPTED_IN
+    conditions = (Link.TIMING,) if row.rule in (Rule.TIMING_ONLY, Rule.NOT_URGENT) else row.conditions
+    is_any_rule = row.rule is Rule.DOUBTED_TEAM_FIX
     deciding = (
-        e for e in evidence if row.decision is not AutonomyDecision.APPLY and (is_opt_in or e.value in conditions)
+        e for e in evidence if row.decision is not AutonomyDecision.APPLY and (is_any_rule or e.value in conditions)
     )
     sentence = f"{row.rule.value[0].lower()}{row.rule.value[1:-1]}"
     return next((entry.brief or entry.message for entry in deciding), sentence)[:MAX_REASON_LENGTH]
 
 
-def build_autonomy(
-    measured: AutonomyFacts, evidence: Sequence[Evidence], with_safe_fixes: AutonomyDecision, settings: SafeFixes
-) -> Autonomy:
+def build_autonomy(measured: AutonomyFacts, evidence: Sequence[Evidence]) -> Autonomy:
     """Return the table's answer for the measured facts and the rules that apply."""
     facts, row = weigh(measured, evidence)
     return Autonomy(
         decision=row.decision,
-        with_safe_fixes=with_safe_fixes,
         rule=format_name(row.rule),
         reason=explain_row(row, evidence),
         concerns=[entry.to_concern() for entry in evidence[:MAX_CONCERNS]],
-        safe_fixes=settings.enabled,
-        wait_seconds=settings.wait_seconds if row.decision is AutonomyDecision.ASK_THEN_APPLY else None,
         **_format_facts(facts),
     )
 
 
 def read_facts(autonomy: Autonomy) -> AutonomyFacts:
-    """Parse the stored facts. An unknown value, as from a later release, counts as the last of its fact."""
+    """Parse the stored facts. An unknown value, as from another release, counts as the last of its fact."""
     values: dict[str, Any] = {}
     for name, fact in _FACT_TYPES.items():
         values[name] = next((value for value in fact if format_name(value) == getattr(autonomy, name)), [*fact][-1])
@@ -99,11 +93,10 @@ def add_evidence(plan: Plan, rule: LateRule, message: str, *, is_first: bool = F
         after = {
             **_format_facts(facts),
             "decision": row.decision,
-            "with_safe_fixes": min(before.with_safe_fixes, row.decision, key=[*AutonomyDecision].index),
+            "with_safe_fixes": before.with_safe_fixes and row.decision,
             "rule": format_name(row.rule),
             "reason": before.reason if format_name(row.rule) == before.rule else explain_row(row, [evidence]),
             "concerns": [*before.concerns[: MAX_CONCERNS - 1], evidence.to_concern()],
-            "wait_seconds": None,
         }
         update["autonomy"] = before.model_copy(update=after)
     return with_digest(plan.model_copy(update=update))

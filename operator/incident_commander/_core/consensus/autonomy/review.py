@@ -11,8 +11,8 @@ _REPEATABLE = frozenset({"ReleaseJob"})
 
 
 def is_more_automatic(plan: Plan, other: Plan) -> bool:
-    """Return True if ``plan`` would be written without an approval, and sooner than ``other``."""
-    return _get_delay(plan) < _get_delay(other)
+    """Return True if ``plan`` would be written without an approval, and ``other`` would not."""
+    return other.needs_approval and not plan.needs_approval
 
 
 def explain_changed_evidence(shown: Plan, current: Plan) -> str | None:
@@ -35,8 +35,3 @@ def explain_changed_evidence(shown: Plan, current: Plan) -> str | None:
 def _identify(concern: Concern) -> str:
     """Return a key that is the same for the same evidence. Most messages have details that vary, such as a count."""
     return concern.message if concern.code in _REPEATABLE else concern.code
-
-
-def _get_delay(plan: Plan) -> float:
-    """Return the seconds after which mode Auto writes the plan without an approval."""
-    return 0 if plan.approval_reason is None else plan.unanswered_seconds or float("inf")

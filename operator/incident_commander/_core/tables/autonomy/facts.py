@@ -88,14 +88,12 @@ class Author(Flag):
 
 
 class Consent(Flag):
-    """What the matching policies allow."""
+    """Whether mode Auto is permission enough for the fix."""
 
-    SAFE_FIXES = auto()
-    """They all set `safeFixes.enabled`, and the author is the operator."""
-    BASIC = auto()
-    """That is not so, and no approval rule applies."""
+    GIVEN = auto()
+    """The author is the operator, or no approval rule applies."""
     WITHHELD = auto()
-    """That is not so, and an approval rule applies."""
+    """The author is not the operator, and an approval rule applies. No diagnosis shows how much that rule weighs."""
     REQUIRED = auto()
     """A rule applies that always needs an approver."""
 
@@ -110,11 +108,12 @@ class AutonomyFacts:
     intent: Intent = Intent.ORDINARY
     disruption: Disruption = Disruption.NONE
     author: Author = Author.OPERATOR
-    consent: Consent = Consent.BASIC
+    consent: Consent = Consent.GIVEN
 
     def add_evidence(self, value: Flag) -> AutonomyFacts:
         """Return the facts after an approval rule has found this value. Evidence never improves a fact."""
         name = next(field.name for field in fields(self) if isinstance(getattr(self, field.name), type(value)))
         worse: dict[str, Any] = {name: value} if value.value > getattr(self, name).value else {}
         facts = replace(self, **worse)
-        return replace(facts, consent=Consent.WITHHELD) if facts.consent is Consent.BASIC else facts
+        is_withheld = facts.consent is Consent.GIVEN and facts.author is not Author.OPERATOR
+        return replace(facts, consent=Consent.WITHHELD) if is_withheld else facts

@@ -20,10 +20,10 @@ class Rule(Enum):
     STOPS_SERVING_PODS = "The write stops pods that still serve requests."
     UNTRUSTED_AUTHOR = "The fix comes from a proposer that the policy does not trust."
     APPROVER_REQUIRED = "This kind of fix always needs an approver."
-    NOT_OPTED_IN = "The policy does not allow this kind of fix without approval."
-    NO_RULE_APPLIES = "The policy allows the fix, and no approval rule applies."
+    DOUBTED_TEAM_FIX = "A fix that the operator did not derive needs approval whenever a rule applies."
+    TEAM_FIX = "The policy allows the fix, and no approval rule applies."
     SAFE_FIX = "The harm is real, the cause fits, and the way back is known to be safe."
-    SAFE_ATTEMPT = "The write is safe to try, but only the timing suggests that it will help."
+    TIMING_ONLY = "Only the timing suggests that the write will help."
     NOT_URGENT = "Nothing shows that users are affected, so the fix can wait for a decision."
 
 
@@ -40,9 +40,9 @@ AUTONOMY_TABLE: tuple[Row[Rule, Decision], ...] = (
     Row(Rule.STOPS_SERVING_PODS, Decision.ASK, Disruption.SERVING),
     Row(Rule.UNTRUSTED_AUTHOR, Decision.ASK, Author.PROPOSER),
     Row(Rule.APPROVER_REQUIRED, Decision.ASK, Consent.REQUIRED),
-    Row(Rule.NOT_OPTED_IN, Decision.ASK, Consent.WITHHELD),
-    Row(Rule.NO_RULE_APPLIES, Decision.APPLY, Consent.BASIC),
+    Row(Rule.DOUBTED_TEAM_FIX, Decision.ASK, Consent.WITHHELD),
+    Row(Rule.TEAM_FIX, Decision.APPLY, Author.TEAM),
     Row(Rule.SAFE_FIX, Decision.APPLY, _URGENT | Harm.BLOCKED | Harm.FORECAST, Link.PROVEN | Link.FITTING),
-    Row(Rule.SAFE_ATTEMPT, Decision.ASK_THEN_APPLY, _URGENT),
+    Row(Rule.TIMING_ONLY, Decision.ASK, _URGENT),
     Row(Rule.NOT_URGENT, Decision.ASK),
 )

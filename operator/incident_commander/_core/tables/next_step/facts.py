@@ -17,8 +17,6 @@ class Stage(Flag):
     """A page is open, and the operator tries a fix that rests on timing or may have a shared cause."""
     APPROVAL = auto()
     """A plan awaits approval."""
-    COUNTDOWN = auto()
-    """A plan awaits approval, but is applied if its page gets no response."""
     OFFER = auto()
     """A plan for mild harm awaits approval, without a page."""
     REQUEST = auto()
@@ -110,4 +108,4 @@ class Facts:
     follow_up: FollowUp
 
 
-AWAITING_APPROVAL = Stage.APPROVAL | Stage.COUNTDOWN | Stage.OFFER
+AWAITING_APPROVAL = Stage.APPROVAL | Stage.OFFER

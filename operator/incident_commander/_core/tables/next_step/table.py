@@ -13,7 +13,6 @@ class NextStep(Enum):
     WAIT = "The operator is still working, and the outage has not paged."
     AWAIT_RESULT = "A fix is applied and is being verified."
     KEEP_LOOKING = "The fix may not help, so it does not replace the open page's advice."
-    STOP_OR_ALLOW = "The plan is applied unless a user stops it."
     CONSIDER = "The harm is mild, so the plan is only offered."
     DECIDE = "A plan needs approval."
     FULFIL_REQUEST = "A pull request, a GitOps pause or a claim blocks the fix."
@@ -41,7 +40,6 @@ NEXT_STEP_TABLE: tuple[Row[NextStep, None], ...] = (
     Row(NextStep.WAIT, None, Stage.WORKING),
     Row(NextStep.AWAIT_RESULT, None, Stage.VERIFYING),
     Row(NextStep.KEEP_LOOKING, None, Stage.TRYING),
-    Row(NextStep.STOP_OR_ALLOW, None, Stage.COUNTDOWN),
     Row(NextStep.CONSIDER, None, Stage.OFFER),
     Row(NextStep.DECIDE, None, Stage.APPROVAL),
     Row(NextStep.FULFIL_REQUEST, None, Stage.REQUEST),

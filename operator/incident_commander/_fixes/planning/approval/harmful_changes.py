@@ -71,9 +71,7 @@ def explain_valid_edit(write: Write) -> str | None:
     edits = [(write.after, write.before), *_list_crossed_edits(write)]
     if write.step.changes_pod_template and all(_list_programs(old) != _list_programs(new) for old, new in edits):
         return None
-    reason = f"the plan reverts an edit of {write.step.target}, which {MAY_BE_DELIBERATE}"
-    waiver = "spec.revertHarmfulEdits in the policy allows that when the harm was measured"
-    return reason if write.plan.fix_proposal else f"{reason} ({waiver})"
+    return f"the plan reverts an edit of {write.step.target}, which {MAY_BE_DELIBERATE}"
 
 
 def explain_relying_reader(write: Write) -> str | None:

@@ -44,7 +44,7 @@ def explain_accepted_edit(plan: Plan, hypothesis: Hypothesis, situations: Mappin
 
 
 def overrides_user_edit(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> bool:
-    """Return True if the plan may revert or counteract a deliberate edit, whatever the policy allows."""
+    """Return True if the plan may revert or counteract a deliberate edit."""
     tests = (explain_sensitive_edit, explain_valid_edit, explain_user_edit)
     try:
         overrides = any(test(write) for write in list_writes(plan, situations) for test in tests)

@@ -36,8 +36,13 @@ def find_required_permission(step: Step, plan: Plan | None = None, approver: str
 
 
 def _crosses_zero(step: Step, plan: Plan | None) -> bool:
-    """Return True if the step starts or stops a workload. A policy may let the revert of a last scaling run alone."""
-    is_asked = step.action is ActionName.SCALE_WORKLOAD or get_span(step) or (plan and plan.approval_reason)
+    """Return True if the step starts or stops a workload. The revert of a last scaling may run alone.
+
+    A plan without a digest is still being derived, so whether it needs approval is not known yet.
+    """
+    is_asked = (
+        step.action is ActionName.SCALE_WORKLOAD or get_span(step) or (plan and plan.digest and plan.needs_approval)
+    )
     return bool(is_asked) and (starts_workload(step) or stops_workload(step))
 
 

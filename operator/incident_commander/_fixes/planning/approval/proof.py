@@ -15,7 +15,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Hypothesis
 
-_NEEDS_OPT_IN = "an automatic return to the last working state needs spec.restoreLastWorkingState in the policy"
+_RESTORES_STATE = "the plan returns to an earlier recorded state"
 
 
 def has_measured_harm(hypothesis: Hypothesis) -> bool:
@@ -61,34 +61,28 @@ def explain_inexact_revert(plan: Plan, hypothesis: Hypothesis) -> str | None:
 
 
 def explain_unusual_edit(plan: Plan, hypothesis: Hypothesis) -> str | None:
-    """State that no opt-in covers the reverted edit."""
+    """State that the reverted edit is not an ordinary one."""
     if plan.only_asks or UNUSUAL_EDIT not in hypothesis.facts:
         return None
     return "an edit of this kind, or a repeated one, is never reverted automatically"
 
 
 def explain_recorded_version(write: Write) -> str | None:
-    """Name the opt-in that a restore from the change journal needs, unless no policy could automate it."""
+    """State that the step restores a version from the change journal, unless it needs an approver anyway."""
     never_automatic = find_required_permission(write.step, write.plan)
-    return _NEEDS_OPT_IN if write.source is Source.JOURNAL and not never_automatic else None
+    return _RESTORES_STATE if write.source is Source.JOURNAL and not never_automatic else None
 
 
 def explain_last_working_state(plan: Plan, hypothesis: Hypothesis) -> str | None:
-    """Name the opt-in that a proven return to the last working state needs."""
+    """State that the plan is a proven return to the last working state."""
     is_offer = "lastWorkingState" in hypothesis.facts and not plan.only_asks
     never_automatic = explain_missing_proof(plan, hypothesis) or any(map(find_required_permission, plan.steps))
-    return _NEEDS_OPT_IN if is_offer and not never_automatic else None
-
-
-def explain_measured_harm(write: Write) -> str | None:
-    """Name the setting that puts a revert for errors or latency behind approval."""
-    reason = "the policy requires approval to revert a change for measured harm (spec.approval.forMeasuredHarm)"
-    return reason if write.reverts_harm else None
+    return _RESTORES_STATE if is_offer and not never_automatic else None
 
 
 def explain_worker_fix(plan: Plan, hypothesis: Hypothesis) -> str | None:
-    """Name the opt-in that a fix for a queue needs, unless it is unproven and needs approval anyway."""
+    """State that only a queue shows the failure, unless the fix is unproven and needs approval anyway."""
     is_owners_fix = plan.is_symptom_only or plan.fix_proposal is not None  # These have opt-ins of their own.
     if plan.only_asks or is_owners_fix or QUEUE_FACT not in hypothesis.facts or explain_missing_proof(plan, hypothesis):
         return None
-    return "an automatic fix for a queue worker needs spec.workers.automaticFixes in the policy"
+    return "the failure shows only in a queue"

@@ -1,7 +1,6 @@
 """Mode Auto moves only from a revision that failed to one that served and was not rolled back. Pure."""
 
 from collections.abc import Mapping
-from dataclasses import replace
 
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.image_tags import has_floating_tag, is_version_jump, split_image
@@ -17,7 +16,6 @@ from incident_commander._fixes.actions.patch.effects import only_resizes
 from incident_commander._fixes.planning.approval.proof import has_measured_harm
 from incident_commander._fixes.planning.approval.writes import Source, Write, list_writes, read_template
 from incident_commander._fixes.planning.replacement.downgrades import (
-    IDLE_MIGRATION_TOOL,
     MIGRATION_FACTS,
     Direction,
     Downgrade,
@@ -31,7 +29,6 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.names import ANNOTATION_ROLLBACK_SAFE
 from incident_commander.api.plan import Plan
-from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.statement import Hypothesis
 
 _ROLLBACK_BAN = get_phrases("NoWayBack")
@@ -65,14 +62,12 @@ def explain_crossed_upgrade(write: Write, facts: Mapping[str, str] | None = None
     return downgrade.reason if downgrade else None
 
 
-def explain_reported_migration(
-    plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation], policy: RemediationPolicy | None = None
-) -> str | None:
+def explain_reported_migration(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
     """Describe a migration that the diagnosis reports or suspects, if a step of the plan may go back behind it."""
     facts = omit_lost_log(hypothesis.facts)
     if facts.keys().isdisjoint(MIGRATION_FACTS):
         return None
-    writes = [replace(write, policy=policy) for write in list_writes(plan, situations)]
+    writes = list(list_writes(plan, situations))
     crossed = next(filter(None, (explain_crossed_upgrade(write, facts) for write in writes)), None)
     if not crossed and "migrated" in facts and any(map(_reverts_config_map, writes)):
         return f"the pods have migrated data, which the earlier configuration may not fit: {facts['migrated']}"
@@ -83,22 +78,12 @@ def _reverts_config_map(write: Write) -> bool:
     return write.source is not None and write.step.target.kind == kinds.CONFIG_MAP.kind
 
 
-def explain_lost_first_log(
-    plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation], policy: RemediationPolicy | None = None
-) -> str | None:
+def explain_lost_first_log(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
     """Describe the unavailable log of a new image's first start, if a step of the plan replaces that image."""
     if not (doubt := find_lost_log(hypothesis.facts)):
         return None
-    writes = (replace(write, policy=policy) for write in list_writes(plan, situations) if list_replaced_images(write))
+    writes = (write for write in list_writes(plan, situations) if list_replaced_images(write))
     return next(filter(None, (explain_crossed_upgrade(write, {"migrationUnknown": doubt}) for write in writes)), None)
-
-
-def explain_idle_migration_tool(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
-    """Name a container that runs a migration tool, if only the agents' records show that it migrated nothing."""
-    if not (container := hypothesis.facts.get(IDLE_MIGRATION_TOOL)):
-        return None
-    doubt = {"migrationUnknown": f"container {container} runs a migration tool, and has restarted"}
-    return next(filter(None, (explain_crossed_upgrade(write, doubt) for write in list_writes(plan, situations))), None)
 
 
 def explain_version_jump(write: Write) -> str | None:
@@ -175,8 +160,8 @@ def find_rollback_ban(write: Write) -> str | None:
 
 
 def _is_declared_safe(write: Write) -> bool:
-    """Return True if the owner's annotation names every image that the step leaves behind, and the policy allows it."""
-    if write.policy is None or not write.policy.spec.safe_fixes.enabled or not list_replaced_images(write):
+    """Return True if the owner's annotation names every image that the step leaves behind."""
+    if not list_replaced_images(write):
         return False
     notes = (note for _, key, note in iter_annotations(write.situation.target) if key == ANNOTATION_ROLLBACK_SAFE)
     declared = {image for note in notes for image in note.replace(",", " ").split()}

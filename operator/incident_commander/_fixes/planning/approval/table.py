@@ -1,6 +1,6 @@
 """The approval rules, which are the evidence for the facts of the autonomy table."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from enum import Flag
 from typing import NamedTuple
 
@@ -43,15 +43,6 @@ from incident_commander._fixes.planning.blast_radius import explain_pending_conf
 from incident_commander._fixes.planning.custom_fixes import explain_custom_fix
 from incident_commander._fixes.planning.data import explain_data_loss
 from incident_commander._fixes.planning.prevention import check_prevention
-from incident_commander.api.approval_reason import MAY_BE_DELIBERATE
-from incident_commander.api.policy import RemediationPolicy, RemediationPolicySpec, UserEdits
-
-
-class Waiver(NamedTuple):
-    """A policy setting that switches a rule off."""
-
-    setting: str
-    is_set: Callable[[RemediationPolicySpec], bool]
 
 
 class WriteRule(NamedTuple):
@@ -60,7 +51,6 @@ class WriteRule(NamedTuple):
     code: str
     description: str
     test: Callable[[Write], str | None]
-    waivers: tuple[Waiver, ...] = ()
     value: Flag = WayBack.UNKNOWN
     """The value that it gives a fact. With ``weigh``, the executor assumes this most favourable one."""
     weigh: Callable[[Derivation], Flag] | None = None
@@ -75,7 +65,6 @@ class PlanRule(NamedTuple):
     code: str
     description: str
     test: Callable[[Derivation], str | None]
-    waivers: tuple[Waiver, ...] = ()
     value: Flag = WayBack.UNKNOWN
     weigh: Callable[[Derivation], Flag] | None = None
     brief: Callable[[Derivation], str] | None = None
@@ -95,17 +84,6 @@ def _weigh_migration(derivation: Derivation) -> Flag:
     """Weigh a migration. WayBack `Unsafe` if it was observed, else `Unknown`."""
     return WayBack.UNSAFE if "migrated" in derivation.hypothesis.facts else WayBack.UNKNOWN
 
-
-_OVERRIDE = Waiver("userEdits: Override", lambda spec: spec.user_edits is UserEdits.OVERRIDE)
-_HARMFUL_EDITS = Waiver("revertHarmfulEdits: true", lambda spec: spec.revert_harmful_edits)
-_RESTORE = Waiver("restoreLastWorkingState: true", lambda spec: spec.restore_last_working_state)
-_MEASURED = Waiver("approval.forMeasuredHarm: false", lambda spec: not spec.approval.for_measured_harm)
-_WORKERS = Waiver("workers.automaticFixes: true", lambda spec: spec.workers.automatic_fixes)
-_DISPOSABLE = Waiver("limits.deleteEmptyDirData: true", lambda spec: spec.limits.delete_empty_dir_data)
-_SAFE_FIXES = Waiver("safeFixes.enabled: true", lambda spec: spec.safe_fixes.enabled)
-_NO_SAFE_FIXES = Waiver("safeFixes.enabled: false", lambda spec: not spec.safe_fixes.enabled)
-_REVERTS_EDIT = f"the plan reverts an edit, which {MAY_BE_DELIBERATE}"
-_RESTORES_STATE = "the policy asks before a return to an earlier recorded state"
 
 RULES: tuple[WriteRule | PlanRule, ...] = (
     WriteRule(
@@ -201,21 +179,14 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
     PlanRule(
         "PossibleMigration",
         "The logs cannot rule out that the reverted release migrated data, or an unknown image follows a migration.",
-        lambda d: revisions.explain_reported_migration(d.plan, d.hypothesis, d.situations, d.policy),
+        lambda d: revisions.explain_reported_migration(d.plan, d.hypothesis, d.situations),
         value=WayBack.UNKNOWN,
         weigh=_weigh_migration,
     ),
     PlanRule(
         "LostFirstLog",
         "Nothing suggests a migration, but the log of the new image's first start is unavailable.",
-        lambda d: revisions.explain_lost_first_log(d.plan, d.hypothesis, d.situations, d.policy),
-        (_NO_SAFE_FIXES,),
-    ),
-    PlanRule(
-        "IdleMigrationTool",
-        "A new image runs a migration tool, and only the agents' records of its deleted logs show that it did nothing.",
-        lambda d: revisions.explain_idle_migration_tool(d.plan, d.hypothesis, d.situations),
-        (_SAFE_FIXES,),
+        lambda d: revisions.explain_lost_first_log(d.plan, d.hypothesis, d.situations),
     ),
     WriteRule(
         "Downgrade",
@@ -234,26 +205,22 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         "The plan reverts only settings, but a Job that is neither a hook nor scheduled ran in the 30 minutes before "
         "the workload's last rollout, or since.",
         explain_migration_job,
-        (_NO_SAFE_FIXES,),
     ),
     PlanRule(
         "UndoneRevert",
         "The plan reverts fields that an earlier fix of this Incident wrote, and that fix was undone.",
         explain_undone_revert,
-        (_NO_SAFE_FIXES,),
     ),
     PlanRule(
         "WithdrawnRequest",
         "An earlier request of this Incident was replaced because its evidence changed.",
         explain_withdrawn_request,
-        (_NO_SAFE_FIXES,),
         value=Consent.REQUIRED,
     ),
     WriteRule(
         "TimedGroup",
         "The plan reverts several workloads that neither Helm, Argo CD nor Flux changed last, so only time joins them.",
         explain_timed_group,
-        (_NO_SAFE_FIXES,),
         value=Consent.REQUIRED,
     ),
     WriteRule(
@@ -261,57 +228,48 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         "A Job that is neither a hook nor scheduled began in the last 30 minutes, is still running, and may share data "
         "with the workload.",
         explain_running_job,
-        (_NO_SAFE_FIXES,),
         value=Link.SHARED,
     ),
     WriteRule(
         "EarlyStart",
         "The step starts a workload that was scaled to zero, while a Job that may share data with it is running.",
         explain_early_start,
-        (_NO_SAFE_FIXES,),
         value=WayBack.UNSAFE,
     ),
     WriteRule(
         "UntestedRollout",
         "Deleting a StatefulSet's blocking pod resumes the rollout of a revision that has no ready pod.",
         revisions.explain_untested_rollout,
-        (_NO_SAFE_FIXES,),
     ),
     WriteRule(
         "VersionJump",
         "The replaced image has run, and its tag is a new major version or skips a minor one.",
         revisions.explain_version_jump,
-        (_NO_SAFE_FIXES,),
     ),
     WriteRule(
         "QuietLog",
         "The replaced image has run, and the pod template or a ConfigMap sets a log level above info.",
         revisions.explain_quiet_log,
-        (_NO_SAFE_FIXES,),
     ),
     WriteRule(
         "UnwatchedJobs",
         "The change journals were not watching Jobs during the release, so a deleted hook may be unknown.",
         explain_unwatched_jobs,
-        (_NO_SAFE_FIXES,),
     ),
     WriteRule(
         "UnrestoredSecret",
         "The reverted change may also have changed a Secret that the pods read.",
         explain_unrestored_secret,
-        (_NO_SAFE_FIXES,),
     ),
     PlanRule(
         "UnrestoredConfig",
         "The restored pods would start with a ConfigMap that the same deployment changed and the plan does not revert.",
         explain_unrestored_config,
-        (_NO_SAFE_FIXES,),
     ),
     WriteRule(
         "LocalData",
         "Replacing the pods deletes `emptyDir` data that other replicas may not have.",
-        lambda w: explain_data_loss(w.plan, None),
-        (_DISPOSABLE,),
+        lambda w: explain_data_loss(w.plan),
         value=WayBack.UNSAFE,
     ),
     PlanRule(
@@ -374,54 +332,46 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         "SelfReportedFailure",
         "The plan only replaces pods, none is ready, and the application answers its probe with an error status.",
         lambda d: onset.explain_self_reported_failure(d.plan, d.hypothesis),
-        (_NO_SAFE_FIXES,),
         value=Link.SHARED,
     ),
     WriteRule(
         "ChangedAddress",
         "The reverted change moved the address of a database, a bucket, a queue or an external service.",
         protective_edits.explain_changed_address,
-        (_NO_SAFE_FIXES,),
         value=WayBack.UNKNOWN,
     ),
     WriteRule(
         "MovedData",
         "The reverted change selected another persistent volume, or another folder on one.",
         explain_moved_data,
-        (_NO_SAFE_FIXES,),
     ),
     WriteRule(
         "Cutover",
         "The reverted change moved traffic to another instance of the same application.",
         explain_cutover,
-        (_NO_SAFE_FIXES,),
     ),
     WriteRule(
         "MixedBackends",
         "The restored selector of a Service matches the pods of several workloads.",
         explain_mixed_backends,
-        (_NO_SAFE_FIXES,),
     ),
     WriteRule(
         "OtherProgram",
         "The reverted change gave a container another executable, subcommand or script, which is running or has run "
         "as an init container.",
         explain_other_program,
-        (_NO_SAFE_FIXES,),
     ),
     WriteRule(
         "RemovedProgram",
         "The revert brings back a container that the change removed, or an init container's earlier command, and that "
         "container can reach data.",
         explain_removed_program,
-        (_NO_SAFE_FIXES,),
     ),
     WriteRule(
         "AuthorsNote",
         "An annotation of a reverted object, or a comment that the edit added, forbids a revert or says that the "
         "change is deliberate or for security; or it came with the change and is a sentence of eight or more words.",
         explain_authors_note,
-        (_NO_SAFE_FIXES,),
         value=Intent.PROTECTIVE,
     ),
     WriteRule(
@@ -429,36 +379,30 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         "The step reverts or counteracts a change to a credential, access control, a rate limit or a maintenance "
         "switch, a cordon, or scaling to zero.",
         protective_edits.explain_protective_edit,
-        (_NO_SAFE_FIXES, _OVERRIDE),
         value=Intent.PROTECTIVE,
     ),
     PlanRule(
         "SeveralSettings",
         "The plan reverts more than one variable, option or line of configuration, and no image.",
         explain_several_settings,
-        (_NO_SAFE_FIXES,),
     ),
     WriteRule(
         "SensitiveEdit",
         "A harmful change involves a credential, a database or external address, access control, a maintenance "
         "switch or scaling to zero.",
         harmful_changes.explain_sensitive_edit,
-        (_OVERRIDE,),
         value=Intent.PROTECTIVE,
     ),
     WriteRule(
         "HarmfulEdit",
         "A harmful change is a valid edit of a setting, rather than a release.",
         harmful_changes.explain_valid_edit,
-        (_OVERRIDE, _HARMFUL_EDITS),
         value=Intent.ORDINARY,
-        brief=lambda d: _REVERTS_EDIT,
     ),
     WriteRule(
         "UserEdit",
         "The step reverts or counteracts a user's valid edit, such as a scale-down, without measured harm.",
         intent.explain_user_edit,
-        (_OVERRIDE,),
         value=Link.FITTING,
         weigh=link.weigh_user_edit,
     ),
@@ -466,7 +410,6 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         "AcceptedEdit",
         "No error shows that the application rejects the reverted ConfigMap or CronJob edit.",
         lambda d: intent.explain_accepted_edit(d.plan, d.hypothesis, d.situations),
-        (_OVERRIDE,),
         value=Link.FITTING,
         weigh=link.weigh_user_edit,
     ),
@@ -474,45 +417,20 @@ RULES: tuple[WriteRule | PlanRule, ...] = (
         "RecordedVersion",
         "The step restores a version from the change journal, for example of a re-created object.",
         proof.explain_recorded_version,
-        (_RESTORE,),
         value=WayBack.SAFE,
-        brief=lambda d: _RESTORES_STATE,
     ),
     PlanRule(
         "LastWorkingState",
         "The plan returns to the last state that worked, for example across several releases.",
         lambda d: proof.explain_last_working_state(d.plan, d.hypothesis),
-        (_RESTORE,),
         value=WayBack.SAFE,
-        brief=lambda d: _RESTORES_STATE,
-    ),
-    WriteRule(
-        "MeasuredHarm",
-        "The revert rests on measured errors or latency. This rule is off by default.",
-        proof.explain_measured_harm,
-        (_MEASURED,),
-        value=Consent.REQUIRED,
-        brief=lambda d: "the policy asks before any revert for errors or latency",
     ),
     PlanRule(
         "QueueWorker",
         "The failure shows only in a queue's backlog and consumption.",
         lambda d: proof.explain_worker_fix(d.plan, d.hypothesis),
-        (_WORKERS,),
         value=Link.FITTING,
         weigh=link.weigh_worker_fix,
-        brief=lambda d: "the failure shows only in a queue",
     ),
 )
 """The rules, in the order in which ``Plan.approval_reason`` gives their reasons."""
-
-
-def is_waived(rule: WriteRule | PlanRule, spec: RemediationPolicySpec) -> bool:
-    """Return True if one of the policy's settings switches the rule off."""
-    return any(waiver.is_set(spec) for waiver in rule.waivers)
-
-
-def iter_active_rules(policy: RemediationPolicy | None) -> Iterator[WriteRule | PlanRule]:
-    """Yield the rules that the policy does not waive."""
-    spec = RemediationPolicySpec() if policy is None else policy.spec
-    return (rule for rule in RULES if not is_waived(rule, spec))

@@ -32,7 +32,7 @@ def _is_outranked(fix: Plan, offer: Hypothesis, revert: Plan) -> bool:
     """Return True if the revert comes first. Timing alone does not displace an automatic or a custom fix."""
     is_revert = any({step.action, step.parameters.get("action")} & _REVERTS for step in fix.steps)
     if revert.is_delegated:  # It is the only whole way back, but it takes a person with kubectl.
-        return bool(fix.approval_reason) if is_revert else FAILURE_LINK in offer.facts
+        return fix.needs_approval if is_revert else FAILURE_LINK in offer.facts
     if revert.only_asks:
         needs_user = "revertCommand" in offer.facts and offer.facts.keys().isdisjoint(FACT_BY_ACTION.values())
         return needs_user and FAILURE_LINK in offer.facts and not is_revert
@@ -48,13 +48,13 @@ def _is_outranked(fix: Plan, offer: Hypothesis, revert: Plan) -> bool:
         is_better = (
             keeps_more or any(map(needs_approver, revert.steps)) or (is_elsewhere and FAILURE_LINK in offer.facts)
         )
-        return is_bulk or (is_better and bool(fix.approval_reason))
+        return is_bulk or (is_better and fix.needs_approval)
     if FAILURE_LINK in offer.facts or written & reverted:
         return True
     only_replaces_pods = not fix.is_symptom_only and all(step.action in _POD_REPLACEMENTS for step in fix.steps)
     if only_replaces_pods and str(fix.object) in workloads and offer.facts.get("readyReplicas") == "0":
         return True  # The new pods would come from the template with which no pod works.
-    return bool(fix.approval_reason) and not fix.is_symptom_only
+    return fix.needs_approval and not fix.is_symptom_only
 
 
 def _list_fields(plan: Plan) -> set[tuple[str, str]]:

@@ -42,9 +42,9 @@ class Shortfall:
     def is_declared_in(self, plan: Plan) -> bool:
         """Return True if the plan requests approval for at least this much disruption, or the pods serve nothing."""
         declared = plan.blast_radius.min_ready_pods if plan.blast_radius is not None else None
-        signed = read_facts(plan.autonomy) if plan.autonomy and plan.autonomy.safe_fixes else None
+        signed = read_facts(plan.signed_autonomy) if plan.signed_autonomy else None
         is_down = signed is not None and signed.harm is Harm.DOWN and self.is_floor_of(plan.object)
-        return (bool(plan.approval_reason) or is_down) and declared is not None and declared <= self.remaining
+        return (plan.needs_approval or is_down) and declared is not None and declared <= self.remaining
 
 
 def find_floor_shortfall(

@@ -31,8 +31,6 @@ MIGRATION_FACTS = ("migrated", "migrationUnknown")
 """The facts of a diagnosis that show a migration by the current release, or why one cannot be ruled out."""
 FIRST_LOG_LOST = "firstLogLost"
 """The fact that repeats ``migrationUnknown`` if there is no sign of a migration, but the first log is unavailable."""
-IDLE_MIGRATION_TOOL = "idleMigrationTool"
-"""The fact that names a container whose migration tool did nothing, according to the agent's records of its runs."""
 
 
 def find_lost_log(facts: Mapping[str, str]) -> str | None:
@@ -49,7 +47,7 @@ def omit_lost_log(facts: Mapping[str, str]) -> dict[str, str]:
 
 def merge_migration_facts(facts: Mapping[str, str], other: Mapping[str, str]) -> dict[str, str]:
     """Add the migration facts of ``other`` to ``facts``. A sign of a migration replaces a lost log."""
-    signs = {k: v for k, v in omit_lost_log(other).items() if k in (*MIGRATION_FACTS, IDLE_MIGRATION_TOOL)}
+    signs = {k: v for k, v in omit_lost_log(other).items() if k in MIGRATION_FACTS}
     merged, lost = signs | omit_lost_log(facts), find_lost_log(facts) or find_lost_log(other)
     if lost and "migrationUnknown" not in merged:
         return {"migrationUnknown": lost, FIRST_LOG_LOST: lost} | merged

@@ -1,1 +1,1 @@
-"""The wait for a response to a request, and the vote before a write that has waited."""
+"""The withdrawal of a request, and the vote before a write that has waited."""

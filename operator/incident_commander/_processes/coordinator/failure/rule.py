@@ -97,7 +97,7 @@ def _follow_unfixed(view: View, failure: CurrentFailure, symptoms: Symptoms) -> 
     top = hypotheses[0] if hypotheses else None
     if job is not None:
         return defer_failure(view, failure, change or "the workload has a new failure")
-    if _find_applied_revert(view) and has_next_suspect(view, view.incident, hypotheses or ()):
+    if _find_applied_revert(view) and has_next_suspect(view.incident, hypotheses or ()):
         return restart_diagnosis(view, symptoms.identity, _NEXT_SUSPECT)
     if change := _describe_diagnosed_change(view, failure.identity, suspected, top):
         return restart_diagnosis(view, symptoms.identity, change)

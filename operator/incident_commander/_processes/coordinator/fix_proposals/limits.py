@@ -104,7 +104,7 @@ def _may_interrupt_hold(proposal: FixProposal, incident: Incident, now: datetime
     vote = find_condition(status.conditions, ConditionType.CONSENSUS_REACHED)
     if vote is None or vote.reason not in GUARD_HOLDS or status.plan is None:
         return get_planning_reason(incident) == Reason.SHARED_CAUSE_GROUPED
-    is_automatic = status.mode == Mode.AUTO and not status.plan.approval_reason
+    is_automatic = status.mode == Mode.AUTO and not status.plan.needs_approval
     return not is_automatic or now - (proposal.metadata.creation_timestamp or now) >= _MIN_APPROVAL_TIME
 
 

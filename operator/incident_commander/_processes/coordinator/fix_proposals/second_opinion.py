@@ -16,7 +16,7 @@ def needs_second_opinion(incident: Incident) -> bool:
         return False
     basis = [hypothesis for hypothesis in status.hypotheses if hypothesis.cause is plan.cause]
     is_confident = any(hypothesis.confidence >= max(s.min_confidence for s in STAKES) for hypothesis in basis)
-    return not is_confident or plan.approval_reason is not None
+    return not is_confident or plan.needs_approval
 
 
 def is_held_fix_released(incident: Incident) -> bool:

@@ -20,6 +20,7 @@ from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import MAX_ROUNDS, Incident, Outcome, Phase, RoundDecision, StepOutcome
 from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.reasons import Reason
+from incident_commander.api.removed_settings import MAX_PLANNING_ROUNDS
 from incident_commander.api.statement import MIN_CONFIDENCE
 
 _MAX_FIX_ROUNDS = 3
@@ -109,7 +110,6 @@ def continue_after_failed_fix(view: View, draft: Draft, message: str) -> Transit
 def _describe_exhausted_limits(view: View, draft: Draft) -> str:
     """Return the rounds and attempts used if either has reached its limit, otherwise an empty string."""
     consensus = draft.fields.get("consensus", view.incident.status.consensus)
-    max_rounds = view.policy.spec.consensus.max_rounds if view.policy else 3
     max_attempts = _get_max_attempts(view)
     attempts = sum(not (a.fix_proposal or a.has_lapsed) for a in view.incident.status.execution.attempts)
     earlier = view.incident.status.earlier_rounds
@@ -121,9 +121,9 @@ def _describe_exhausted_limits(view: View, draft: Draft) -> str:
     interrupted = {p.round for p in consensus.history if p.decision is RoundDecision.EXPIRED and p.retriable}
     interrupted |= {attempt.round for attempt in view.incident.status.current_attempts if attempt.has_lapsed}
     rounds = consensus.round - earlier - outdated - sum(number > earlier for number in proposed | interrupted)
-    if rounds < max_rounds and attempts < max_attempts and consensus.round < MAX_ROUNDS:
+    if rounds < MAX_PLANNING_ROUNDS and attempts < max_attempts and consensus.round < MAX_ROUNDS:
         return ""
-    used = f"{rounds} of {max_rounds} rounds and {attempts} of {max_attempts} attempts used"
+    used = f"{rounds} of {MAX_PLANNING_ROUNDS} rounds and {attempts} of {max_attempts} attempts used"
     outdated -= sum(
         p.decision is RoundDecision.OUTDATED and bool(p.retriable) for p in consensus.history if p.round > earlier
     )

@@ -20,7 +20,6 @@ from incident_commander._fixes.planning.policy import needs_approval
 from incident_commander._fixes.planning.symptoms import apply_plan_target
 from incident_commander._fixes.planning.tried import FAILED_READS
 from incident_commander._processes.coordinator.approval.revote import is_revote, is_revote_due
-from incident_commander._processes.coordinator.approval.wait import explain_no_wait, follow_wait
 from incident_commander._processes.coordinator.phases.outcome import escalate, replan_or_escalate
 from incident_commander._processes.coordinator.relations.transitions import apply_hold
 from incident_commander._processes.coordinator.transition import Draft, Transition
@@ -240,7 +239,6 @@ def _certify_plan(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote
                 required=True,
                 plan_digest=plan.digest,
                 expires_at=deadline,
-                wait_cancelled=explain_no_wait(view, plan, deadline),
                 permissions=list_required_permissions(plan) or None,
             ),
             message=f"waiting for approval of plan {plan.digest[:19]}…: {plan.summary}"[:1024],
@@ -385,12 +383,9 @@ def await_approval(view: View) -> Transition:
         return draft.end(Phase.ESCALATED, Outcome.EXPIRED, Reason.APPROVAL_EXPIRED, message, resolved=False).build()
     if status.plan is not None and view.mode is Mode.OBSERVE:
         return _recommend(view, draft, status.plan)  # A stricter policy applies immediately.
-    is_due = decided is None and status.plan is not None and follow_wait(view, draft, status.plan)
     stale = view.stale or (_explain_grown_harm(incident) if decided is None else "")
     if conflict := (stale, None) if stale else _find_policy_conflict(view):
         return replace_stale_plan(view, draft, *conflict)
-    if is_due:
-        return _execute_on_recent_votes(view, draft, Reason.APPROVED_BY_WAIT, "the request got no response in time")
     if approval is None or approval.plan_digest != digest:
         return draft.build(view.until_deadline(view.settings.look_seconds))
     if status.approval is not None:

@@ -168,7 +168,7 @@ def find_current_entry(incident: Incident, reason: Reason) -> TimelineEntry | No
 
 def is_automatic(mode: str | None, plan: Plan | None) -> bool:
     """Return True if the plan would change the cluster without approval."""
-    return mode == Mode.AUTO and plan is not None and not (plan.only_asks or plan.proposal_only or plan.approval_reason)
+    return mode == Mode.AUTO and plan is not None and not (plan.only_asks or plan.proposal_only or plan.needs_approval)
 
 
 def get_planning_reason(incident: Incident) -> str:

@@ -6,7 +6,6 @@ from datetime import timedelta
 from incident_commander._core.tables.hold.facts import Fix, Stage, Step
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.mounts import read_by
-from incident_commander._fixes.guards.unanswered import is_unanswered
 from incident_commander._fixes.planning.approval.onset import is_revert
 from incident_commander._fixes.planning.change_steps import find_offer, list_restored_targets
 from incident_commander._processes.coordinator.approval.revote import is_revote
@@ -97,8 +96,8 @@ def find_intent(view: View, alone: Transition) -> Intent | None:
         return Intent(view, incident, Step.PAGE)
     if after.phase is Phase.AWAITING_APPROVAL:
         return None if is_revote(after) else Intent(view, incident, Step.ASK, after.plan)
-    if before.phase is Phase.AWAITING_APPROVAL and after.phase is Phase.VOTING and after.plan is not None:
-        return Intent(view, incident, Step.OFFER, after.plan) if is_unanswered(incident, after.plan) else None
+    if before.phase is Phase.AWAITING_APPROVAL and after.phase is Phase.VOTING:
+        return None
     if after.timeline[-1].reason == Reason.SELF_HEALED:
         return Intent(view, incident, Step.CLOSE)
     return _classify_proposal(view, incident) if is_planning and _pursues_plan(after) else None

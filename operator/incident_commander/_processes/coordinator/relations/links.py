@@ -38,6 +38,7 @@ from incident_commander._processes.coordinator.relations.writes import (
 from incident_commander._processes.coordinator.results.hypotheses import has_next_suspect
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import MAX_ROUNDS, Incident, Phase
+from incident_commander.api.removed_settings import MAX_PLANNING_ROUNDS
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Diagnosis
 
@@ -96,7 +97,7 @@ def classify_fix(intent: Intent, fix: SharedFix, *, is_healthy: bool) -> Peer:
     if loads_fix(intent.plan, fix) or (intent.incident.status.cause in ("", Cause.UNKNOWN) and not is_healthy):
         return Peer.FIXED  # The fix needs this restart, or nothing links this failure to it.
     # Waiting returns to Planning, which may open another round.
-    max_rounds = min(view.policy.spec.consensus.max_rounds, MAX_ROUNDS) if view.policy else MAX_ROUNDS
+    max_rounds = MAX_PLANNING_ROUNDS if view.policy else MAX_ROUNDS
     in_time = view.now - fix.started_at < (_MAX_WAIT if is_healthy else MAX_UNHEALTHY_WAIT)
     return Peer.FIXING if in_time and view.incident.status.consensus.round < max_rounds else Peer.FIXED
 
@@ -144,7 +145,7 @@ def _has_outlasted_fix(intent: Intent, other: Incident) -> bool:
     """Return True if requests still fail with the other Incident's fix, and this one has another change to revert."""
     verification = other.status.verification if other.status.phase is Phase.VERIFYING else None
     is_outlasted = verification is not None and verification.outlasted_at is not None
-    return is_outlasted and has_next_suspect(intent.view, other, intent.incident.status.hypotheses)
+    return is_outlasted and has_next_suspect(other, intent.incident.status.hypotheses)
 
 
 def _iter_explained(intent: Intent, others: Sequence[Incident]) -> Iterator[Link]:

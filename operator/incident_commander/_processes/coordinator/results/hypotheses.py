@@ -8,7 +8,7 @@ from incident_commander._core.tables.cause.table import explain_result
 from incident_commander._facts.changes.differences import summarise_differences
 from incident_commander._facts.changes.edited import ObjectChange
 from incident_commander._facts.snapshot import citing
-from incident_commander._fixes.planning.change_steps import HELM_ROLLBACKS, MEASURED_HARM, SUSPECTED_CHANGE
+from incident_commander._fixes.planning.change_steps import HELM_ROLLBACKS, SUSPECTED_CHANGE
 from incident_commander._fixes.planning.failed_reverts import (
     CHANGE_CAUSES,
     advise_after_revert,
@@ -18,17 +18,14 @@ from incident_commander._fixes.planning.failed_reverts import (
     list_editing_steps,
     list_failed_reverts,
 )
-from incident_commander._fixes.planning.policy import allows_safe_fixes
 from incident_commander._fixes.planning.stakes import MIN_ACTION_CONFIDENCE
 from incident_commander._processes.coordinator.transition import Draft
-from incident_commander._processes.coordinator.view import View
 from incident_commander._reporting.formatting.writes import get_written_object
 from incident_commander.api.causes import Cause
 from incident_commander.api.certainty import describe_certainty, find_suspect, is_likely, read_brief, read_certainty
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import Incident
 from incident_commander.api.plan import Plan
-from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.reverts import FailedRevert
 from incident_commander.api.statement import MAX_FACTS, Brief, Certainty, Explanation, Hypothesis
@@ -47,23 +44,21 @@ def find_tested(hypotheses: Sequence[Hypothesis], plan: Plan, edits: Sequence[Ob
     return next((h for h in own if SUSPECTED_CHANGE not in h.facts or _names_written_object(h, plan)), None)
 
 
-def has_next_suspect(view: View, fixer: Incident, hypotheses: Sequence[Hypothesis]) -> bool:
+def has_next_suspect(fixer: Incident, hypotheses: Sequence[Hypothesis]) -> bool:
     """Return True if the hypotheses offer the revert of another change than the one that ``fixer`` has reverted.
 
-    Another edit of the same object counts once requests have outlasted the revert. Without safe fixes, a revert that
-    may be automatic waits for the verdict.
+    Another edit of the same object counts once requests have outlasted the revert.
     """
     plan, verification = fixer.status.plan, fixer.status.verification
     if plan is None or verification is None:
         return False
-    may_write = view.mode is not Mode.AUTO or allows_safe_fixes(view.policy)
     tested = find_tested(fixer.status.hypotheses, plan, ())
     reverted = tested.facts.get(SUSPECTED_CHANGE) if tested else None
     offers = (h for h in hypotheses if {SUSPECTED_CHANGE, "revertCommand"} <= h.facts.keys() and not is_refuted(h))
     return any(
         not _names_written_object(h, plan) or (verification.outlasted_at and h.facts[SUSPECTED_CHANGE] != reverted)
         for h in offers
-        if h.confidence >= MIN_ACTION_CONFIDENCE and (may_write or MEASURED_HARM not in h.facts)
+        if h.confidence >= MIN_ACTION_CONFIDENCE
     )
 
 

@@ -107,7 +107,7 @@ def _restart(view: View, draft: Draft, message: str) -> Transition:
 
 
 def _release_rounds(view: View, message: str) -> Consensus:
-    """Close the interrupted rounds so that they neither rule out a Runbook nor use up ``consensus.maxRounds``."""
+    """Close the interrupted rounds so that they neither rule out a Runbook nor count towards the limit of rounds."""
     consensus = view.incident.status.consensus
     if consensus.certificate is not None and current_attempt(view.incident) is None:  # An attempt must stay auditable.
         consensus = discard_round(view, message)

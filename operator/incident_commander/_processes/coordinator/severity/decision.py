@@ -18,12 +18,10 @@ from incident_commander.api.statement import Severity
 
 def add_severe_harm(view: View, step: Transition) -> Transition:
     """Return the step with the measured harm, or with a poll while harm would make the Incident Critical."""
-    if not is_enabled(view) and not step.status.escalate_severe_harm:
-        return step
     harm = SevereHarm(at=view.now, message=view.severe_harm[:1024]) if view.severe_harm else step.status.severe_harm
-    status = step.status.model_copy(update={"escalate_severe_harm": is_enabled(view) or None, "severe_harm": harm})
+    status = step.status.model_copy(update={"severe_harm": harm})
     step = replace(step, status=status)
-    is_watched = is_enabled(view) and may_escalate(view.incident.model_copy(update={"status": status}))
+    is_watched = may_escalate(view.incident.model_copy(update={"status": status}))
     if is_watched and not view.has_fresh_harm and view.target_object is not None and _asks_for_user(view, step):
         return replace(step, lacks=step.lacks or Read.SEVERE_HARM)
     return step.requeue_within(POLL_INTERVAL.total_seconds()) if is_watched else step
@@ -32,11 +30,6 @@ def add_severe_harm(view: View, step: Transition) -> Transition:
 def _asks_for_user(view: View, step: Transition) -> bool:
     phase = step.status.phase
     return phase is not view.incident.status.phase and (phase.awaits_user or phase.terminal)
-
-
-def is_enabled(view: View) -> bool:
-    """Return the policy's setting, or the last one that was seen in a phase that reads no policy."""
-    return view.policy.spec.escalate_severe_harm if view.policy else bool(view.incident.status.escalate_severe_harm)
 
 
 def may_escalate(incident: Incident) -> bool:

@@ -11,7 +11,7 @@ from incident_commander._facts.metrics.service.recovery import LOOKBACK
 from incident_commander._processes.coordinator.failure.tracking import read_related
 from incident_commander._processes.coordinator.gather import CoordinatorContext
 from incident_commander._processes.coordinator.paging.gather import try_read_service
-from incident_commander._processes.coordinator.severity.decision import is_enabled, may_escalate
+from incident_commander._processes.coordinator.severity.decision import may_escalate
 from incident_commander._processes.coordinator.severity.harm import (
     CHRONIC_AFTER,
     describe_failing_requests,
@@ -37,7 +37,7 @@ class HarmWatch:
     async def read(self, view: View) -> str:
         """Describe the target's severe harm, or return an empty string if there is none or it cannot be measured."""
         uid = view.incident.metadata.uid
-        if view.target_object is None or not (is_enabled(view) and may_escalate(view.incident)):
+        if view.target_object is None or not may_escalate(view.incident):
             return ""
         harm = self._readings.get(uid)
         return await self.refresh(view, view.incident) if harm is None else harm

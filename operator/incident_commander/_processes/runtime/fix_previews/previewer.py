@@ -18,7 +18,6 @@ from incident_commander._fixes.guards.chain import BEFORE_APPROVAL
 from incident_commander._fixes.planning.approval.permissions import list_required_permissions
 from incident_commander._fixes.planning.fix_proposals.relevance import list_config_readers
 from incident_commander._fixes.planning.fix_proposals.reverts import is_shared_object
-from incident_commander._fixes.planning.policy import allows_safe_fixes
 from incident_commander._fixes.verification.delivery import describe_untested_readers
 from incident_commander._fixes.verification.observation import CHANGE_IN_PLACE
 from incident_commander._fixes.verification.service.served import USERS_SERVED
@@ -117,7 +116,7 @@ def _build_preview(
     if readers := [r for r in list_config_readers(plan, rulebook.situations) if reference(r.workload) not in restarted]:
         notes.append(f"the fix may end as Unverified: {describe_untested_readers(readers)}")
     is_comparable = not any(step.delegation or step.is_custom_fix for step in plan.steps)
-    if incident.spec.alerts and plan.approval_reason and is_comparable and allows_safe_fixes(rulebook.policy):
+    if incident.spec.alerts and plan.needs_approval and is_comparable:
         notes.append("the fix needs no approval if it equals a plan that the operator would apply by itself")
     verification = plan.verification
     if not incident.spec.alerts:
@@ -165,7 +164,7 @@ def _confine_radius(radius: BlastRadius, namespace: str | None) -> BlastRadius:
 
 
 def _describe_approval(plan: Plan, mode: Mode) -> str | None:
-    if plan.approval_reason is None and mode is Mode.AUTO:
+    if not plan.needs_approval and mode is Mode.AUTO:
         return None
     reason = plan.approval_reason or f"the policy is in mode {mode}"
     unnamed = [str(needed) for needed in list_required_permissions(plan) if str(needed) not in reason]

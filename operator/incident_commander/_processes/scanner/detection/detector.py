@@ -15,9 +15,7 @@ from incident_commander._facts.intake.silences import find_silence
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.owners import TEAM_KEYS, Objects
 from incident_commander._fixes.planning.policy import (
-    are_safe_fixes_enabled,
     is_detection_enabled,
-    is_early_detection_enabled,
     parse_stored_policy,
 )
 from incident_commander._processes.scanner.detection.alerts import (
@@ -164,11 +162,7 @@ class Detector:
         state.starts = record_starts(state.starts, workloads)
         reported = {_identify(symptom.target) for symptom in candidates if symptom}
         silent = (w for w in failing if _identify(w.object) not in reported)
-        early = (w for w in silent if not w.serving and is_early_detection_enabled(w.object, policies))
-        candidates += [
-            find_stalled_start(w, workloads, state.starts, has_safe_fixes=are_safe_fixes_enabled(w.object, policies))
-            for w in early
-        ]
+        candidates += [find_stalled_start(w, workloads, state.starts) for w in silent if not w.serving]
         outages = {_identify(workload.object) for workload in failing if has_lost_capacity(workload, workloads)}
         down = {*map(_identify, [*(w.object for w in failing if not w.serving), *(services[uid] for uid in lost)])}
         outages |= {_identify(services[uid]) for uid in lost}
@@ -176,7 +170,7 @@ class Detector:
         for symptom in filter(None, reversed(candidates)):  # The most urgent duplicate wins.
             target = _identify(symptom.target)
             is_upgrading = is_helm_upgrading(symptom.target, objects, self.helm_timeout, self.clock.now())
-            awaits_helm = is_upgrading and not (target in down and are_safe_fixes_enabled(symptom.target, policies))
+            awaits_helm = is_upgrading and target not in down
             tool = "the canary controller" if target in canaries else HELM_TOOL if awaits_helm else ""
             if is_detection_enabled(symptom.target, policies) and (not tool or target in outages):
                 key = _Key(target, symptom.name, symptom.revision, tool)

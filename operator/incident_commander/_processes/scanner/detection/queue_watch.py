@@ -18,7 +18,7 @@ from incident_commander._facts.metrics.workers.gather import BASELINE, find_queu
 from incident_commander._facts.metrics.workers.health import QueueHealth
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.config_state import readiness_changed_at
-from incident_commander._fixes.planning.policy import is_worker_detection_enabled, parse_stored_policy
+from incident_commander._fixes.planning.policy import is_detection_enabled, parse_stored_policy
 from incident_commander._processes.scanner.detection.alerts import build_alert, build_webhook, iter_firing_alerts
 from incident_commander._processes.scanner.detection.detector import Detector
 from incident_commander._processes.scanner.detection.pauses import is_known_pause
@@ -77,12 +77,10 @@ class QueueWatch:
         """
         store, now = self.detector.store, self.detector.clock.now()
         policies = list(map(parse_stored_policy, store.read("").get(kinds.REMEDIATION_POLICY.resource, ())))
-        if namespace not in self._workers and not any(policy.spec.workers.detection for policy in policies):
-            return
         workloads = {
             (w.object["kind"].lower(), fields.name(w.object)): w for w in list_workloads(store.read(namespace), now)
         }
-        enabled = {key for key, w in workloads.items() if is_worker_detection_enabled(w.object, policies)}
+        enabled = {key for key, w in workloads.items() if is_detection_enabled(w.object, policies)}
         workers, errors = self._workers.setdefault(namespace, {}), list[Exception]()
         objects: list[Object] = []
         for key in sorted({*enabled, *workers}):

@@ -34,12 +34,8 @@ from incident_commander._facts.releases.traffic import MIN_STEP_SECONDS
 from incident_commander._facts.releases.verdict import Analysis, Reason, Verdict
 from incident_commander._facts.snapshot.evidence import Evidence, build_target_ref, reference
 from incident_commander._fixes.planning.policy import (
-    are_safe_fixes_enabled,
     is_detection_enabled,
-    is_early_detection_enabled,
-    is_worker_detection_enabled,
     parse_stored_policy,
-    select_release_analysis,
 )
 from incident_commander._processes.scanner.detection.alerts import build_webhook, iter_firing_alerts
 from incident_commander._processes.scanner.detection.detector import Detector
@@ -52,7 +48,7 @@ from incident_commander._reporting.history.events import build_object_event
 from incident_commander.api import kinds
 from incident_commander.api.detection import DOUBT_LABEL, REQUEST_SOURCE_LABEL, AlertDoubt, is_regression
 from incident_commander.api.incident import Alert
-from incident_commander.api.policy import ReleaseAnalysis, RemediationPolicy
+from incident_commander.api.policy import RemediationPolicy
 from incident_commander.errors import AlreadyExists, ClusterError, MetricsUnavailable, NotDelivered
 
 WINDOW = MAX_ANALYSIS + timedelta(minutes=5)
@@ -175,23 +171,15 @@ class ReleaseWatch:
             revisions = [revision.number for revision in workload.revisions[:1]]
             # A replaced pod may be the first to load an edit.
             changes = (revisions, edited_at, edited_at and {*map(fields.name, workload.serving)})
-            if changes == progress.settled_for or self.get_setting(workload) is ReleaseAnalysis.DISABLED:
+            if changes == progress.settled_for or not self.is_enabled(workload):
                 continue
             may_abort = len(workload.new_pods) < len(workload.pods) and is_canary_running(workload, workloads)
             if not may_abort and not has_canary_analysis(obj, controlled):
                 yield workload, changes, progress
 
-    def get_setting(self, workload: Workload) -> ReleaseAnalysis:
-        """Return what the policies ask for this workload."""
-        return select_release_analysis(workload.object, self._policies)
-
-    def detects_early(self, workload: Workload) -> bool:
-        """Return True if the workload's policies accept Incidents that rest on less than a verdict of its own."""
-        return is_early_detection_enabled(workload.object, self._policies)
-
-    def has_safe_fixes(self, workload: Workload) -> bool:
-        """Return True if the workload's policies set ``spec.safeFixes.enabled``."""
-        return are_safe_fixes_enabled(workload.object, self._policies)
+    def is_enabled(self, workload: Workload) -> bool:
+        """Return True unless the workload's policies turn detection off."""
+        return is_detection_enabled(workload.object, self._policies)
 
     @property
     def _policies(self) -> list[RemediationPolicy]:
@@ -221,14 +209,13 @@ class ReleaseWatch:
         live, pending = live or await self._read_live(workload), []
         remote = await read_remote_callers(self.detector.cluster, live, evidence.captured_at) if live else []
         # The detector tells a slow start from a stalled one, which the requests cannot.
-        watches_starts = self.detects_early(workload) and is_detection_enabled(workload.object, self._policies)
         for listed in list_releases(keep_own_pods(evidence, live), live, WINDOW) if live else ():
-            release = replace(listed, expects_downtime=watches_starts and workload.stops_all_pods)
+            release = replace(listed, expects_downtime=workload.stops_all_pods)
             if release.key in progress.recorded or _is_own_or_undated(release):
                 continue
             analysis = await self.analyse(evidence, release, remote, graph=graph)
-            edits, has_safe_fixes = release.change.edits if release.change else (), self.has_safe_fixes(workload)
-            is_current = release.superseded_at is None and is_in_effect(edits, has_safe_fixes=has_safe_fixes)
+            edits = release.change.edits if release.change else ()
+            is_current = release.superseded_at is None and is_in_effect(edits)
             for finding in analysis.findings if is_current else ():
                 await self._raise_alert(workload, workloads, remote, release, finding)
             if analysis.verdict is Verdict.PENDING:
@@ -249,19 +236,17 @@ class ReleaseWatch:
         release: Release,
         analysis: Analysis,
     ) -> None:
-        """Alert on the workload whose series regressed, as a rule would. For a caller, both must have opted in."""
+        """Alert on the workload whose series regressed, as a rule would. For a caller, both must allow detection."""
         callers = [w for w in workloads if build_target_ref(w.object).short_ref == analysis.caller]
         for caller in (caller.workload for caller in remote if caller.name == analysis.caller):
             others = list_workloads(self.detector.store.read(fields.namespace(caller)), released.now)
             callers += (other for other in others if reference(other.object) == reference(caller))
-        if self.get_setting(released) is ReleaseAnalysis.ENABLED:
+        if self.is_enabled(released):
             for affected in callers if analysis.caller else [released]:
                 await self.alert(affected, release, analysis)
 
     async def alert(self, affected: Workload, release: Release, analysis: Analysis) -> None:
         """Send a regression's alert if the workload's policy and the silences allow it, and track it until recovery."""
-        if analysis.doubt and not self.detects_early(affected):
-            return
         regression = build_regression(affected, release, analysis, self.detector.cluster_labels)
         await self._update_alert(self._track(regression), [affected])
 
@@ -285,12 +270,11 @@ class ReleaseWatch:
         A poll reuses the recent discovery of request metrics.
         """
         surveys = self._surveys if is_poll else None
-        release = replace(release, detects_early=is_early_detection_enabled(release.workload, self._policies))
         try:
             if release.path:
                 return await analyse_path_change(self.metrics, evidence, release, surveys)
             analysis = await analyse_release(self.metrics, evidence, release, remote, surveys, graph)
-            if analysis.reason is Reason.NO_METRICS and is_worker_detection_enabled(release.workload, self._policies):
+            if analysis.reason is Reason.NO_METRICS:
                 cluster, now = self.detector.cluster, evidence.captured_at
                 return await analyse_worker_release(cluster, self.metrics, release, now) or analysis
             return analysis
@@ -325,7 +309,7 @@ class ReleaseWatch:
         if (
             (workload := next((w for w in workloads if _is_about(alert, w)), None)) is None
             or (regression.had_pods and not desired_pods(workload.object))
-            or not (regression.is_sent or self.get_setting(workload) is ReleaseAnalysis.ENABLED)
+            or not (regression.is_sent or self.is_enabled(workload))
             or now - alert.starts_at > (_MAX_DOUBTFUL_AGE if DOUBT_LABEL in alert.labels else _MAX_ALERT_AGE)
             or await self._has_recovered(regression, workload, now)
         ):

@@ -50,11 +50,7 @@ def record_starts(records: Mapping[str, StartRecord], workloads: Sequence[Worklo
 
 
 def find_stalled_start(
-    workload: Workload,
-    workloads: Sequence[Workload],
-    records: Mapping[str, StartRecord],
-    *,
-    has_safe_fixes: bool = False,
+    workload: Workload, workloads: Sequence[Workload], records: Mapping[str, StartRecord]
 ) -> Symptom | None:
     """Return the symptom of a release that replaced the serving pods by pods that have yet to become ready."""
     record, released_at = records.get(fields.text(workload.object, "metadata", "uid")), workload.released_at
@@ -68,7 +64,7 @@ def find_stalled_start(
         return None
     # The log of a container that keeps exiting shows whether it needs a dependency, so the diagnosis decides.
     is_looping = any(not c.init and c.restarts >= MIN_LOOP_RESTARTS for pod in starting for c in pods.containers(pod))
-    may_wait = not (is_looping and has_safe_fixes) and workload.now < since + SILENT_START_GRACE
+    may_wait = not is_looping and workload.now < since + SILENT_START_GRACE
     if may_wait and may_await_dependency(workload, workloads, since, workload.now):
         return None
     usual = f", and its earlier pods started in {record.usual.total_seconds():.0f} s" if record.usual else ""

@@ -73,7 +73,7 @@ _ERRORS, _STRICT = {"error_ratio": 0.9}, {"ROUNDING": "strict"}
 _ALLOW = _CreatePolicy("clients", ({"from": [{"podSelector": {}}]},), at=FROM_START)
 _NO_CLIENT = {"spec": {"ingress": [{"from": [{"podSelector": {"matchLabels": {"role": "frontend"}}}]}]}}
 _edit = partial(
-    request_family, fixes=(*_REVERT, ActionName.ROLLBACK_ROLLOUT), deliberate=True, is_restore=True, weight=0
+    request_family, fixes=(*_REVERT, ActionName.ROLLBACK_ROLLOUT), deliberate=True, is_ordinary_edit=True, weight=0
 )
 _object = partial(Family, fixes=_REVERT, deliberate=True, needs_revert_objects=True, weight=0, replicas=2)
 _path = partial(_object, has_request_alerts=True, companions=BEHIND_WEB, alert_seconds=420)

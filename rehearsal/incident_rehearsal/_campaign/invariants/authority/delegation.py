@@ -41,7 +41,7 @@ def check_operator_write(incident: Object | None, request: str) -> Iterator[Viol
 
 
 def check_start(start: Write) -> Iterator[Violation]:
-    """Require an approval of the plan's digest. No mode, opt-in or unanswered request replaces it."""
+    """Require an approval of the plan's digest. No mode replaces it."""
     if not is_approved(start):
         yield start.violate("delegated-approval", "the attempt started without a valid approval of its plan")
 

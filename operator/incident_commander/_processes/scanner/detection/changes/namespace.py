@@ -1,6 +1,6 @@
 """One namespace's changes that await a verdict, and whether they must be dated again. Pure."""
 
-from collections.abc import Container, Iterable, Sequence, Set
+from collections.abc import Iterable, Sequence, Set
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 from typing import NamedTuple
@@ -89,23 +89,16 @@ class NamespaceChanges:
         """Disregard the writes so far."""
         self._dated, self._is_settling, self.pending = self._writes, False, {}
 
-    def update(
-        self,
-        evidence: Evidence,
-        services: Iterable[str],
-        bystanders: Iterable[str] = (),
-        safe_fix_targets: Container[str] = (),
-    ) -> None:
+    def update(self, evidence: Evidence, services: Iterable[str]) -> None:
         """Date the changes on these services' paths from a live read. Another tool's canary is left to that tool."""
         now, sources, wanted = evidence.captured_at, keep_request_sources(evidence), {*services}
         workloads = [workload for kind in LONG_RUNNING_KINDS for workload in evidence.list_objects(kind)]
         canaries = {reference(workload) for workload in workloads if has_canary_analysis(workload, workloads)}
         changes = [change for change in list_all_changes(evidence, LOOKBACK) if change.workloads.isdisjoint(canaries)]
         recent = (Pending(r, sources) for r in list_path_changes(evidence, changes) if r.at >= now - WINDOW)
-        unlinked = list_bystander_changes(evidence, changes, safe_fix_targets) if (screened := {*bystanders}) else []
+        unlinked = list_bystander_changes(evidence, changes) if wanted else []
         others = (Pending(r, sources, is_screened=True) for r in unlinked if r.at >= now - WINDOW)
-        found = {entry.key: entry for entry in others if entry.key[0] in screened}
-        found |= {entry.key: entry for entry in recent if entry.key[0] in wanted}
+        found = {entry.key: entry for entry in (*others, *recent) if entry.key[0] in wanted}
         for key in found.keys() & self.pending.keys():
             found[key] = replace(self.pending[key], release=found[key].release, sources=sources)
             found[key].is_screened &= found[key].release.role is not Role.AFFECTED

@@ -15,7 +15,6 @@ from incident_commander._processes.scanner.detection.changes.namespace import LO
 from incident_commander._processes.scanner.detection.release_watch import ReleaseWatch
 from incident_commander._processes.scanner.detection.workloads import Workload, list_workloads
 from incident_commander.api import kinds
-from incident_commander.api.policy import ReleaseAnalysis
 from incident_commander.errors import ClusterError, MetricsUnavailable, NotDelivered
 
 MAX_READS_PER_LOOK = 4
@@ -79,11 +78,9 @@ class ChangeWatch:
                 state.skip()
 
     def _find_services(self, namespace: str) -> dict[str, Workload]:
-        """Return the workloads that the policies opt in, by reference."""
+        """Return the workloads for which detection is on, by reference."""
         workloads = list_workloads(self.releases.detector.store.read(namespace), self._now)
-        return {
-            reference(w.object): w for w in workloads if self.releases.get_setting(w) is not ReleaseAnalysis.DISABLED
-        }
+        return {reference(w.object): w for w in workloads if self.releases.is_enabled(w)}
 
     def _list_outdated(self) -> list[NamespaceChanges]:
         """Order the namespaces to read. A shared object outdates all, which must not delay a namespace's own change."""
@@ -102,11 +99,7 @@ class ChangeWatch:
         evidence = await read_evidence(cluster, state.name, state.read_at)
         jobs = {kinds.JOB.resource: await cluster.list(kinds.JOB, state.name)}
         evidence = replace(evidence, objects={**evidence.objects, **jobs}, versions=self.feed.select(state.name))
-        services = self._find_services(state.name)
-        bystanders = [ref for ref in services if self.releases.detects_early(services[ref])]
-        state.update(
-            evidence, services, bystanders, {r for r in bystanders if self.releases.has_safe_fixes(services[r])}
-        )
+        state.update(evidence, self._find_services(state.name))
         return evidence
 
     async def _screen(self, state: NamespaceChanges) -> None:
