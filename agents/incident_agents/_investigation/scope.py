@@ -1,7 +1,6 @@
 """The namespace, time range and data sources to which an investigation is confined."""
 
 import asyncio
-import re
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -22,12 +21,11 @@ from incident_commander._fixes.journal.store import get_key
 from incident_commander._reporting.change_queries.client import UserHistory
 from incident_commander._reporting.formatting.story import began_at
 from incident_commander.api import kinds
+from incident_commander.api.duration import parse_duration
 from incident_commander.api.incident import Alert, Incident
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.errors import ClusterError, Forbidden, InvalidPayload
 
-UNIT_SECONDS = {"s": 1, "m": 60, "h": 3600, "d": 86400}
-_AGE = re.compile(r"-?([0-9]{1,5})([smhd])")
 LOOKBACK = timedelta(hours=24)
 CLUSTER_KINDS = (kinds.NODE, kinds.STORAGE_CLASS, kinds.PRIORITY_CLASS, kinds.INGRESS_CLASS)
 """Cluster-scoped kinds that describe shared infrastructure and no other tenant."""
@@ -107,8 +105,8 @@ class Scope:
         return max(start, self.start), min(end, self.end)
 
     def _parse_moment(self, argument: str, text: str) -> datetime:
-        if age := _AGE.fullmatch(text):
-            return self.end - timedelta(seconds=int(age[1]) * UNIT_SECONDS[age[2]])
+        with suppress(ValueError):
+            return self.end - parse_duration(text.removeprefix("-"))
         try:
             at = datetime.fromisoformat(text)
         except ValueError:

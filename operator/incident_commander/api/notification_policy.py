@@ -5,8 +5,6 @@ teams often own them.
 """
 
 import enum
-import re
-from datetime import timedelta
 from typing import Annotated, Literal
 
 from pydantic import Field
@@ -24,12 +22,6 @@ DurationText = Annotated[
 TimeOfDay = Annotated[str, Field(max_length=5, pattern=r"^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$")]
 """A time of day such as 22:00."""
 DestinationName = Annotated[str, Field(min_length=1, max_length=63)]
-
-
-def parse_duration(text: str) -> timedelta:
-    """Parse a ``DurationText``."""
-    parts = {unit: int(number) for number, unit in re.findall(r"([0-9]+)([hms])", text)}
-    return timedelta(hours=parts.get("h", 0), minutes=parts.get("m", 0), seconds=parts.get("s", 0))
 
 
 class NotificationEvent(enum.StrEnum):

@@ -26,5 +26,5 @@ def test_advice_has_one_example(target):
 
 
 def test_an_invalid_duration_is_quoted_with_its_option():
-    with pytest.raises(CommandError, match="'2w' for --since"):
-        parse_duration_option("2w", "--since", "")
+    with pytest.raises(CommandError, match="--since: '2 weeks' is not a duration"):
+        parse_duration_option("2 weeks", "--since", "")

@@ -13,7 +13,7 @@ from pydantic import Field
 from incident_agents._diagnosis.localise.shifts import MIN_BEFORE
 from incident_agents._diagnosis.metrics.measures import Measure, measure_of
 from incident_agents._diagnosis.metrics.subjects import NAMESPACE_LABELS
-from incident_agents._investigation.scope import UNIT_SECONDS, Scope, format_moment
+from incident_agents._investigation.scope import Scope, format_moment
 from incident_agents._investigation.tools.tool import Moment, Rows, Search, list_source_gaps
 from incident_commander._core.ports import Series
 from incident_commander._facts.metrics.series.changes import detect_change
@@ -21,6 +21,7 @@ from incident_commander._facts.metrics.series.samples import Points, compute_rat
 from incident_commander._facts.promql import queries
 from incident_commander._facts.promql.selectors import METRIC_NAME, inject_label_matchers, parse_selectors
 from incident_commander._facts.redaction.outbound import hide_by_name
+from incident_commander.api.duration import parse_duration
 from incident_commander.api.meta import Model
 from incident_commander.errors import Forbidden, MetricsUnavailable, QueryRefused
 
@@ -39,7 +40,7 @@ _NAME_PART = re.compile(r"[A-Za-z0-9_:]+")
 _LITERALS = re.compile(r""""(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`|#[^\r\n]*""")
 _ESCAPES_SCOPE = re.compile(r"@|(?<![a-z_:])offset(?![a-z_:])|\blabel_\w+\s*\(", re.IGNORECASE)
 """Modifiers that read other times, and functions that could cut a secret label into unrecognisable pieces."""
-_RANGE = re.compile(r"([0-9]{1,4})([smh])(?::(?:[1-9][0-9]s|[1-9][0-9]?m)?)?")
+_RANGE = re.compile(r"([0-9]{1,4}[smh])(?::(?:[1-9][0-9]s|[1-9][0-9]?m)?)?")
 
 
 class SeriesRow(Model):
@@ -139,7 +140,7 @@ def _measure_lookback(promql: str) -> timedelta:
     if _ESCAPES_SCOPE.search(code):
         raise Forbidden("offset, @ and label_ functions are not allowed; select the time with since and until")
     ranges = [_RANGE.fullmatch(text.strip()) for text in re.findall(r"\[([^\]]*)", code)]
-    seconds = sum(int(match[1]) * UNIT_SECONDS[match[2]] if match else math.inf for match in ranges)
+    seconds = sum(parse_duration(match[1]).total_seconds() if match else math.inf for match in ranges)
     if seconds > _MAX_RANGE_SECONDS or sum(":" in match[0] for match in ranges if match) > 1:
         raise Forbidden(
             "write ranges like [5m], with at most one subquery like [10m:1m]; together they may cover at most 1h"

@@ -6,11 +6,11 @@ from datetime import timedelta
 
 from incident_commander._facts.promql.alert_expression import get_expression
 from incident_commander._facts.promql.tokens import tokenize
+from incident_commander.api.duration import parse_duration
 from incident_commander.api.incident import Alert
 
-_RANGE = re.compile(r"\[(\w{1,16})(:?)")
-_DURATION = re.compile(r"(\d+)(ms|[smhdwy]?)")
-_UNIT_SECONDS = {"ms": 0.001, "": 1, "s": 1, "m": 60, "h": 3600, "d": 86400, "w": 604800, "y": 31536000}
+_RANGE = re.compile(r"\[([0-9][0-9.smhdwy]*)\w*(:?)")
+_MAX_LOOKBACK = timedelta(days=365)
 _EVALUATION_DELAY = timedelta(seconds=90)
 """A scrape and a rule evaluation."""
 _MAX_ALERT_LOOKBACK = timedelta(minutes=15)
@@ -18,12 +18,19 @@ _MAX_ALERT_LOOKBACK = timedelta(minutes=15)
 
 def measure_lookback(promql: str) -> timedelta:
     """Return the longest range selector plus the longest subquery range, up to a year."""
-    longest: dict[str, float] = {}
+    longest: dict[str, timedelta] = {}
     code = "".join(token.text for token in tokenize(promql) if token.kind != "string")
     for duration, subquery in _RANGE.findall(code):
-        seconds = sum(int(number) * _UNIT_SECONDS[unit] for number, unit in _DURATION.findall(duration))
-        longest[subquery] = max(seconds, longest.get(subquery, 0))
-    return timedelta(seconds=min(sum(longest.values()), _UNIT_SECONDS["y"]))
+        longest[subquery] = max(_parse_range(duration), longest.get(subquery, timedelta()))
+    return min(sum(longest.values(), timedelta()), _MAX_LOOKBACK)
+
+
+def _parse_range(text: str) -> timedelta:
+    """Parse a range, in which a number without a unit is seconds. An invalid one is taken as the longest."""
+    try:
+        return parse_duration(f"{text}s" if text[-1].isdigit() else text)
+    except ValueError:
+        return _MAX_LOOKBACK
 
 
 def measure_alert_lookback(alerts: Sequence[Alert]) -> timedelta:

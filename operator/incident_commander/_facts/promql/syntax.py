@@ -9,6 +9,7 @@ from typing import NamedTuple
 import re2
 
 from incident_commander._facts.promql.tokens import tokenize
+from incident_commander.api.duration import parse_duration
 
 
 class PromQLError(ValueError):
@@ -119,8 +120,6 @@ AGGREGATES = frozenset({"sum", "min", "max", "avg", "count", "group", "quantile"
 _WITH_PARAMETER = frozenset({"quantile", "topk", "bottomk"})
 _PRECEDENCE = {"or": 1, "and": 2, "unless": 2, "==": 3, "!=": 3, "<": 3, "<=": 3, ">": 3, ">=": 3}
 _PRECEDENCE |= {"+": 4, "-": 4, "*": 5, "/": 5, "%": 5, "^": 6}
-_DURATION = re.compile(r"(\d+(?:\.\d+)?)(ms|[smhdwy])")
-_UNITS = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0, "d": 86400.0, "w": 604800.0, "y": 31536000.0}
 _QUOTES = ('"', "'", "`")
 _ESCAPES = {"n": "\n", "r": "\r", "t": "\t", "\\": "\\", '"': '"', "'": "'"}
 
@@ -228,16 +227,16 @@ class _Parser:
                 node = self._parse_range(node)
             elif self.peek().lower() == "offset" and isinstance(node, Selector):
                 self.take()
-                node = Selector(node.matchers, node.range_seconds, parse_duration(self.take()))
+                node = Selector(node.matchers, node.range_seconds, _parse_seconds(self.take()))
             else:
                 return node
 
     def _parse_range(self, node: Node) -> Node:
         self.take("[")
-        seconds = parse_duration(self.take())
+        seconds = _parse_seconds(self.take())
         if self.peek() == ":":
             self.take()
-            step = parse_duration(self.take()) if self.peek() != "]" else 15.0
+            step = _parse_seconds(self.take()) if self.peek() != "]" else 15.0
             self.take("]")
             return Subquery(node, seconds, step)
         self.take("]")
@@ -320,12 +319,11 @@ class _Parser:
         return Matcher(label, operator, _unquote(self.take()))
 
 
-def parse_duration(text: str) -> float:
-    """Convert a duration such as ``1h30m`` to seconds. Raises ``PromQLError``."""
-    parts = _DURATION.findall(text)
-    if not parts or "".join(number + unit for number, unit in parts) != text:
-        raise PromQLError(f"{text!r} is not a duration, such as 5m")
-    return sum(float(number) * _UNITS[unit] for number, unit in parts)
+def _parse_seconds(token: str) -> float:
+    try:
+        return parse_duration(token).total_seconds()
+    except ValueError as error:
+        raise PromQLError(str(error)) from None
 
 
 def _unquote(token: str) -> str:

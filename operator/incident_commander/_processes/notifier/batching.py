@@ -4,7 +4,8 @@ from collections import deque
 from collections.abc import Collection
 from datetime import datetime, timedelta
 
-from incident_commander.api.notification_policy import Digest, parse_duration
+from incident_commander.api.duration import parse_duration
+from incident_commander.api.notification_policy import Digest
 
 Key = tuple[str, str]
 """An Incident by namespace and name."""

@@ -13,6 +13,7 @@ from incident_commander._processes.notifier.quiet_hours import find_zone, next_d
 from incident_commander._processes.notifier.schedule import Rules
 from incident_commander.api import kinds
 from incident_commander.api.conditions import PolicyConditionType, set_condition
+from incident_commander.api.duration import parse_duration
 from incident_commander.api.meta import Condition, ObjectMeta
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
 from incident_commander.api.notification_policy import (
@@ -21,7 +22,6 @@ from incident_commander.api.notification_policy import (
     NotificationPolicyStatus,
     Notify,
     list_destinations,
-    parse_duration,
 )
 from incident_commander.api.reasons import NotificationReason
 from incident_commander.api.statement import Severity

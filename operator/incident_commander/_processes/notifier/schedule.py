@@ -14,6 +14,7 @@ from incident_commander._reporting.history.attention import find_waiting_page
 from incident_commander._reporting.history.request import is_blocked_by_claim, is_prevention_request, is_unattended
 from incident_commander._reporting.history.timeline import last_serial, list_entries_after
 from incident_commander.api.attention import AttentionReason, AttentionState
+from incident_commander.api.duration import parse_duration
 from incident_commander.api.forwarding import list_own_alerts
 from incident_commander.api.incident import AlertStatus, DestinationStatus, Incident, Outcome, Phase, TimelineEntry
 from incident_commander.api.names import LABEL_MUTED
@@ -25,7 +26,6 @@ from incident_commander.api.notification_policy import (
     Notify,
     Unless,
     list_destinations,
-    parse_duration,
 )
 from incident_commander.api.notification_policy import NotificationEvent as Event
 from incident_commander.api.paging import PageState, Problem

@@ -5,7 +5,7 @@ import math
 import pytest
 
 from incident_commander._facts.promql import queries
-from incident_commander._facts.promql.syntax import PromQLError, parse, parse_duration
+from incident_commander._facts.promql.syntax import PromQLError, parse
 from incident_commander.api.meta import TargetRef
 from incident_rehearsal._simulator.prometheus.beginning import get_earliest_time
 from incident_rehearsal._simulator.prometheus.evaluator import Evaluator
@@ -206,8 +206,8 @@ class TestFunctions:
             ask(tsdb, text)
 
     def test_durations(self) -> None:
-        assert parse_duration("1h30m") == 5400
-        assert parse_duration("300ms") == 0.3
+        assert parse("up[1h30m]").range_seconds == 5400
+        assert parse("up[300ms]").range_seconds == 0.3
 
 
 def test_every_query_that_code_can_name_and_every_rule_can_be_parsed() -> None:
