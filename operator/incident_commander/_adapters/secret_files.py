@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from incident_commander._facts.bundles.encoding import read_text_file
+from incident_commander._adapters.text_files import read_text_file
 
 
 class SecretFileError(OSError):
@@ -19,8 +19,6 @@ def read_secret_file(path: Path, *, allow_empty: bool = False, allow_lines: bool
         secret = read_text_file(path.expanduser()).strip()
     except OSError as error:
         raise SecretFileError(path, f"cannot be read: {error.strerror}") from None
-    except UnicodeDecodeError as error:
-        raise SecretFileError(path, f"cannot be read: byte {error.start} is not {error.encoding} text") from None
     except ValueError, RuntimeError:  # a null character, or the home directory of an unknown user
         raise SecretFileError(path, "cannot be read: the path is invalid") from None
     if not secret and not allow_empty:

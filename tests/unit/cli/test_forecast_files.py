@@ -67,7 +67,7 @@ def test_errors_name_the_line(rows, message):
         parse_table(f"Time,disk\n{rows}")
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "cp1252"])
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 def test_formats_and_encodings_give_the_same_forecast(tmp_path, encoding):
     rows = [{"metric": {"id": "Größe"}, "values": [[at.timestamp(), str(value)] for at, value in SAMPLES]}]
     data = {"resultType": "matrix", "result": rows}
@@ -78,6 +78,15 @@ def test_formats_and_encodings_give_the_same_forecast(tmp_path, encoding):
         outputs.add(run(tmp_path / "usage", "--limit", 1200, "-o", "json").output)
     (output,) = outputs
     assert json.loads(output)["forecasts"][0]["status"] == "Warning"
+
+
+def test_excels_ansi_csv_is_refused_with_the_format_to_choose(tmp_path):
+    table = "Zeit;Größe\n" + "".join(f"{at};{value}\n" for at, value in SAMPLES)
+    (tmp_path / "usage").write_text(table, encoding="cp1252")
+    result = run(tmp_path / "usage", "--limit", 1200)
+    assert result.exit_code == 2
+    assert "line 1 is not UTF-8" in result.output
+    assert '"CSV UTF-8"' in result.output
 
 
 def test_series_with_one_id_are_told_apart(tmp_path):

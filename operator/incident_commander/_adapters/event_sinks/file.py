@@ -2,6 +2,7 @@
 
 import asyncio
 import fcntl
+import json
 import os
 import re
 from collections.abc import AsyncIterator
@@ -10,7 +11,6 @@ from typing import BinaryIO, TextIO
 
 from incident_commander._adapters.options import require_option
 from incident_commander._core.ports import AuditEvent, Driver, Options, StoredEvent
-from incident_commander._facts.bundles.encoding import MARK_BYTES, detect_encoding
 from incident_commander.errors import ConfigurationError, NotDelivered
 
 _HEAD = re.compile(rb'"id":"([^"]+)/(\d{1,9})".*?"digest":"sha256:([0-9a-f]{64})"')
@@ -49,10 +49,10 @@ class File:
             raise NotDelivered(f"{self._path}: {error.strerror or error}") from error
 
     def _open(self) -> TextIO:
-        """Open the file in its detected encoding. Copies may have a byte order mark or be UTF-16 (PowerShell)."""
+        """Open the file as text. Copies may have a byte order mark or be UTF-16 (PowerShell)."""
         with self._path.open("rb") as file:
-            start = file.read(MARK_BYTES)
-        return self._path.open(encoding=detect_encoding(start), errors="replace", newline="\n")
+            start = file.read(4).lstrip(b"\0")  # A crash can leave null bytes.
+        return self._path.open(encoding=json.detect_encoding(start), errors="replace", newline="\n")
 
     def _append(self, event: AuditEvent) -> str:
         """Append and sync an event under a file lock unless its key exists, and return the stored digest."""

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from incident_commander._facts.bundles.encoding import read_text_file
+from incident_commander._adapters.text_files import read_text_file
 from incident_commander._facts.kube.manifests.loader import TYPED_FILE, DocumentError, load_document
 from incident_commander.errors import ConfigurationError
 
@@ -105,7 +105,7 @@ def _load(path: Path) -> Settings | None:
         raise ConfigurationError(f"no API server: kubeconfig {path} is not YAML: {error}") from None
     except FileNotFoundError:
         return None
-    except (OSError, UnicodeDecodeError) as error:
+    except OSError as error:
         raise ConfigurationError(f"no API server: kubeconfig {path} cannot be read: {error}. {_ADVICE}") from error
     if content is None:
         return {}

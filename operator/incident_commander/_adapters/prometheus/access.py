@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from incident_commander._adapters.secret_files import read_secret_file
+from incident_commander._adapters.text_files import read_text_file
 from incident_commander._adapters.tls import ClientTls
-from incident_commander._facts.bundles.encoding import read_text_file
 from incident_commander.errors import ConfigurationError, MetricsUnavailable
 from incident_commander.settings import PREFIX, Settings
 
@@ -87,5 +87,5 @@ def _read_token(path: Path) -> str:
 def _read_headers_file(path: Path) -> str:
     try:
         return read_text_file(path)
-    except (OSError, UnicodeDecodeError) as error:
+    except OSError as error:
         raise MetricsUnavailable(f"{PREFIX}PROMETHEUS_HEADERS_FILE: {error}") from error

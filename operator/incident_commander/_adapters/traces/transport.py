@@ -12,9 +12,9 @@ from yarl import URL
 from incident_commander._adapters.http_body import read_body
 from incident_commander._adapters.proxy import environment_proxy
 from incident_commander._adapters.sessions import open_session
+from incident_commander._adapters.text_files import read_text_file
 from incident_commander._adapters.tls import ClientTls
 from incident_commander._core.ports import Span
-from incident_commander._facts.bundles.encoding import read_text_file
 from incident_commander._facts.snapshot.spans import parse_otlp
 from incident_commander.errors import ConfigurationError, TracesUnavailable
 from incident_commander.settings import PREFIX, Settings

@@ -13,10 +13,10 @@ from incident_commander._cli.forecast.table import parse_table
 from incident_commander._cli.work.failure import CommandError, ExitCode
 from incident_commander._cli.work.progress import show_progress
 from incident_commander._cli.work.session import create_console
-from incident_commander._facts.bundles.encoding import MARK_BYTES, detect_encoding
 from incident_commander._facts.forecasting.catalogue import Resource
 from incident_commander._facts.forecasting.usage import LabelledPoints, Usage, join_limits
 from incident_commander._facts.forecasting.workloads import belongs_to_containers, build_restarts_resource
+from incident_commander._facts.text.decoding import decode_output, decode_text
 from incident_commander.errors import MetricsUnavailable, QueryRefused
 from incident_commander.settings import Settings
 
@@ -48,6 +48,9 @@ def read_file(path: Path, limit: float | str) -> Dataset:
         series = join_limits(Resource("file", "", limit), _parse_file(path.read_bytes()), ())
         if any(abs(usage.points[:, 0]).max() > _MAX_TIMESTAMP for usage in series):
             raise ValueError("timestamps must be Unix seconds")
+    except UnicodeError as error:
+        advice = 'pass uncompressed CSV or JSON in UTF-8; in Excel, save as "CSV UTF-8"'
+        raise CommandError(f"read {path}", str(error), advice, ExitCode.USAGE) from error
     except (OSError, ValueError) as error:
         advice = "pass CSV with a time column, or an uncompressed JSON response of Prometheus's /api/v1/query_range"
         raise CommandError(f"read {path}", str(error), advice, ExitCode.USAGE) from error
@@ -55,16 +58,11 @@ def read_file(path: Path, limit: float | str) -> Dataset:
 
 
 def _parse_file(content: bytes) -> Sequence[LabelledPoints]:
-    encoding = detect_encoding(content[:MARK_BYTES])
-    if _JSON_START.match(content[:1024].decode(encoding, "replace")):
+    if _JSON_START.match(decode_output(content[:1024])):
         return parse_matrix(content)
     if len(content) > _MAX_CSV_MIB * 2**20:
         raise ValueError(f"CSV is limited to {_MAX_CSV_MIB} MiB; export fewer series or use a longer step")
-    try:
-        text = content.decode(encoding)
-    except UnicodeDecodeError:
-        text = content.decode("cp1252", "replace")  # Excel's default on Windows
-    return parse_table(text)
+    return parse_table(decode_text(content))
 
 
 def read_prometheus(

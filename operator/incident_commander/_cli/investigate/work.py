@@ -7,6 +7,7 @@ from pydantic import ValidationError
 
 from incident_agents._investigation.checks import replay
 from incident_agents._investigation.scope import Sources
+from incident_commander._adapters.text_files import read_text_file
 from incident_commander._cli.investigate.scopes import load_bundle, open_bundle_scope, open_cluster_scope
 from incident_commander._cli.options import Output
 from incident_commander._cli.render.investigation import render_investigation
@@ -68,7 +69,7 @@ def show_replay(path: Path, outputs: Outputs) -> ExitCode:
     """Check a saved transcript again and print it."""
     operation = f"replay {path}"
     try:
-        transcript = replay(Transcript.model_validate_json(path.read_bytes()))
+        transcript = replay(Transcript.model_validate_json(read_text_file(path)))
     except (OSError, ValidationError) as error:
         problem = str(error.strerror) if isinstance(error, OSError) else "the file is not a transcript"
         return fail(CommandError(operation, problem, "save one with --transcript", ExitCode.USAGE), operation, "")

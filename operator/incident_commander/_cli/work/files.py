@@ -7,9 +7,9 @@ from typing import Any
 
 from incident_commander._cli.work.failure import CommandError
 from incident_commander._core.ports import Object
-from incident_commander._facts.bundles.encoding import MARK_BYTES, detect_encoding
 from incident_commander._facts.kube.manifests.loader import Dialect, DocumentError, LimitError, load_documents
 from incident_commander._facts.kube.manifests.scalars import resolve_stored_scalar
+from incident_commander._facts.text.decoding import decode_text
 
 MAX_FILE = 4 * 1024 * 1024
 """Bytes. An Incident stays under 256 KiB; a List of them may be exported."""
@@ -40,16 +40,16 @@ def read_documents(path: Path) -> list[Any]:
 
 
 def read_text(path: Path) -> str:
-    """Return the text of a file, or of standard input for ``-``, in its detected encoding. Raises ``CommandError``."""
+    """Return the text of a file, or of standard input for ``-``. Raises ``CommandError``."""
     try:
         # Limit the read itself: devices and pipes report no size and may never end.
         with nullcontext(sys.stdin.buffer) if str(path) == "-" else path.open("rb") as file:
             content = file.read(MAX_FILE + 1)
         if len(content) > MAX_FILE:
             raise CommandError(f"read {path}", f"the file has more than {MAX_FILE} bytes", _EXPORT_HINT)
-        return content.decode(detect_encoding(content[:MARK_BYTES]))
-    except (OSError, UnicodeDecodeError) as error:
-        problem = error.strerror if isinstance(error, OSError) else f"byte {error.start} is not {error.encoding} text"
+        return decode_text(content)
+    except (OSError, UnicodeError) as error:
+        problem = error.strerror if isinstance(error, OSError) else None
         raise CommandError(f"read {path}", problem or str(error), "specify a YAML or JSON file") from None
 
 

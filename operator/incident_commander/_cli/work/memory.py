@@ -12,6 +12,7 @@ from pathlib import Path
 from incident_commander._adapters.memory import DRIVERS
 from incident_commander._adapters.memory.imports import MAX_IMPORT_BYTES, read
 from incident_commander._adapters.memory.imports.post_mortem import WRITTEN, WRITTEN_BEFORE
+from incident_commander._adapters.text_files import read_text_file
 from incident_commander._cli.options import HistoryLocation, Output
 from incident_commander._cli.render.memory import MemoryView
 from incident_commander._cli.render.text import styled
@@ -20,7 +21,6 @@ from incident_commander._cli.work.output import print_data
 from incident_commander._cli.work.session import CommandContext, create_console
 from incident_commander._cli.work.span import parse_duration_option
 from incident_commander._core.ports import PatternStore
-from incident_commander._facts.bundles.encoding import read_text_file
 from incident_commander._facts.kube.manifests.loader import TYPED_FILE, load_document
 from incident_commander._facts.text.phrases import format_count
 from incident_commander._reporting.formatting.seen_before import format_pattern_name, format_pattern_start

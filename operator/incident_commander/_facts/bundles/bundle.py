@@ -1,5 +1,6 @@
 """A bundle's manifest and contents, exposed as ``ports.Recording``."""
 
+import json
 import stat
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
@@ -17,7 +18,6 @@ from incident_commander._facts.bundles.capture_time import (
     validate_capture_time,
 )
 from incident_commander._facts.bundles.comparison import read_baseline_logs, read_spans, search_baseline_logs
-from incident_commander._facts.bundles.encoding import MARK_BYTES, decode_text, is_utf8
 from incident_commander._facts.bundles.folder import Bounds, BundleFileError, Folder
 from incident_commander._facts.bundles.layout import (
     ALERTS,
@@ -42,6 +42,7 @@ from incident_commander._facts.collect.gaps import CAPTURE_PREFIX, Gap
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.versions import from_json
 from incident_commander._facts.snapshot.evidence import Log
+from incident_commander._facts.text.decoding import decode_log
 from incident_commander.api import kinds
 from incident_commander.api.incident import Alert
 from incident_commander.api.kinds import Kind
@@ -206,12 +207,12 @@ class Bundle:
         except BundleFileError as error:
             raise LogsUnavailable(str(error)) from error
         with file:
-            if not is_utf8(file.read(MARK_BYTES)):
+            if not json.detect_encoding(file.read(4).lstrip(b"\0")).startswith("utf-8"):
                 try:
                     content = self._folder.read(path)
                 except BundleFileError as error:
                     raise LogsUnavailable(f"{error}; logs of this size must be UTF-8") from error
-                yield BytesIO(decode_text(content).encode("utf-8", "replace"))
+                yield BytesIO(decode_log(content).encode("utf-8", "replace"))
                 return
             file.seek(0)
             yield file
@@ -219,7 +220,7 @@ class Bundle:
     def log_end(self, ref: LogRef, limit_bytes: int) -> str:
         """Return the tail of a log, starting at a line boundary. Raises ``BundleFileError``."""
         content, size = self._folder.tail(self._log_places.get(ref) or log_path(ref), limit_bytes)
-        text = decode_text(content)
+        text = decode_log(content)
         return text if len(content) == size else text.split("\n", 1)[-1]
 
     @cached_property
@@ -287,7 +288,7 @@ class Bundle:
             content, size = tail
             if len(content) < size:
                 self._findings.append(f"{path}: the last {len(content):,} of {size:,} bytes were read")
-            notes[get_stem(path)] = decode_text(content)
+            notes[get_stem(path)] = decode_log(content)
         return notes
 
     @cached_property

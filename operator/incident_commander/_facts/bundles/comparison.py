@@ -6,7 +6,6 @@ from collections.abc import Iterator, Sequence
 
 from incident_commander._core.ports import LogRef, Span
 from incident_commander._core.ports.garbage import pause_collection
-from incident_commander._facts.bundles.encoding import decode_text
 from incident_commander._facts.bundles.folder import BundleFileError, Folder
 from incident_commander._facts.bundles.layout import BASELINE, TRACES
 from incident_commander._facts.collect.baselines import search_window
@@ -15,6 +14,7 @@ from incident_commander._facts.collect.scope import RECORDED_LIMITS
 from incident_commander._facts.logs.search import list_error_phrases
 from incident_commander._facts.snapshot.evidence import Log
 from incident_commander._facts.snapshot.spans import MAX_SPANS, parse_otlp, redact_spans
+from incident_commander._facts.text.decoding import decode_log, decode_output
 
 _MAX_WINDOW_LENGTH = RECORDED_LIMITS.log_bytes // 2
 """The rest of a longer baseline is only searched."""
@@ -27,7 +27,7 @@ def read_spans(folder: Folder, findings: list[str]) -> tuple[Span, ...]:
     for path in folder.files(TRACES):
         invalid = 0
         try:
-            for parsed, skipped in map(parse_otlp, _iter_documents(decode_text(folder.read(path)))):
+            for parsed, skipped in map(parse_otlp, _iter_documents(decode_output(folder.read(path)))):
                 spans += parsed
                 invalid += skipped
         except BundleFileError as error:
@@ -71,6 +71,6 @@ def _iter_baselines(folder: Folder, findings: list[str]) -> Iterator[tuple[LogRe
     for path in folder.files(BASELINE, depth=3):
         _, namespace, pod, container = re.sub(r"(?i)\.log$", "", path).split("/")
         try:
-            yield LogRef(namespace, pod, container), decode_text(folder.read(path))
+            yield LogRef(namespace, pod, container), decode_log(folder.read(path))
         except BundleFileError as error:
             findings.append(str(error))

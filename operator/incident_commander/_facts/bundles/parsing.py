@@ -6,11 +6,11 @@ from dataclasses import replace
 from typing import Any
 
 from incident_commander._core.ports import Object, Series
-from incident_commander._facts.bundles.encoding import decode_text
 from incident_commander._facts.bundles.folder import BundleFileError
 from incident_commander._facts.intake.alert_list import read_alerts
 from incident_commander._facts.kube.manifests.loader import TYPED_FILE, DocumentError, LimitError, load_documents
 from incident_commander._facts.promql.results import parse_result
+from incident_commander._facts.text.decoding import decode_output
 from incident_commander.api.incident import Alert
 from incident_commander.api.kinds import Kind
 
@@ -28,7 +28,7 @@ _MASK, _PLAIN_MASK = "***HIDDEN***", "\ue002HIDDEN\ue002"
 
 def parse_json(path: str, content: bytes) -> Any:
     """Parse a JSON file. Raises ``BundleFileError`` if it is invalid, too large or too deep."""
-    text = decode_text(content)
+    text = decode_output(content)
     if text.count(",") + text.count("[") + text.count("{") > MAX_VALUES:
         raise BundleFileError(f"{path}: more than {MAX_VALUES} values")
     try:
@@ -46,7 +46,7 @@ def parse_json(path: str, content: bytes) -> Any:
 
 def parse_yaml(path: str, content: bytes) -> list[Any]:
     """Return the non-empty documents of a YAML file. Raises ``BundleFileError`` if it is invalid or too large."""
-    text = decode_text(content)
+    text = decode_output(content)
     if text.count("\n") + text.count(",") > MAX_VALUES:
         raise BundleFileError(f"{path}: more than {MAX_VALUES} values")
     try:

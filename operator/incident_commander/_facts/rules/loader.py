@@ -1,6 +1,5 @@
 """Loading of DiagnosisRules and the built-in TOML signatures into one form."""
 
-import json
 import re
 import tomllib
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -13,6 +12,7 @@ from pydantic import ValidationError
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.manifests.loader import TYPED_FILE, DocumentError, load_documents
 from incident_commander._facts.rules.toml_cache import load_packaged_toml
+from incident_commander._facts.text.decoding import decode_text
 from incident_commander.api.diagnosis_rule import DiagnosisRule, RuleSource
 from incident_commander.api.kinds import DIAGNOSIS_RULE
 from incident_commander.api.names import DNS_LABEL, DNS_SUBDOMAIN
@@ -59,10 +59,11 @@ def load_file(path: Path) -> Iterator[Rule | InvalidRule]:
             content = file.read(MAX_FILE_BYTES + 1)
         if len(content) > MAX_FILE_BYTES:
             raise ValueError(f"larger than {MAX_FILE_BYTES:,} bytes; split it")
+        text = decode_text(content)
         if path.suffix.lower() == ".toml":
-            yield from (_parse_signature(name, entry) for name, entry in tomllib.loads(content.decode()).items())
+            yield from (_parse_signature(name, entry) for name, entry in tomllib.loads(text).items())
             return
-        for document in load_documents(content.decode(json.detect_encoding(content)), TYPED_FILE):
+        for document in load_documents(text, TYPED_FILE):
             for body in fields.items(document, "items") or [document]:
                 if _resembles_rule(body):
                     try:

@@ -8,9 +8,9 @@ from functools import partial
 import structlog
 
 from incident_commander._adapters.chat.slack import SlackButtons
+from incident_commander._adapters.text_files import read_text_file
 from incident_commander._core.ports import Chat, Cluster, PressHandler
 from incident_commander._core.ports.chat import MentionHandler
-from incident_commander._facts.bundles.encoding import read_text_file
 from incident_commander._processes.notifier.decisions.decisions import Decisions
 from incident_commander._processes.notifier.decisions.people import parse_user_mapping
 from incident_commander._processes.runtime.destinations import read_destinations
@@ -57,7 +57,7 @@ def read_chat_users(settings: Settings) -> Mapping[tuple[str, str], str]:
         return {}
     try:
         return parse_user_mapping(read_yaml(read_text_file(file)))
-    except (OSError, UnicodeDecodeError, ConfigurationError) as error:
+    except (OSError, ConfigurationError) as error:
         raise ConfigurationError(f"{PREFIX}NOTIFY_PEOPLE_FILE: {file}: {error}") from error
 
 

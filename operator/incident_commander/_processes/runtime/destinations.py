@@ -3,8 +3,8 @@
 from collections.abc import Mapping
 
 from incident_commander._adapters.destinations import BY_FORMAT, DRIVERS
+from incident_commander._adapters.text_files import read_text_file
 from incident_commander._core.ports import Destination
-from incident_commander._facts.bundles.encoding import read_text_file
 from incident_commander._processes.runtime.drivers import Configured, parse_entries, read_yaml
 from incident_commander.errors import ConfigurationError
 from incident_commander.settings import PREFIX, Settings
@@ -34,7 +34,7 @@ def read_destinations(settings: Settings) -> tuple[dict[str, Configured[Destinat
         try:
             destinations, errors = _parse_each(read_text_file(file))
             problems = {name: f"{where}: {error}" for name, error in errors.items()}
-        except (OSError, UnicodeDecodeError) as error:
+        except OSError as error:
             problems[""] = f"{where} cannot be read: {error}"
         except ConfigurationError as error:
             problems[""] = f"{where}: {error}"

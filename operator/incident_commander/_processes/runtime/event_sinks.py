@@ -4,8 +4,8 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 
 from incident_commander._adapters.event_sinks import DRIVERS
+from incident_commander._adapters.text_files import read_text_file
 from incident_commander._core.ports import EventSink
-from incident_commander._facts.bundles.encoding import read_text_file
 from incident_commander._processes.runtime.drivers import Configured, parse_entries, read_yaml
 from incident_commander.errors import ConfigurationError
 from incident_commander.settings import PREFIX
@@ -68,7 +68,7 @@ def _read_sinks_file[Found](file: Path, read: Callable[[str], Found]) -> Found:
     """Parse the audit sinks file with ``read``, adding the setting and path to any ``ConfigurationError``."""
     try:
         return read(read_text_file(file))
-    except (OSError, UnicodeDecodeError) as error:
+    except OSError as error:
         raise ConfigurationError(f"{PREFIX}AUDIT_SINKS_FILE: {file} cannot be read: {error}") from error
     except ConfigurationError as error:
         raise ConfigurationError(f"{PREFIX}AUDIT_SINKS_FILE: {file}: {error}") from error

@@ -8,8 +8,8 @@ from decimal import Decimal, InvalidOperation
 from incident_agents._investigation.prompt import INVESTIGATE
 from incident_commander._adapters.llm import DRIVERS, GUARDRAILS, bedrock, bedrock_catalogue
 from incident_commander._adapters.llm.price import parse_dollars
+from incident_commander._adapters.text_files import read_text_file
 from incident_commander._core.ports import Guardrail, LanguageModel
-from incident_commander._facts.bundles.encoding import read_text_file
 from incident_commander._processes.runtime.drivers import Configured, parse_entries, read_yaml
 from incident_commander._reporting.llm.budget import DEFAULT, Amount, Limits, Period
 from incident_commander._reporting.llm.comparison import COMPARE
@@ -45,7 +45,7 @@ def load_model_config(settings: Settings) -> Configuration:
         return Configuration({}, {}, DEFAULT)
     try:
         return parse_model_config(read_text_file(file))
-    except (OSError, UnicodeDecodeError) as error:
+    except OSError as error:
         raise ConfigurationError(f"{PREFIX}LANGUAGE_MODELS_FILE: {file} cannot be read: {error}") from error
     except ConfigurationError as error:
         raise ConfigurationError(f"{PREFIX}LANGUAGE_MODELS_FILE: {file}: {error}") from error
@@ -56,7 +56,7 @@ def load_limits(settings: Settings) -> Limits:
     file = settings.language_models_file
     try:
         document = read_yaml(read_text_file(file)) if file else {}
-    except (OSError, UnicodeDecodeError) as error:
+    except OSError as error:
         raise ConfigurationError(f"{PREFIX}LANGUAGE_MODELS_FILE: {file} cannot be read: {error}") from error
     return _parse_limits(document.get("limits") if isinstance(document, Mapping) else None)
 

@@ -2,8 +2,8 @@
 
 import structlog
 
+from incident_commander._adapters.text_files import read_text_file
 from incident_commander._core.ports.log_store import LogStore
-from incident_commander._facts.bundles.encoding import read_text_file
 from incident_commander._processes.runtime.drivers import parse_entries, read_yaml
 from incident_commander.errors import ConfigurationError
 from incident_commander.settings import PREFIX, Settings
@@ -16,7 +16,7 @@ def load_log_store(settings: Settings) -> LogStore | None:
         return None
     try:
         return parse_log_store(read_text_file(file))
-    except (OSError, UnicodeDecodeError, ConfigurationError) as error:
+    except (OSError, ConfigurationError) as error:
         raise ConfigurationError(f"{PREFIX}LOG_STORE_FILE: {file}: {error}") from error
 
 

@@ -6,8 +6,8 @@ from contextlib import closing
 from pathlib import Path
 
 from incident_commander._adapters.memory import DRIVERS
+from incident_commander._adapters.text_files import read_text_file
 from incident_commander._core.ports import Cluster, Similar
-from incident_commander._facts.bundles.encoding import read_text_file
 from incident_commander._processes.coordinator.memory_search import FindNearest, MemorySearcher
 from incident_commander._processes.coordinator.unusable_settings import InvalidSettingsReporter
 from incident_commander._processes.runtime.drivers import parse_entries, read_yaml
@@ -21,7 +21,7 @@ def add_memory_search(process: Process, cluster: Cluster, lease: LeaseHold, path
     """Add the reconciler that searches the store. If the configuration is invalid, report that instead."""
     try:
         searcher = MemorySearcher(cluster, process.clock, load_search(path))
-    except (ConfigurationError, OSError, UnicodeDecodeError) as error:
+    except (ConfigurationError, OSError) as error:
         config_map, message = (process.settings.namespace, "memory-store"), f"The memory store is disabled: {error}"
         reporter = InvalidSettingsReporter(cluster, process.clock, config_map, "MemoryStoreNotUsable", message)
         process.repeat("memory", reporter.report, lease)

@@ -5,7 +5,7 @@ from typing import Annotated, Self
 
 from pydantic import ConfigDict, Field, ValidationError, field_validator, model_validator
 
-from incident_commander._facts.bundles.encoding import read_text_file
+from incident_commander._adapters.text_files import read_text_file
 from incident_commander._facts.forecasting.catalogue import Resource, load_catalogue
 from incident_commander._facts.kube.manifests.loader import TYPED_FILE, DocumentError, load_document
 from incident_commander.api.meta import Model
@@ -78,5 +78,5 @@ def load_config(path: Path | None) -> ScannerConfig:
     except ValidationError as error:
         first = error.errors()[0]
         raise ConfigurationError(f"{path}: {'.'.join(map(str, first['loc'])) or 'scanner'}: {first['msg']}") from error
-    except (OSError, UnicodeDecodeError, DocumentError) as error:
+    except (OSError, DocumentError) as error:
         raise ConfigurationError(f"cannot read the scanner configuration {path}: {error}") from error

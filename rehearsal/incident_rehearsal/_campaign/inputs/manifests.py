@@ -11,11 +11,11 @@ import yaml
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.bundles import layout
-from incident_commander._facts.bundles.encoding import decode_text
 from incident_commander._facts.bundles.mixed import SUFFIXES
 from incident_commander._facts.bundles.parsing import MAX_DEPTH
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.manifests.syntax import explain_yaml_error
+from incident_commander._facts.text.decoding import decode_output
 from incident_commander.api.kinds import Kind, find_kind
 from incident_commander.errors import IncidentCommanderError
 from incident_rehearsal._simulator.writing import BY_RESOURCE
@@ -169,7 +169,7 @@ def _raise_error(error: OSError) -> None:
 
 def _decode_text(file: Path, content: bytes) -> str:
     """Decode a file and replace the characters that libyaml rejects. Raises ``InputError`` for binary data."""
-    text = decode_text(content)
+    text = decode_output(content)
     if "\0" in text:
         raise InputError(file, "not a text file", "pass YAML or JSON; unpack an archive first")
     return _CONTROL_CHARACTER.sub("\ufffd", _SURROGATE_ESCAPE.sub(r"\\ufffd", text))

@@ -161,17 +161,10 @@ def test_files_are_read_as_editors_and_shells_save_them(encoding: str, newline: 
     assert not content.startswith(codecs.BOM_UTF8) or encoding == "utf-8-sig"
 
 
-@pytest.mark.parametrize(
-    ("content", "title"),
-    [
-        ("# Café: „Bestellung“ kostet 5 €".encode("cp1252"), "Café: „Bestellung“ kostet 5 €"),
-        ("# Überlast".encode("latin-1"), "Überlast"),
-        ("# Überlast im Café".encode()[:-1] + b" war\xff", "Überlast im Caf\ufffd war\ufffd"),
-    ],
-)
-def test_what_an_old_editor_saved_is_read_as_it_is_and_broken_utf_8_is_still_utf_8(content: bytes, title: str) -> None:
-    [found] = read("a.md", content + b"\n\n2024-05-03\n").patterns
-    assert found.says == title
+@pytest.mark.parametrize("title", ["# Café: „Bestellung“ kostet 5 €".encode("cp1252"), "# Café".encode()[:-1]])
+def test_a_file_that_is_not_utf_8_is_refused_with_the_step_to_take(title: bytes) -> None:
+    result = read("a.md", b"2024-05-03\n\n" + title)
+    assert (result.patterns, result.refused) == ([], ["a.md: line 3 is not UTF-8 text; save the file as UTF-8"])
 
 
 def test_pagerduty_and_incident_io_are_read_as_their_apis_answer() -> None:

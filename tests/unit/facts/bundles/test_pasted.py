@@ -73,6 +73,13 @@ def test_a_paste_means_the_same_however_it_was_saved(text: str, way: str) -> Non
     assert told(WAYS[way](text)) == told(text)
 
 
+def test_invalid_bytes_are_reported_and_the_rest_is_diagnosed() -> None:
+    content = f"Grüße\n{MEMORY}".encode("cp1252")
+    assert told(content) == told(MEMORY)
+    gaps = build_bundle([("paste.txt", content)], NOW).findings()
+    assert any("paste.txt" in gap and "line 1 is not UTF-8 text; save the file as UTF-8" in gap for gap in gaps)
+
+
 class TestADescription:
     def test_names_the_cause_its_object_and_its_facts(self) -> None:
         first = found(MEMORY)

@@ -157,6 +157,13 @@ class TestManyLogs:
 
 
 class TestOtherEncodings:
+    @pytest.mark.parametrize("start", [b"\0", b"\0" * 64, b"\xe4\xff"])
+    def test_invalid_bytes_do_not_hide_the_rest_of_a_log(self, tmp_path: Path, start: bytes) -> None:
+        root = recorded(tmp_path, ["a"])
+        (root / LOG).write_bytes(start + "started\nERROR grün\n".encode())
+        (log,) = read_evidence(root, limits=LIMITS).logs
+        assert log.number_of("ERROR grün") == 2
+
     @pytest.mark.parametrize("encoding", ["utf-16", "utf-32", "utf-8-sig"])
     def test_a_long_log_is_read_in_them_as_well(self, tmp_path: Path, encoding: str) -> None:
         root = recorded(tmp_path, ["a"])

@@ -39,5 +39,5 @@ def test_the_encoding_does_not_change_the_result(name, encoding, tmp_path):
 def test_invalid_bytes_are_refused_rather_than_replaced(name, tmp_path):
     text, read = READERS[name]
     (path := tmp_path / "file").write_bytes(text.encode() + b"\xff")
-    with pytest.raises(ConfigurationError, match="read"):
+    with pytest.raises(ConfigurationError, match="is not UTF-8 text; save the file as UTF-8"):
         read(path)

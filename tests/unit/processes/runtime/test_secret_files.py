@@ -20,7 +20,7 @@ READERS = {
 
 @pytest.mark.parametrize(
     ("content", "message"),
-    [(b"opaque0\nX-Other: a\n", "holds more than one line"), (b"opaque0\xff", "byte 7 is not utf-8 text")],
+    [(b"opaque0\nX-Other: a\n", "holds more than one line"), (b"opaque0\xff", "line 1 is not UTF-8 text")],
 )
 @pytest.mark.parametrize("name", READERS)
 def test_a_malformed_token_is_refused_without_quoting_it(name, content, message, tmp_path):

@@ -12,8 +12,8 @@ from pydantic import ValidationError
 
 from incident_commander._adapters.memory.imports import exported, incident_io, pagerduty, post_mortem
 from incident_commander._adapters.memory.imports.entry import Unusable
-from incident_commander._facts.bundles.encoding import decode_text
 from incident_commander._facts.bundles.parsing import is_too_deep
+from incident_commander._facts.text.decoding import decode_output, decode_text
 from incident_commander.api.pattern import Pattern
 
 MAX_IMPORT_BYTES = 64 * 1024 * 1024
@@ -54,7 +54,11 @@ class Read:
 
 def read(name: str, content: bytes, source_id: str = "") -> Read:
     """Parse a file, skipping invalid entries. ``source_id`` identifies the file so that a reimport replaces it."""
-    text = _decode(content).replace("\r\n", "\n").replace("\r", "\n")
+    try:
+        text = decode_text(content).replace("\r\n", "\n").replace("\r", "\n")
+    except UnicodeError as error:
+        other = _detect_unsupported(decode_output(content))
+        return Read([], [f"{name}: {_describe_unsupported(other) if other else error}"])
     patterns: list[Pattern] = []
     refused: list[str] = []
     for location, make in _parse(name, text, source_id):
@@ -69,13 +73,6 @@ def read(name: str, content: bytes, source_id: str = "") -> Read:
             path = ".".join(str(part) for part in first["loc"])
             refused.append(f"{name}: {location}: {path}: {first['msg']}")
     return Read(patterns, refused)
-
-
-def _decode(content: bytes) -> str:
-    """Decode the content, falling back to Windows-1252 if none of its non-ASCII bytes are valid UTF-8."""
-    if "\ufffd" in (text := decode_text(content)) and content.decode(errors="ignore").isascii():
-        return content.decode("cp1252", "replace")
-    return text
 
 
 def _validate_uid(pattern: Pattern) -> Pattern:
@@ -96,10 +93,13 @@ def _parse(name: str, text: str, source_id: str) -> Iterator[_Entry]:
     if suffix in ("json", "jsonl", "ndjson") or (not markdown and not other and _JSON_START.match(text)):
         yield from _parse_json(text)
     elif other or suffix in _UNSUPPORTED:
-        advice = "import Markdown (.md), or JSON from the PagerDuty or incident.io API"
-        yield name, _reject_with(f"{other or suffix.upper()} is not supported: {advice}")
+        yield name, _reject_with(_describe_unsupported(other or suffix.upper()))
     else:
         yield name, lambda: post_mortem.parse_post_mortem(name, text, source_id=source_id)
+
+
+def _describe_unsupported(format_name: str) -> str:
+    return f"{format_name} is not supported: import Markdown (.md), or JSON from the PagerDuty or incident.io API"
 
 
 def _detect_unsupported(text: str) -> str:

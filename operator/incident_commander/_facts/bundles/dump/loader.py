@@ -1,6 +1,7 @@
 """Opening of any folder, archive or stream as a bundle. Files are recognised by content, not by the tool's layout."""
 
 import codecs
+import json
 import re
 from collections.abc import Iterable
 from datetime import UTC, datetime
@@ -13,7 +14,6 @@ from incident_commander._facts.bundles.dump.inventory import Inventory, guess_ki
 from incident_commander._facts.bundles.dump.logs import PodIndex, shorten_healthy_logs
 from incident_commander._facts.bundles.dump.sections import LOG_START, split_sections
 from incident_commander._facts.bundles.dump.sources import DumpLimits, Source, is_archive
-from incident_commander._facts.bundles.encoding import decode_text, detect_encoding
 from incident_commander._facts.bundles.folder import BundleFileError
 from incident_commander._facts.bundles.layout import FOLDERS, MANIFEST, OBJECTS, VERSION, log_path
 from incident_commander._facts.bundles.mixed import SUFFIXES, parse_documents
@@ -22,6 +22,7 @@ from incident_commander._facts.bundles.pasted.paste import MAX_BYTES, build_bund
 from incident_commander._facts.collect.log_reader import format_log_name
 from incident_commander._facts.kube.listing import SYSTEM
 from incident_commander._facts.snapshot.citing import redact_and_truncate
+from incident_commander._facts.text.decoding import decode_log, decode_output
 from incident_commander.api import kinds
 from incident_commander.errors import BundleError
 
@@ -42,7 +43,7 @@ def is_dump(content: bytes) -> bool:
     """Return True if content is an archive or the output of ``kubectl cluster-info dump``, rather than a paste."""
     if is_archive(content):
         return True
-    text = decode_text(content)
+    text = decode_output(content)
     lists = set(_TYPED_LIST.findall(text))
     return len(lists) + ("==== START logs for container " in text) > 1
 
@@ -138,7 +139,7 @@ class _Loader:
         """Read a file of objects, marked logs or collector errors. Return False for any other file."""
         try:
             raw_head = content.read(_HEAD_BYTES)
-            head = decode_text(raw_head).encode()
+            head = decode_output(raw_head).encode()
             if path.lower().endswith(("-errors.json", "-errors.log")):
                 if head.strip() not in (b"", b"null", b"[]", b"{}"):
                     error = redact_and_truncate(" ".join(head.decode().split()), 200)
@@ -146,7 +147,7 @@ class _Loader:
                 return True
             if not self._has_sections(path, head):
                 return False
-            for container, section in split_sections(self._convert_to_utf8(content, detect_encoding(raw_head))):
+            for container, section in split_sections(self._convert_to_utf8(content, json.detect_encoding(raw_head))):
                 if container is None:
                     self._read_document(path, section)
                 elif section.read(_HEAD_BYTES).startswith(_LOG_REQUEST_ERRORS):
@@ -211,7 +212,7 @@ class _Loader:
 def _find_log_by_content(index: PodIndex, path: str, content: Extent) -> LogRef | None:
     """Return the container that a file is named after, whatever its extension, if it holds log records."""
     container = index.find_container(f"{path}.log") or index.find_container(f"{path.rpartition('.')[0]}.log")
-    lines = decode_text(content.read(_HEAD_BYTES)).splitlines() if container else []
+    lines = decode_log(content.read(_HEAD_BYTES)).splitlines() if container else []
     return container if has_log_records([line for line in lines if not line.startswith(" ")]) else None
 
 

@@ -49,6 +49,7 @@ from incident_commander._facts.kube.pods import containers as containers_of
 from incident_commander._facts.kube.pods import is_ready
 from incident_commander._facts.logs.failures import match_failure
 from incident_commander._facts.snapshot.evidence import reference
+from incident_commander._facts.text.decoding import decode_text
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.errors import BundleError
@@ -126,6 +127,7 @@ def build_bundle(contents: Sequence[tuple[str, bytes]], now: datetime) -> Bundle
     namespace = named_namespace or _DEFAULT_NAMESPACE
     at = _estimate_capture_time(sections, namespace, now)
     parsed = _parse_objects(sections, namespace, at)
+    parsed.gaps = dict.fromkeys(_describe_invalid_bytes(contents)) | parsed.gaps
     texts = [piece for piece in sections if piece.form is Form.TEXT]
     nodes = [piece for piece in texts if _is_node_log(piece)]
     log_pieces = [piece for piece in texts if _is_log_piece(piece) and piece not in nodes]
@@ -157,6 +159,15 @@ def build_bundle(contents: Sequence[tuple[str, bytes]], now: datetime) -> Bundle
     }
     files = _build_files(parsed, logs, at, guessed, "" if named_namespace else namespace)
     return Bundle(MemoryFolder(files | note_files, []))
+
+
+def _describe_invalid_bytes(contents: Sequence[tuple[str, bytes]]) -> Iterator[str]:
+    """Yield a gap for each text with invalid bytes. The rest is still read, because a log may contain any bytes."""
+    for name, content in contents:
+        try:
+            decode_text(content.lstrip(b"\0"))
+        except UnicodeError as error:
+            yield f"some characters of {name} were not read: {error}"
 
 
 def _collect_logs(

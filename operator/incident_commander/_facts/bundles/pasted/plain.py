@@ -4,7 +4,7 @@ import re
 from collections.abc import Sequence
 from textwrap import dedent
 
-from incident_commander._facts.bundles.encoding import decode_text
+from incident_commander._facts.text.decoding import decode_log
 
 _SPACES = dict.fromkeys(map(ord, "\u00a0\u2002\u2003\u2007\u2009\u202f\u3000"), " ")
 _INVISIBLE = dict.fromkeys(map(ord, "\u200b\u200c\u200d\u200e\u200f\u2060\ufeff\u00ad"), None)
@@ -27,7 +27,7 @@ _SPEAKER = re.compile(r"(?:\[?\d{1,2}:\d{2}(?::\d{2})?\]? +)?(<[^<>\s]{1,40}>)(?
 
 def plain_lines(content: bytes) -> list[str]:
     """Decode text into lines without colours, emphasis, invisible characters, quote markers or special spaces."""
-    text = _decode(content)
+    text = decode_log(content)
     if "\x1b" in text:
         text = _SEQUENCES.sub("", text)
     if "**" in text or "`" in text:
@@ -40,12 +40,6 @@ def plain_lines(content: bytes) -> list[str]:
     ):  # an empty line after each, as some editors and chats add them
         lines = lines[::2]
     return dedent("\n".join(_strip_chat_prefixes(_strip_quote_markers(lines)))).split("\n")
-
-
-def _decode(content: bytes) -> str:
-    """Decode the content, falling back to Windows-1252 if none of its non-ASCII bytes are valid UTF-8."""
-    text = decode_text(content)
-    return content.decode("cp1252", "replace") if "\ufffd" in text and text.replace("\ufffd", "").isascii() else text
 
 
 def normalise_punctuation(text: str) -> str:
