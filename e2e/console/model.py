@@ -1,5 +1,6 @@
 """A scripted OpenAI-compatible model: it lists the Events, then cites the first one and invents a second."""
 
+import json
 from contextlib import AsyncExitStack
 
 from aiohttp import web
@@ -7,6 +8,7 @@ from aiohttp import web
 from e2e.cluster.parts.layout import NODE_ADDRESS
 from e2e.harness.api import Json
 from tests.ports import free_port
+from tests.unit.adapters.llm.products import build_completion
 
 
 async def start_model(stack: AsyncExitStack) -> list[str]:
@@ -33,8 +35,13 @@ async def start_model(stack: AsyncExitStack) -> list[str]:
 
 async def _complete(request: web.Request) -> web.Response:
     body = await request.json()
-    message = {"tool_calls": [{"function": _choose_call(body)}]} if "tools" in body else {"refusal": "not scripted"}
-    return web.json_response({"choices": [{"message": message}], "usage": {"prompt_tokens": 1, "completion_tokens": 1}})
+    message: Json = {"role": "assistant", "refusal": "not scripted"}
+    if "tools" in body:
+        call: Json = {"id": f"call-{len(body['messages'])}", "type": "function", "function": _choose_call(body)}
+        call["function"]["arguments"] = json.dumps(call["function"]["arguments"])
+        message = {"role": "assistant", "tool_calls": [call]}
+    usage = {"prompt_tokens": 1, "completion_tokens": 1, "total_tokens": 2}
+    return web.json_response(build_completion(message) | {"usage": usage})
 
 
 def _choose_call(body: Json) -> Json:

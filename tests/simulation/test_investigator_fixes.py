@@ -9,8 +9,8 @@ from aiohttp import test_utils, web
 
 from incident_agents._investigation.scope import Sources
 from incident_commander._adapters.destinations import slack_app
+from incident_commander._adapters.llm import DRIVERS
 from incident_commander._adapters.llm.bedrock import BedrockModel
-from incident_commander._adapters.llm.openai_compatible import Endpoint
 from incident_commander._processes.coordinator.fix_proposals.investigator import list_incident_fixes
 from incident_commander._processes.coordinator.investigations import Investigations
 from incident_commander._processes.runtime.investigator import InvestigatorService
@@ -27,7 +27,7 @@ from incident_rehearsal._simulator.behaviour import Exit
 from incident_rehearsal._simulator.identities import service_account
 from tests.simulation import test_fix_proposals
 from tests.simulation.test_fix_proposals import Shop, set_mode
-from tests.unit.adapters.llm.products import PRICE
+from tests.unit.adapters.llm.products import PRICE, build_completion
 from tests.unit.agents.investigation.harness import READ, ScriptedModel
 from tests.unit.agents.investigation.test_providers import CLAUDE, serve_converse
 
@@ -83,7 +83,7 @@ async def test_a_wrong_fix_over_bedrock_is_measured_and_the_next_over_chat_compl
         name, arguments = try_mode("safe")[len(chats)]
         chats.append(await request.json())
         call = {"id": "c", "type": "function", "function": {"name": name, "arguments": json.dumps(arguments)}}
-        return web.json_response({"choices": [{"message": {"role": "assistant", "tool_calls": [call]}}]})
+        return web.json_response(build_completion({"tool_calls": [call]}))
 
     async def call_slack(client, method, **body):
         slack.append((method, body))
@@ -97,7 +97,9 @@ async def test_a_wrong_fix_over_bedrock_is_measured_and_the_next_over_chat_compl
     assert await settle(shop) is FixVerdict.UNDONE
 
     async with test_utils.RawTestServer(complete) as server:
-        await reconcile(shop, Endpoint({"url": str(server.make_url("/v1")), "model": "local", **PRICE}))
+        await reconcile(
+            shop, DRIVERS["openai-compatible"].make({"url": str(server.make_url("/v1")), "model": "local", **PRICE})
+        )
     assert all(text in chats[0]["messages"][1]["content"] for text in ("Undone", "slow", "serving pods"))
 
     monkeypatch.setattr(slack_app, "_call", call_slack)

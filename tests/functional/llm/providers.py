@@ -199,7 +199,7 @@ class Gateway(Chat):
     """A compatible server that rejects ``max_tokens`` like OpenAI, and counts thinking like Gemini."""
 
     type, base_path, prices = "openai-compatible", "/v1", Ollama.prices
-    settings = {**Ollama.settings, "priceDate": "2026-12-22", "reasoningTokens": "2048"}
+    settings = {**Ollama.settings, "limit": "max_completion_tokens", "reasoningTokens": "2048"}
 
     def format_reply(self, reply: Generation, call_id: str) -> Json:
         completion = super().format_reply(reply, call_id)

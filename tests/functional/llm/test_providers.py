@@ -256,7 +256,7 @@ for module in ("pydantic_ai", "genai_prices", "openai", "anthropic", "google.gen
 from incident_commander._adapters.llm import DRIVERS
 from incident_commander._cli.apps import full_app
 from incident_commander._processes.runtime.language_models import parse_model_config
-from tests.unit.adapters.llm.products import Bedrock, OpenAiCompatible
+from tests.unit.adapters.llm.products import Bedrock
 from tests.unit.reporting.llm.scripted import SAY
 
 async def ask(server):
@@ -264,14 +264,13 @@ async def ask(server):
         print((await server.reached(DRIVERS, pathlib.Path(sys.argv[1])).ask(SAY.question("[]"))).text)
 
 full_app()
-asyncio.run(ask(OpenAiCompatible()))
 asyncio.run(ask(Bedrock()))
 parse_model_config("models: {main: {type: gemini, model: gemini-3.6-flash, url: 'http://127.0.0.1:1'}}")
 """
 
 
-def test_only_the_new_types_need_the_extra(tmp_path, pytestconfig):
+def test_bedrock_works_without_the_extra(tmp_path, pytestconfig):
     command = [sys.executable, "-c", WITHOUT_THE_EXTRA, tmp_path]
     result = subprocess.run(command, capture_output=True, text=True, cwd=pytestconfig.rootpath, check=False)
-    assert result.stdout == '{"word": "yes"}\n' * 2, result.stderr
+    assert result.stdout == '{"word": "yes"}\n', result.stderr
     assert result.stderr.endswith("pip install 'incident-commander[models]'\n")

@@ -7,14 +7,12 @@ from incident_commander._adapters.llm import (
     bedrock_agent,
     embeddings,
     guardrails,
-    openai_compatible,
     q_business,
 )
 from incident_commander._adapters.llm.providers import drivers as providers
 from incident_commander._core.ports import Driver, Guardrail, LanguageModel
 
 _ALL: tuple[Driver[LanguageModel], ...] = (
-    openai_compatible.DRIVER,
     bedrock.DRIVER,
     *providers.DRIVERS,
     bedrock_agent.DRIVER,

@@ -20,14 +20,13 @@ from pydantic import BaseModel, Field, ValidationError
 from incident_commander._adapters import aws
 from incident_commander._adapters.llm.asking_aws import get_region, invoke_aws
 from incident_commander._adapters.llm.bedrock_catalogue import find_price
-from incident_commander._adapters.llm.openai_compatible import SERVER, Refused, check_server, post_model_request
+from incident_commander._adapters.llm.embedding_server import SERVER, Refused, check_server, post_embedding_request
 from incident_commander._adapters.llm.price import INPUT_PRICE_SETTINGS, read_input_price
 from incident_commander._adapters.llm.priced import TIMEOUT_SETTINGS, PricedModel, ProviderResponse
 from incident_commander._adapters.options import require_option
 from incident_commander._core.ports import Driver, Options, Question
 from incident_commander.errors import NotAnswered
 
-_MAX_RESPONSE_BYTES = 8 * 1024 * 1024
 """Some models return 4,096 dimensions."""
 _DIGITS = 4
 _RETRY_LENGTHS = (500, 150)
@@ -115,7 +114,7 @@ class Endpoint(ComparingModel):
 
     async def _request_embeddings(self, texts: Sequence[str], seconds: float) -> Embedded:
         body = {"model": self.model, "input": [*texts]}
-        content = await post_model_request(self._options, "embeddings", body, seconds, _MAX_RESPONSE_BYTES)
+        content = await post_embedding_request(self._options, body, seconds)
         try:
             response = _Response.model_validate_json(content)
         except ValidationError as error:

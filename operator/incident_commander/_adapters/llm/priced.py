@@ -22,7 +22,7 @@ MAX_RESPONSE_BYTES = 1024 * 1024
 EFFORTS = ("none", "minimal", "low", "medium", "high", "xhigh", "max")
 _MAX_REASONING_TOKENS = 32_000
 REASONING = {
-    "effort": "the reasoning effort, for example low, or none to turn off thinking in Ollama; not sent by default",
+    "effort": "the reasoning effort, for example low; not sent by default",
     "reasoningTokens": "extra output tokens for reasoning; 0 by default, 2048 for Claude 5 and Nova on Bedrock",
 }
 CUT_OFF = "the response was cut off at the token limit; raise reasoningTokens or lower effort"

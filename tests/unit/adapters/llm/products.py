@@ -38,6 +38,12 @@ class ChatCompletion(Schema):
     messages: list[Message]
     response_format: ResponseFormat
     max_tokens: int = Field(gt=0)
+    stream: Literal[False]
+
+
+def build_completion(message: dict[str, Any], finish_reason: str = "stop") -> dict[str, Any]:
+    choice = {"index": 0, "message": {"role": "assistant", **message}, "finish_reason": finish_reason}
+    return {"id": "1", "object": "chat.completion", "created": 1, "model": "small", "choices": [choice]}
 
 
 def strict(schema: Any) -> bool:
@@ -80,11 +86,8 @@ class OpenAiCompatible(Model):
             return web.json_response({"error": {"message": "Invalid schema for response_format"}}, status=400)
         system, user = asked.messages
         self.asked.append((system.content, user.content))
-        message = {"role": "assistant", "content": self.says}
         usage = {"prompt_tokens": TOKENS[0], "completion_tokens": TOKENS[1], "total_tokens": sum(TOKENS)}
-        choice = {"index": 0, "message": message, "finish_reason": "stop"}
-        found = {"id": "1", "object": "chat.completion", "created": 1, "model": asked.model, "choices": [choice]}
-        return web.json_response(found | ({"usage": usage} if self.counts else {}))
+        return web.json_response(build_completion({"content": self.says}) | ({"usage": usage} if self.counts else {}))
 
 
 class Bedrock(Service, Model):

@@ -86,9 +86,8 @@ async def test_the_reason_for_a_wrong_key_does_not_repeat_it(product: Model, tmp
 
 async def test_whatever_is_missing_or_wrong_is_said_before_anything_is_sent(product: Model, tmp_path: Path) -> None:
     driver, options = DRIVERS[product.type], product.options(tmp_path, product.key)
-    may_be_left_out = {"apiKeyFile", "credentialsFile", "memory"} | (
-        set() if product.type == "openai-compatible" else {"url"}
-    )
+    may_be_left_out = {"apiKeyFile", "credentialsFile", "memory"}
+    may_be_left_out.add("priceDate" if product.type == "openai-compatible" else "url")
     for name in options.keys() - may_be_left_out:
         with pytest.raises(ConfigurationError, match=name):
             driver.check({key: value for key, value in options.items() if key != name})

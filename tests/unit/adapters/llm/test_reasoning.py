@@ -12,7 +12,7 @@ from incident_commander._adapters.llm import DRIVERS
 from incident_commander._reporting.llm.budget import Amount, Limits, Period
 from incident_commander._reporting.llm.models import AllModelsFailed, Models
 from incident_commander.errors import ConfigurationError
-from tests.unit.adapters.llm.products import Bedrock, OpenAiCompatible
+from tests.unit.adapters.llm.products import Bedrock, OpenAiCompatible, build_completion
 from tests.unit.reporting.llm.scripted import SAY, ledger
 
 
@@ -25,7 +25,7 @@ class ThinkingServer(OpenAiCompatible):
         self.path, sent = request.path_qs, json.loads(body)
         fits = sent.get("reasoning_effort") == "none" or sent["max_tokens"] > 500
         message = {"content": self.says if fits else "", "refusal": self.refusal}
-        return web.json_response({"choices": [{"message": message, "finish_reason": "stop" if fits else "length"}]})
+        return web.json_response(build_completion(message, "stop" if fits else "length"))
 
 
 class TruncatingBedrock(Bedrock):

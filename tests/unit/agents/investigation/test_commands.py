@@ -10,7 +10,7 @@ from aiohttp import test_utils, web
 
 from bench import investigation as benchmark
 from incident_commander.api import kinds
-from tests.unit.adapters.llm.products import PRICE
+from tests.unit.adapters.llm.products import PRICE, build_completion
 from tests.unit.agents.investigation.harness import Outage, claim
 from tests.unit.cli.stage import Stage, incident, words
 
@@ -26,7 +26,7 @@ async def models(tmp_path):
             claims = [claim("checkout lacks PRICING_MODE.", quote="KeyError: 'PRICING_MODE'")]
             name, arguments = "answer", {"claims": claims, "cause": CAUSE}
         call = {"id": "c1", "type": "function", "function": {"name": name, "arguments": json.dumps(arguments)}}
-        return web.json_response({"choices": [{"message": {"content": None, "tool_calls": [call]}}]})
+        return web.json_response(build_completion({"content": None, "tool_calls": [call]}))
 
     async with test_utils.RawTestServer(complete) as server:
         model = {"type": "openai-compatible", "url": str(server.make_url("/v1")), "model": "local", **PRICE}

@@ -8,9 +8,9 @@ from aiohttp import test_utils, web
 
 from incident_commander._adapters import aws
 from incident_commander._adapters.clock import SystemClock
+from incident_commander._adapters.llm import DRIVERS
 from incident_commander._adapters.llm.bedrock import BedrockModel
-from incident_commander._adapters.llm.openai_compatible import Endpoint
-from tests.unit.adapters.llm.products import PRICE
+from tests.unit.adapters.llm.products import PRICE, build_completion
 from tests.unit.adapters.llm.service import service_model, wrong
 from tests.unit.agents.investigation.harness import ANSWER, CLOCK, READ, open_scope, run
 from tests.unit.reporting.llm.scripted import SAY
@@ -95,14 +95,18 @@ async def test_a_bedrock_model_without_structured_outputs_gets_a_tool(monkeypatc
 @pytest.mark.parametrize(
     ("required", "options", "rejections", "is_answered"),
     [
-        ({"tool_choice": "required"}, {}, 0, True),
-        ({"tool_choice": "auto"}, {"toolChoice": "auto"}, 0, True),
-        ({"tool_choice": "auto", "reasoning_effort": "none"}, {}, 2, True),
+        ({"tool_choice": "auto", "reasoning_effort": None}, {}, 0, True),
+        ({"tool_choice": "required"}, {"toolChoice": "required"}, 0, True),
+        (
+            {"reasoning_effort": "none", "max_tokens": None},
+            {"effort": "none", "limit": "max_completion_tokens"},
+            0,
+            True,
+        ),
         ({"reasoning_effort": "none"}, {"effort": "high"}, 1, False),
-        ({"tool_choice": "none"}, {}, 2, False),
     ],
 )
-async def test_a_chat_is_append_only_and_replaces_rejected_defaults(required, options, rejections, is_answered):
+async def test_a_chat_is_append_only_and_follows_the_options(required, options, rejections, is_answered):
     requests, replies, rejected = [], [], []
 
     async def complete(request):
@@ -111,14 +115,20 @@ async def test_a_chat_is_append_only_and_replaces_rejected_defaults(required, op
             rejected.append(parameter)
             return web.json_response({"error": {"message": f"unsupported {parameter}"}}, status=400)
         name, arguments = CALLS[len(requests)]
-        call = {"id": "c", "type": "function", "function": {"name": name, "arguments": json.dumps(arguments, indent=1)}}
+        call = {
+            "id": "c",
+            "type": "function",
+            "function": {"name": name, "arguments": json.dumps(arguments, separators=(",", ":"))},
+        }
         call["extra_content"] = {"google": {"thought_signature": "s"}}
         requests.append(body)
-        replies.append({"role": "assistant", "content": "", "reasoning_content": "hm", "tool_calls": [call]})
-        return web.json_response({"choices": [{"message": replies[-1]}]})
+        replies.append({"role": "assistant", "content": "Next:", "reasoning_content": "hm", "tool_calls": [call]})
+        return web.json_response(build_completion(replies[-1]))
 
     async with test_utils.RawTestServer(complete) as server:
-        model = Endpoint({"url": str(server.make_url("/v1")), "model": "hosted", **PRICE, **options})
+        model = DRIVERS["openai-compatible"].make(
+            {"url": str(server.make_url("/v1")), "model": "hosted", **PRICE, **options}
+        )
         result = (await run(await open_scope(), model)).investigation
     assert (len(rejected), bool(result.cause)) == (rejections, is_answered)
     assert_append_only(requests, replies)

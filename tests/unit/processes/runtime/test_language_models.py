@@ -39,7 +39,7 @@ def test_the_file_says_who_is_asked_and_for_how_much(tmp_path: Path) -> None:
         ("models: {}", "models is empty"),
         ("model: {}", "it must be a map that has models, tasks, limits"),
         ("languageModels: {}", "and nothing else; it has 'languageModels'"),
-        ("models: {small: {type: gpt}}", "valid types: openai-compatible, bedrock"),
+        ("models: {small: {type: gpt}}", "valid types: bedrock, openai"),
         ("models: {small: {type: bedrock}}", "model small: region is missing"),
         ("models: {small: {type: bedrock, region: frankfurt}}", "region is 'frankfurt'; it must be an AWS Region"),
         (f"models: {{{SMALL}}}\ntasks: {{explain: [big]}}", "tasks.explain must be a list of models"),

@@ -7,14 +7,16 @@ lazy from pydantic_ai.models.anthropic import AnthropicModel
 lazy from pydantic_ai.models.google import GoogleModel
 lazy from pydantic_ai.models.ollama import OllamaModel
 lazy from pydantic_ai.models.openai import OpenAIChatModel, OpenAIChatModelSettings, OpenAIResponsesModel
+lazy from pydantic_ai.profiles.openai import OpenAIModelProfile
 lazy from pydantic_ai.providers.anthropic import AnthropicProvider
 lazy from pydantic_ai.providers.azure import AzureProvider
 lazy from pydantic_ai.providers.google import GoogleProvider
 lazy from pydantic_ai.providers.ollama import OllamaProvider
 lazy from pydantic_ai.providers.openai import OpenAIProvider
+lazy from pydantic_ai.providers.openai_compatible import OpenAICompatibleProvider
 lazy from pydantic_ai.providers.vllm import VLLMProvider
 
-from incident_commander._adapters.llm.providers.table import Provider
+from incident_commander._adapters.llm.providers.table import COMPATIBLE, Provider
 from incident_commander._core.ports import Options
 
 
@@ -27,6 +29,16 @@ def build_model(provider: Provider, options: Options, url: str, key: str, client
     if provider.name == "gemini":
         return GoogleModel(name, provider=GoogleProvider(base_url=url, api_key=key, http_client=client))
 
+    if provider.name == COMPATIBLE:
+        # The model's name does not show what the server supports, so the options decide.
+        profile = OpenAIModelProfile(
+            supports_json_schema_output=True,
+            supports_thinking=True,
+            openai_chat_completion_tokens_omit_reasoning=True,
+            openai_chat_supports_max_completion_tokens=options.get("limit") == "max_completion_tokens",
+        )
+        server = OpenAICompatibleProvider(COMPATIBLE, base_url=url, api_key=key, http_client=client, profile=profile)
+        return OpenAIChatModel(name, provider=server)
     if provider.name == "ollama":
         return OllamaModel(name, provider=OllamaProvider(base_url=url, api_key=key, http_client=client))
     if provider.name == "vllm":

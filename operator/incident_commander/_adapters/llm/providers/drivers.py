@@ -6,7 +6,6 @@ import re
 from functools import partial
 
 from incident_commander._adapters.llm.priced import (
-    DEFAULT_REASONING_TOKENS,
     EFFORTS,
     TIMEOUT_SETTINGS,
     PricedModel,
@@ -16,7 +15,7 @@ from incident_commander._adapters.llm.priced import (
     read_api_key,
 )
 from incident_commander._adapters.llm.providers.prices import find_price
-from incident_commander._adapters.llm.providers.table import PROVIDERS, Provider
+from incident_commander._adapters.llm.providers.table import COMPATIBLE, PROVIDERS, Provider
 from incident_commander._adapters.options import (
     parse_address,
     parse_choice,
@@ -29,6 +28,11 @@ from incident_commander.errors import ConfigurationError, ModelFailure, NotAnswe
 lazy from incident_commander._adapters.llm.providers.request import send_request
 
 _EXTRA = "models"
+_CHOICES = {
+    "api": "responses, or chat for Chat Completions",
+    "limit": "output limit parameter: max_tokens, or max_completion_tokens for GPT-5 and later",
+    "toolChoice": "auto, or required to force a tool call in each turn of an investigation",
+}
 
 
 class LibraryModel(PricedModel):
@@ -37,7 +41,7 @@ class LibraryModel(PricedModel):
     calls_tools = True
 
     def __init__(self, provider: Provider, options: Options) -> None:
-        super().__init__(options, options["model"], find_price(provider, options), DEFAULT_REASONING_TOKENS)
+        super().__init__(options, options["model"], find_price(provider, options), provider.reasoning_tokens)
         self._provider = provider
         self.is_self_hosted = provider.is_self_hosted or (provider.name == "openai" and "url" in options)
 
@@ -46,7 +50,7 @@ class LibraryModel(PricedModel):
         send = await asyncio.to_thread(lambda: send_request)  # Probes must not wait for this slow import.
         url = parse_address(self._options.get("url", provider.default_url))
         path = re.sub(provider.library_suffix, "", url.raw_path.rstrip("/")) or provider.url_path
-        return await send(provider, self._options, url.with_path(path, encoded=True), key, question)
+        return await send(provider, self._options, url.with_path(path, encoded=True, keep_query=True), key, question)
 
     def _read_key(self) -> str:
         variable = self._provider.key_variable
@@ -61,12 +65,13 @@ class LibraryModel(PricedModel):
 def _check(provider: Provider, options: Options) -> None:
     """Validate a model's options. Raises ``ConfigurationError``."""
     require_option(options, "model")
-    if parse_address(options.get("url") or provider.default_url or require_option(options, "url")).query:
+    url = parse_address(options.get("url") or provider.default_url or require_option(options, "url"))
+    if url.query and provider.name != COMPATIBLE:
         raise ConfigurationError("url has a query string; remove it, or use the type openai-compatible")
     if "apiKeyFile" in options:
         read_secret(options, "apiKeyFile")
-    if provider.apis:
-        parse_choice(options, "api", *provider.apis)
+    for name, values in provider.choices.items():
+        parse_choice(options, name, *values)
     parse_choice(options, "effort", *EFFORTS)
     parse_reasoning_tokens(options)
     parse_timeout(options)
@@ -77,18 +82,19 @@ def _check(provider: Provider, options: Options) -> None:
 
 def _build_driver(provider: Provider) -> Driver[LibraryModel]:
     price_note = '"0" if the model is free' if provider.is_self_hosted else "built in for known models"
+    key_note = f"defaults to ${provider.key_variable}" if provider.key_variable else "optional"
     settings = {
         "model": "model or deployment name",
-        "apiKeyFile": f"file containing the API key, read for each request; defaults to ${provider.key_variable}",
+        "apiKeyFile": f"file containing the API key, read for each request; {key_note}",
         "url": f"the API's address; defaults to {provider.default_url}"
         if provider.default_url
         else "the API's address",
-        **({"api": "responses, or chat for Chat Completions"} if provider.apis else {}),
+        **{name: _CHOICES[name] for name in provider.choices},
         "inputPrice": f"US dollars per million input tokens; {price_note}",
         "outputPrice": "US dollars per million output tokens",
         "priceDate": "the day on which you looked up these prices; optional",
         "effort": "the reasoning effort, for example low or none; defaults to the model's own",
-        "reasoningTokens": f"extra output tokens for reasoning; {DEFAULT_REASONING_TOKENS} by default",
+        "reasoningTokens": f"extra output tokens for reasoning; {provider.reasoning_tokens} by default",
         **TIMEOUT_SETTINGS,
     }
     needs = (

@@ -51,10 +51,12 @@ async def send_request(
     """Send a question, without the libraries' retries and instrumentation. Raises ``NotAnswered``."""
     transport = BoundedTransport(str(url))
     # A redirect could send evidence to a host that was not configured.
-    client = httpx2.AsyncClient(transport=transport, follow_redirects=False, trust_env=False, timeout=None)
+    client = httpx2.AsyncClient(
+        transport=transport, params=url.raw_query_string, follow_redirects=False, trust_env=False, timeout=None
+    )
     try:
         async with client:
-            model = await asyncio.to_thread(build_model, provider, options, str(url), key, client)
+            model = await asyncio.to_thread(build_model, provider, options, str(url.with_query(None)), key, client)
             async with asyncio.timeout(question.seconds):
                 response = await model_request(
                     model,
@@ -73,6 +75,8 @@ async def send_request(
 def _build_settings(question: Question, options: Options) -> ModelSettings:
     # Only conversations are cached. A cache write costs extra, and no other prompt is sent twice.
     settings = ModelSettings(max_tokens=question.max_tokens, max_retries=0, cache=bool(question.tools))
+    if question.tools and options.get("toolChoice") == "required":
+        settings["tool_choice"] = "required"
     if effort := options.get("effort"):
         settings["thinking"] = effort != "none" and cast("ThinkingEffort", effort)
     return settings
