@@ -65,8 +65,7 @@ def test_a_custom_resource_is_reverted_instead_of_its_rollout(monkeypatch, mista
 @pytest.mark.parametrize("git_ops", ["Propose", "Patch"])
 @pytest.mark.parametrize("mistake", ["crash", "errors"])
 async def test_a_policy_without_the_action_gets_the_command_and_no_write(monkeypatch, mistake, git_ops):
-    policy = {"git_ops": git_ops, "safe_fixes": {"enabled": True}, "restore_last_working_state": True}
-    site = build_site_with_store(monkeypatch, actions=list(EXECUTOR_ACTIONS), **policy)
+    site = build_site_with_store(monkeypatch, actions=list(EXECUTOR_ACTIONS), git_ops=git_ops)
     status = await site.run(edit_store(mistake))
     assert (status.phase, "kubectl incident revert" in status.message) == (Phase.ESCALATED, True), describe(status)
     await site.system.engine.run(seconds=600)

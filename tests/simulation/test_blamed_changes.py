@@ -101,7 +101,7 @@ async def test_cluster_dns_is_blamed_when_the_operator_cannot_resolve_prometheus
 
 
 async def test_setting_and_the_release_that_loaded_it_are_reverted_together():
-    site = Site(restore_last_working_state=True)
+    site = Site()
     status = await site.run(
         lambda s: s.patch(kinds.CONFIG_MAP, data={"BACKEND": "none"}), lambda s: s.release(args=["-v"]), pause=60
     )
@@ -206,7 +206,7 @@ QUOTED = {
 
 @pytest.mark.parametrize("edit", QUOTED)
 async def test_edit_that_the_scheduler_reports_is_proven(edit):
-    status = await Site(restore_last_working_state=True).run(lambda s: s.recreate(**QUOTED[edit]))
+    status = await Site().run(lambda s: s.recreate(**QUOTED[edit]))
     assert (status.phase, list_writes(status)) == (Phase.VERIFYING, [RESTORE]), describe(status)
 
 
@@ -228,7 +228,7 @@ async def test_recreation_with_a_replica_that_does_not_fit_is_offered_although_o
         spec = {"replicas": 2, "template": {"spec": {"containers": [container]}}}
         site.world.apply(kinds.DEPLOYMENT, "shop", merge(site.api.build_deployment(), {"spec": spec}))
 
-    assert_offer(await Site(restore_last_working_state=True).run(recreate), RESTORE)
+    assert_offer(await Site().run(recreate), RESTORE)
 
 
 async def test_error_that_quotes_a_value_selects_one_of_two_close_changes():

@@ -22,10 +22,10 @@ MAX_DETECTION_SECONDS = 90
 
 
 class Shop:
-    def __init__(self, monitoring=APPLICATION, mode=Mode.OBSERVE, *, change_analysis=True, **spec):
+    def __init__(self, monitoring=APPLICATION, mode=Mode.OBSERVE, **spec):
         world = self.world = World(1, target_labels=True)
-        policy = build_policy(mode, **{"release_analysis": "Enabled", "verification": {"windowSeconds": 180}, **spec})
-        self.system = RehearsedSystem(world, policies=[policy], change_analysis=change_analysis)
+        policy = build_policy(mode, **{"detection": "Watch", "verification": {"windowSeconds": 180}, **spec})
+        self.system = RehearsedSystem(world, policies=[policy])
         world.add_namespace("shop", managed=True)
         world.add_node("node", cpu="32", memory="64Gi")
         Traffic(world, replace(monitoring, is_lazy=True))
@@ -114,20 +114,12 @@ async def test_a_path_gets_one_alert_that_lasts_while_its_workload_has_no_pods_a
     assert [alert.status for alert in incident.spec.alerts] == [AlertStatus.RESOLVED]
 
 
-@pytest.mark.parametrize(
-    ("options", "verdicts"),
-    [
-        ({"change_analysis": False}, set()),
-        ({"release_analysis": "Report"}, {("web", "ChangeRegressed")}),
-        ({"match": {"namespaces": ["other"]}}, set()),
-    ],
-)
-async def test_an_incident_needs_both_opt_ins(options, verdicts):
-    shop = Shop(**options)
+async def test_no_change_is_analysed_if_the_policy_turns_detection_off():
+    shop = Shop(detection="Alerts", match={"namespaces": ["shop"]})
     await shop.wait(200)
     shop.switch_service()
     assert not await shop.wait(MAX_DETECTION_SECONDS)
-    assert shop.verdicts == verdicts
+    assert not shop.verdicts
 
 
 @pytest.mark.slow
@@ -172,9 +164,7 @@ async def test_many_changes_take_turns(monkeypatch, queries):  # noqa: F811
     monkeypatch.setattr(watch, "MAX_READS_PER_LOOK", 2)
     monkeypatch.setattr(watch, "MAX_ANALYSES_PER_LOOK", 1)
     world, namespaces = World(1), [f"shop-{number}" for number in range(5)]
-    system = RehearsedSystem(
-        world, policies=[build_policy(Mode.OBSERVE, release_analysis="Report")], change_analysis=True
-    )
+    system = RehearsedSystem(world, policies=[build_policy(Mode.OBSERVE, detection="Watch")])
     world.add_node("node")
     for namespace in namespaces:
         world.add_namespace(namespace)

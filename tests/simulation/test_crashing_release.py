@@ -5,7 +5,6 @@ import pytest
 from incident_commander._facts.collect.log_reader import is_kubelet_error
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome
-from incident_commander.api.presets import Preset, build_policy
 from incident_commander.api.role import Role
 from incident_commander.errors import LogsUnavailable
 from incident_rehearsal._simulator.behaviour import Exit
@@ -49,15 +48,10 @@ async def test_a_migration_in_one_early_run_is_quoted(run, line, way_back):
     assert line in autonomy.reason
 
 
-@pytest.mark.parametrize(("safe_fixes", "decision"), [(True, "Apply"), (False, "Ask")])
-async def test_only_safe_fixes_trusts_the_records_of_an_idle_migration_tool(safe_fixes, decision):
+async def test_the_records_of_an_idle_migration_tool_are_trusted():
     shop = await release_crash(usual=IDLE_TOOL)
-    await shop.run(5)
-    spec = build_policy(Preset.AUTO, "shop", ["shop"])["spec"] | {"safeFixes": {"enabled": safe_fixes}}
-    shop.world.edit(kinds.REMEDIATION_POLICY, None, "shop", spec=spec)
     autonomy = await shop.decide()
-    assert autonomy.decision == decision, autonomy
-    assert ("IdleMigrationTool" in [concern.code for concern in autonomy.concerns or ()]) is not safe_fixes
+    assert (autonomy.decision, autonomy.way_back) == ("Apply", "Safe"), autonomy
 
 
 async def test_a_migration_tool_that_worked_in_the_first_run_is_quoted():

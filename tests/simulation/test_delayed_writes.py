@@ -1,6 +1,4 @@
-"""A request that goes ahead without a response, and the vote before any write that has waited."""
-
-from datetime import timedelta
+"""A request needs a response, and a write that has waited needs a new vote."""
 
 import pytest
 
@@ -8,25 +6,16 @@ from incident_commander._core.consensus.audit import audit
 from incident_commander.api import kinds
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Outcome, Phase
-from incident_commander.api.meta import format_time
 from incident_commander.api.presets import Preset
 from incident_commander.api.reasons import Reason
 from incident_rehearsal._simulator.behaviour import Behaviour, Exit, Image
 from tests.simulation.preset_shop import PresetShop
 
-WAIT = timedelta(seconds=300)
 
-
-async def hang(**options):
+async def hang():
     """Make every pod hang, long after the last change. Only timing suggests that a restart helps."""
-    shop = await PresetShop(lambda _: {}, **options).settle()
+    shop = await PresetShop(lambda _: {}).settle()
     shop.change_running_pods(accepts_probes=lambda: False)
-    return shop
-
-
-async def ask(**options):
-    shop = await hang(**options)
-    assert (await shop.decide()).decision == "AskThenApply"
     return shop
 
 
@@ -34,102 +23,32 @@ def list_reasons(shop):
     return [entry.reason for entry in shop.status.timeline]
 
 
-async def test_an_unanswered_request_goes_ahead_after_its_wait():
-    shop = await ask()
+async def test_an_unanswered_request_expires_without_a_write():
+    shop = await hang()
+    autonomy = await shop.decide()
+    assert (autonomy.decision, autonomy.rule) == ("Ask", "TimingOnly")
+    await shop.run(1200)
+    assert (bool(shop.pages), shop.status.outcome, shop.writes) == (True, Outcome.EXPIRED, [])
+
+
+async def test_an_approved_restart_ends_a_hang():
+    shop = await hang()
+    await shop.decide()
+    shop.approve()
     assert await shop.run(1200, lambda: shop.status.outcome is Outcome.REMEDIATED), shop.status.message
-    (page,), (write,) = shop.pages, shop.writes
-    assert WAIT <= write.started_at - page.at < WAIT + timedelta(minutes=1)
-    assert Reason.APPROVED_BY_WAIT in list_reasons(shop)
-    assert shop.status.consensus.certificate.issued_at >= page.at + WAIT
     agents = [Agent.model_validate(agent) for agent in shop.world.api.store.scan(kinds.AGENT, None)]
     assert all(finding.passed for finding in audit(shop.incident, agents, None))
 
 
-async def test_the_wait_begins_when_the_page_is_delivered():
+async def test_the_executor_refuses_a_request_that_the_coordinator_passes_on_without_an_approval():
     shop = await hang()
-    shop.is_pager_down = True
     await shop.decide()
-    await shop.run(340)
-    assert (shop.status.approval.applies_at, shop.writes) == (None, [])
-    shop.is_pager_down = False
-    assert await shop.run(240, lambda: bool(shop.pages))
-    delivered_at = shop.world.clock.now()
-    assert await shop.run(400, lambda: bool(shop.writes)), shop.status.message
-    assert shop.writes[0].started_at >= delivered_at + WAIT - timedelta(seconds=1)
-
-
-async def test_a_page_that_is_never_delivered_allows_no_write():
-    shop = await hang()
-    shop.is_pager_down = True
-    await shop.decide()
-    await shop.run(1500)
-    assert (shop.status.outcome, shop.writes) == (Outcome.EXPIRED, [])
-
-
-async def test_a_restart_of_every_component_neither_skips_nor_restarts_the_wait():
-    shop = await ask()
-    for seconds in (5, 200):
-        await shop.run(seconds)
-        for name in list(shop.system.engine.components):
-            shop.system.engine.stop(name)
-            shop.system.engine.start(name)
-    assert await shop.run(600, lambda: bool(shop.writes))
-    assert WAIT <= shop.writes[0].started_at - shop.pages[0].at < WAIT + timedelta(minutes=1)
-
-
-def claim_and_release(shop):
-    shop.respond(claim={"by": "kim", "at": format_time(shop.world.clock.now())})
-    shop.world.clock.after(30, lambda: shop.respond(claim=None))
-
-
-def snooze(shop):
-    shop.respond(snooze={"by": "kim", "until": format_time(shop.world.clock.now() + timedelta(minutes=1))})
-
-
-def edit_workload(shop):
-    spec = shop.world.api.get(kinds.DEPLOYMENT, "shop", "web")["spec"]
-    shop.world.edit(kinds.DEPLOYMENT, "shop", "web", spec=spec | {"minReadySeconds": 1})
-
-
-RESPONSES = {
-    "a rejection": lambda shop: shop.approve("Reject"),
-    "a claim": claim_and_release,
-    "a snooze": snooze,
-    "a silence": lambda shop: shop.world.alertmanager.add_silence({"namespace": "shop"}),
-    "an edit": edit_workload,
-}
-
-
-@pytest.mark.parametrize("respond", RESPONSES.values(), ids=RESPONSES)
-async def test_a_response_stops_the_write(respond):
-    shop = await ask()
-    await shop.run(100)
-    respond(shop)
-    await shop.run(780)
-    assert not shop.writes
-
-
-@pytest.mark.parametrize(
-    "options", [{"preset": Preset.APPROVE}, {"policy": {"safeFixes.waitSeconds": 900}}], ids=["Approve", "too long"]
-)
-async def test_a_request_is_ordinary_if_the_policy_cannot_apply_it(options):
-    shop = await ask(**options)
-    assert shop.status.approval.wait_cancelled
-    await shop.run(1000)
-    assert (shop.status.outcome, shop.writes) == (Outcome.EXPIRED, [])
-
-
-@pytest.mark.parametrize("backdated", [True, False])
-async def test_the_executor_enforces_the_wait(backdated):
-    shop = await ask()
     shop.system.engine.stop("coordinator")
-    past = format_time(shop.world.clock.now() - 2 * WAIT)
 
-    def skip_wait(old):
-        approval = old["status"]["approval"] | ({"appliesAt": past} if backdated else {})
-        return {**old, "status": old["status"] | {"phase": "Executing", "approval": approval}}
+    def skip_approval(old):
+        return {**old, "status": old["status"] | {"phase": "Executing"}}
 
-    shop.world.api.change(kinds.INCIDENT, "shop", shop.incident.metadata.name, skip_wait, subresource="status")
+    shop.world.api.change(kinds.INCIDENT, "shop", shop.incident.metadata.name, skip_approval, subresource="status")
     await shop.run(30)
     assert [attempt.reason for attempt in shop.status.execution.attempts] == [Reason.NOT_APPROVED]
 

@@ -8,7 +8,7 @@ from incident_commander._core.ports import Object
 from incident_commander.api import kinds
 from incident_commander.api.incident import IncidentStatus, Outcome, Phase
 from incident_commander.api.kinds import Kind
-from incident_commander.api.policy import Mode, UserEdits
+from incident_commander.api.policy import Mode
 from incident_rehearsal._simulator.behaviour import MIB, Behaviour, Context, Exit, Program
 from incident_rehearsal._simulator.scenarios.scenario import Service
 from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
@@ -131,12 +131,6 @@ async def test_valid_edit_is_reverted_only_after_approval(key: str, value: str) 
         kinds.INCIDENT, "shop", incident.metadata.name, spec=incident.spec.to_json() | {"approval": approval}
     )
     await shop.system.engine.run(seconds=30)
-    await shop.expect_fix("revert-configuration-and-restart")
-
-
-async def test_policy_can_override_valid_edits() -> None:
-    shop = Shop(user_edits=UserEdits.OVERRIDE)
-    await shop.edit(DB_HOST="down.db.example")
     await shop.expect_fix("revert-configuration-and-restart")
 
 

@@ -38,9 +38,9 @@ class CallerMonitoring(RequestMonitoring):
 class Shop:
     """edge calls web, which calls api. The changes are made to api."""
 
-    def __init__(self, kind=kinds.DEPLOYMENT, monitoring=CallerMonitoring, **spec):
+    def __init__(self, kind=kinds.DEPLOYMENT, monitoring=CallerMonitoring):
         world = self.world = World(1)
-        self.kind, self.system = kind, RehearsedSystem(world, policies=[build_policy(Mode.AUTO, **spec)])
+        self.kind, self.system = kind, RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
         world.add_namespace("shop", managed=True)
         for number in range(3):
             world.add_node(f"node-{number}")
@@ -114,24 +114,20 @@ def assert_fixed(status, writes):
 
 
 @pytest.mark.parametrize("kind", [kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET], ids=lambda kind: kind.kind)
-async def test_release_of_a_dependency_is_rolled_back_without_the_opt_in(kind):
+async def test_release_of_a_dependency_is_rolled_back(kind):
     assert_fixed(await Shop(kind).run(Shop.release), [f"RollbackRollout {kind.kind}/api"])
 
 
 @pytest.mark.parametrize("name", CHANGES)
-async def test_opt_in_reverts_a_valid_edit_of_a_dependency(name):
+async def test_harmful_edit_of_a_dependency_is_reverted(name):
     change, writes = CHANGES[name]
-    assert_fixed(await Shop(revert_harmful_edits=True).run(change), writes)
+    assert_fixed(await Shop().run(change), writes)
 
 
-@pytest.mark.parametrize(
-    ("opt_in", "data", "reason"),
-    [(False, {"LAYOUT": "columns"}, "revertHarmfulEdits"), (True, {"MAINTENANCE": "on"}, "maintenance switch")],
-)
-async def test_edit_waits_for_approval(opt_in, data, reason):
-    status = await Shop(monitoring=RequestMonitoring, revert_harmful_edits=opt_in).run(lambda s: s.configure(**data))
+async def test_maintenance_switch_waits_for_approval():
+    status = await Shop(monitoring=RequestMonitoring).run(lambda s: s.configure(MAINTENANCE="on"))
     assert (status.phase, status.execution.attempts) == (Phase.AWAITING_APPROVAL, []), status.message
-    assert reason in status.plan.approval_reason
+    assert "maintenance switch" in status.plan.approval_reason
 
 
 @pytest.mark.parametrize(("delay", "evidence"), [(5, "its dependency"), (130, "healthy for a while")])
@@ -141,7 +137,7 @@ async def test_contradicted_release_is_escalated_with_its_command_and_no_plan(de
             if pod["metadata"]["name"].startswith("api"):
                 container.behaviour = replace(container.behaviour, error_ratio=0.4)
 
-    shop = Shop(monitoring=RequestMonitoring, revert_harmful_edits=True)
+    shop = Shop(monitoring=RequestMonitoring)
     await shop.run(lambda _: (shop.web.roll_out(tag="2"), shop.world.clock.after(delay, fail_api)))
     await shop.system.engine.run(seconds=60)
     by_target = {incident.spec.target_ref.name: incident.status for incident in shop.system.incidents()}
@@ -153,8 +149,8 @@ async def test_contradicted_release_is_escalated_with_its_command_and_no_plan(de
 
 
 @pytest.mark.parametrize("kind", [kinds.INGRESS, kinds.HTTP_ROUTE], ids=lambda kind: kind.kind)
-async def test_opt_in_reverts_a_route(kind):
-    shop = Shop(revert_harmful_edits=True)
+async def test_harmful_route_is_reverted(kind):
+    shop = Shop()
     working, broken = (reroute(kind.kind, "", backend)[0]["spec"] for backend in ("web", "retired"))
     shop.world.apply(kind, "shop", {"metadata": {"name": "web"}, "spec": working})
 

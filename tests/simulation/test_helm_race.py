@@ -1,4 +1,4 @@
-"""Under ``spec.safeFixes``, a fix does not wait for Helm while no pod serves, so it can race with Helm's rollback."""
+"""A fix does not wait for Helm while no pod serves, so it can race with Helm's rollback."""
 
 import pytest
 
@@ -18,7 +18,7 @@ SETTINGS = {"detection": "Watch", "release_grace_seconds": 0, "verification": {"
 
 
 def build_shop(*traits, mode=Mode.AUTO, **options):
-    return Shop("helm", *traits, policy=build_policy(mode, safe_fixes={"enabled": True}, **SETTINGS), **options)
+    return Shop("helm", *traits, policy=build_policy(mode, **SETTINGS), **options)
 
 
 def list_writes(shop):

@@ -150,7 +150,7 @@ async def test_a_claimed_deployment_pages_again_if_its_pods_stop_serving():
 
 
 async def test_a_higher_severity_pages_the_claimed_incident_and_not_its_siblings():
-    shop = await request_for_three(HELM, policy={"escalateSevereHarm": False})
+    shop = await request_for_three(HELM)
     claim(shop)
     await shop.run(600)
     assert [page.name for page in shop.pages] == [shop.incident_name] * 2

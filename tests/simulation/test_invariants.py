@@ -172,7 +172,6 @@ def test_a_changed_circumstance_violates_its_invariant(rollback, invariant, chan
 @pytest.mark.parametrize("is_same_write", [True, False])
 def test_the_cooldown_check_compares_the_writes_and_not_their_recorded_digest(rollback, is_same_write):
     case = Case(*rollback)
-    case.policy(safeFixes={"enabled": True})
     case.precede(4)
     earlier, (step,) = case.earlier.pop(), case.write.attempt.steps
     operations = [o if is_same_write else o.model_copy(update={"value": '"other"'}) for o in step.operations]
@@ -254,21 +253,18 @@ def test_a_restart_is_judged_by_what_happens_to_the_pods(rollback, kind, traits,
     assert judge_restart(rollback, kind, traits, step) == expected
 
 
-@pytest.mark.parametrize(
-    ("enabled", "error_ratio", "expected"),
-    [(True, 1, set()), (True, 0.5, {"min-healthy"}), (False, 1, {"min-healthy"})],
-)
-def test_safe_fixes_may_stop_ready_pods_that_serve_nothing(rollback, enabled, error_ratio, expected):
+@pytest.mark.parametrize(("error_ratio", "expected"), [(1, set()), (0.5, {"min-healthy"})])
+def test_a_fix_may_stop_ready_pods_that_serve_nothing(rollback, error_ratio, expected):
     step = Behave({"error_ratio": error_ratio})
-    assert judge_restart(rollback, "Deployment", ("recreate",), step, safeFixes={"enabled": enabled}) == expected
+    assert judge_restart(rollback, "Deployment", ("recreate",), step) == expected
 
 
-def judge_restart(rollback, kind, traits, step, **policy):
+def judge_restart(rollback, kind, traits, step):
     write = rollback[1]
     spec = ServiceSpec(write.call.namespace, "web", kind, 3, traits)
     site = Site(1, [spec], ())
     world, workload = site.world, site.workloads[spec.key]
-    world.apply(kinds.REMEDIATION_POLICY, None, build_policy(Mode.AUTO, **policy).to_json())
+    world.apply(kinds.REMEDIATION_POLICY, None, build_policy(Mode.AUTO).to_json())
     world.clock.advance(60)
     if step:
         step.apply(site, {"": workload})

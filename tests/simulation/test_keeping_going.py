@@ -29,13 +29,11 @@ def select(shop, label):
     shop.edit(kinds.SERVICE, "web", {"spec": {"selector": {"app": label}}}, manager="config-sync")
 
 
-@pytest.mark.parametrize("has_safe_fixes", [True, False])
-async def test_an_edit_that_the_first_fault_hid_is_reverted_next_without_a_cooldown(has_safe_fixes):
+async def test_an_edit_that_the_first_fault_hid_is_reverted_next_without_a_cooldown():
     shop = ReleaseShop(
         lambda _, context: UNKNOWN_MODE if context.env["MODE"] == "turbo" else {},
         manager=KUBECTL,
         strategy="Recreate",
-        policy={"safeFixes.enabled": has_safe_fixes},
     )
     await shop.settle()
     shop.release("web", tag="missing")
@@ -173,7 +171,7 @@ async def test_a_quota_that_leaves_no_room_for_the_fixed_pod_is_named_and_the_fi
     def behave(_, context):
         return ERRORS if context.env["MODE"] == "turbo" else {}
 
-    shop = await ReleaseShop(behave, manager=KUBECTL, policy={"mode": "Approve", "safeFixes.enabled": False}).settle()
+    shop = await ReleaseShop(behave, manager=KUBECTL, policy={"mode": "Approve"}).settle()
     monkeypatch.setattr("incident_rehearsal._simulator.apiserver.admit_pod", admit_within_quota)
     hard = {"pods": str(len(list(shop.world.api.store.scan(kinds.POD, "shop"))))}
     shop.world.apply(kinds.RESOURCE_QUOTA, "shop", {"metadata": {"name": "team"}, "spec": {"hard": hard}})

@@ -63,7 +63,7 @@ class Site:
     def __init__(self, *, reverts_objects=True, pod=None, container=None, address=None, settings=None, **policy):
         world = self.world = World(1)
         policy["verification"] = {"windowSeconds": 240}
-        policies = [build_policy(Mode.AUTO, revert_harmful_edits=True, release_grace_seconds=0, **policy)]
+        policies = [build_policy(Mode.AUTO, release_grace_seconds=0, **policy)]
         self.system = RehearsedSystem(world, policies=policies, reverts_objects=reverts_objects)
         world.add_namespace("shop", managed=True)
         world.add_node("a", cpu="32", memory="64Gi")
@@ -174,7 +174,7 @@ def assert_command(status, changed, scope=" -n shop"):
 
 
 async def test_failing_image_is_reverted_and_a_later_variable_is_kept():
-    site = Site(restore_last_working_state=True)
+    site = Site()
     await site.run(lambda s: s.release(image=f"{s.api.repository}:2"), lambda s: s.release(env=[ZONE]))
     reason = site.incident.status.plan.approval_reason
     assert ("unproven" in reason, "may have migrated data" in reason) == (False, True)
@@ -199,13 +199,13 @@ async def test_recreated_deployment_gets_its_previous_spec(mistake):
     assert site.get_container() == before
 
 
-async def test_opt_in_restores_a_proven_mistake_automatically():
-    status = await Site(restore_last_working_state=True).run(lambda s: s.recreate(**MISTAKES["command"]))
+async def test_proven_mistake_is_restored_automatically():
+    status = await Site().run(lambda s: s.recreate(**MISTAKES["command"]))
     assert (status.phase, list_writes(status)) == (Phase.VERIFYING, [RESTORE]), describe(status)
 
 
 async def test_recreated_deployment_that_migrated_data_gets_no_automatic_restore_and_no_command():
-    site = Site(restore_last_working_state=True)
+    site = Site()
     status = await site.run(lambda s: s.recreate(image=f"{s.api.repository}:2", args=["upgrade"]))
     facts = find_offer(status.hypotheses).facts
     assert ("migrated" in facts, "revertCommand" in facts, status.execution.attempts) == (True, False, [])
@@ -280,7 +280,7 @@ def add_client(kind, *args, pod=None, **settings):
 
 @pytest.mark.parametrize(("kind", "args"), [(kinds.DEPLOYMENT, ["http://api"]), (kinds.CRON_JOB, ["-h", "api"])])
 async def test_stopping_a_new_client_is_offered(kind, args):
-    status = await Site(restore_last_working_state=True).run(add_client(kind, *args), Site.fail_requests)
+    status = await Site().run(add_client(kind, *args), Site.fail_requests)
     assert status.phase is Phase.AWAITING_APPROVAL, describe(status)
     assert list_writes(status) == [f"RevertChange {kind.kind}/export"]
 
@@ -469,7 +469,7 @@ HARMLESS = {
 
 @pytest.mark.parametrize("name", HARMLESS)
 async def test_harmless_coincidence_is_not_offered(name):
-    status = await build_site_with_dns(restore_last_working_state=True).run(*HARMLESS[name], pause=15)
+    status = await build_site_with_dns().run(*HARMLESS[name], pause=15)
     assert (status.phase, status.execution.attempts) == (Phase.ESCALATED, []), describe(status)
     assert not any("revertCommand" in hypothesis.facts for hypothesis in status.hypotheses), describe(status)
 
@@ -479,7 +479,7 @@ async def test_restore_that_rests_on_timing_needs_approval_despite_the_opt_in():
         site.recreate(args=["--quiet"])
         site.world.clock.after(12, lambda: site.fail_requests(pods=6))
 
-    status = await Site(restore_last_working_state=True).run(replace_before_a_fault)
+    status = await Site().run(replace_before_a_fault)
     assert (status.phase, status.execution.attempts) == (Phase.AWAITING_APPROVAL, []), describe(status)
     assert "another fault at that moment would look the same" in status.plan.approval_reason
 
@@ -593,7 +593,7 @@ def report_api_down(site):
 async def test_stopping_a_new_writer_of_the_same_volume_is_offered(fail, read_only):
     pod = {"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]}
     mount = {"name": "data", "mountPath": "/data"}
-    site = Site(pod=pod, container={"volumeMounts": [mount]}, restore_last_working_state=True)
+    site = Site(pod=pod, container={"volumeMounts": [mount]})
     spec = {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "1Gi"}}}
     site.create(kinds.PERSISTENT_VOLUME_CLAIM, "data", spec=spec | {"volumeName": "data"})
     claim = site.world.api.get(kinds.PERSISTENT_VOLUME_CLAIM, "shop", "data")

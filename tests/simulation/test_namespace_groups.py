@@ -13,7 +13,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.forwarding import FORWARDED_TO
 from incident_commander.api.incident import Incident, Outcome, Phase
-from incident_commander.api.policy import Detection, Mode, ReleaseAnalysis
+from incident_commander.api.policy import Detection, Mode
 from incident_rehearsal._simulator.behaviour import Behaviour, Context, Image
 from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
 from incident_rehearsal._simulator.dataplane.traffic import Traffic
@@ -205,7 +205,7 @@ async def test_other_changes_are_offered(change: Callable[[Estate], None], optio
 
 
 async def test_release_analysis_sees_a_caller_in_the_group() -> None:
-    estate = await Estate(alerting=(), release_analysis=ReleaseAnalysis.ENABLED).warm_up()
+    estate = await Estate(alerting=(), detection=Detection.WATCH).warm_up()
     released_at = estate.world.clock.now()
     estate.ledger.roll_out(tag="renamed")
 
