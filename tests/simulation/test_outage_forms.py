@@ -228,13 +228,6 @@ async def test_a_workload_that_always_starts_slowly_opens_no_incident():
     assert not shop.system.incidents()
 
 
-async def test_mode_auto_without_safe_fixes_waits_for_the_alert():
-    behave = after_upgrade(ready_after=NEVER, start_lines=('ERROR unknown mode "new"',))
-    shop = PresetShop(behave, replicas=1, strategy="Recreate", policy={"safeFixes.enabled": False})
-    await (await upgrade(shop)).run(ALERT_SECONDS - 30)
-    assert not shop.system.incidents()
-
-
 @pytest.mark.parametrize("status", ["503", "429"])
 async def test_a_later_error_that_names_the_edited_setting_leads_to_its_revert(status):
     shop = PresetShop(lambda _: {})

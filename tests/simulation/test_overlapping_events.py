@@ -4,7 +4,7 @@ import pytest
 
 from incident_commander.api import kinds
 from incident_rehearsal._simulator.behaviour import Exit
-from tests.simulation.release_shop import CRASH, ERRORS, ReleaseShop, when_changed
+from tests.simulation.release_shop import ERRORS, ReleaseShop, when_changed
 
 SIBLING_START_SECONDS = 150.0
 
@@ -60,12 +60,6 @@ async def test_a_crash_that_may_wait_for_a_starting_sibling_is_left_alone(lines)
     assert (shop.writes, shop.pages) == ([], [])
 
 
-async def test_without_safe_fixes_a_crash_still_waits_for_a_starting_sibling():
-    behave = when_changed(web=CRASH, api={"ready_after": SIBLING_START_SECONDS})
-    shop = await upgrade_all(behave, policy={"safeFixes.enabled": False})
-    assert not await shop.run(SIBLING_START_SECONDS, shop.system.incidents)
-
-
 @pytest.mark.parametrize("gap", [20, 50, 120])
 @pytest.mark.parametrize("edits_settings", [False, True])
 async def test_a_bad_upgrade_soon_after_a_good_one_is_detected(gap, edits_settings):
@@ -77,15 +71,6 @@ async def test_a_bad_upgrade_soon_after_a_good_one_is_detected(gap, edits_settin
         shop.edit(kinds.CONFIG_MAP, "web", {"data": {"PAGE_SIZE": "60"}})
     shop.release("web", tag="2")
     assert await shop.run(90, shop.system.incidents)
-
-
-async def test_without_safe_fixes_the_second_of_two_upgrades_still_waits_for_the_alert():
-    shop = await ReleaseShop(when_changed(web=ERRORS), policy={"safeFixes.enabled": False}).settle()
-    shop.edit(kinds.CONFIG_MAP, "web", {"data": {"PAGE_SIZE": "50"}})
-    shop.release("web", checksum="b")
-    await shop.run(50)
-    shop.release("web", tag="2")
-    assert not await shop.run(200, shop.system.incidents)
 
 
 async def test_a_progressing_start_pages_once_and_with_its_latest_progress_when_the_teams_alert_fires():

@@ -65,15 +65,10 @@ def test_a_probe_of_an_undeclared_port_has_no_result(load, probe, is_unhealthy):
 
 
 def test_detection_that_another_policy_disables_gets_a_warning(load):
-    watching = POLICY.replace("shop", "watching") + "  detection: Watch"
+    watching = POLICY.replace("shop", "watching")
     assert not load(watching, DEPLOYMENT).warnings
-    (warning,) = load(watching, POLICY, DEPLOYMENT).warnings
-    assert "detection: Watch" in warning
-
-
-def test_detection_for_critical_incidents_only_gets_a_warning(load):
-    (warning,) = load(POLICY + "  detection: Watch\n  match: {severities: [Critical]}", DEPLOYMENT).warnings
-    assert "severity Warning" in warning
+    (warning,) = load(watching, POLICY + "  detection: Alerts", DEPLOYMENT).warnings
+    assert "detection: Alerts" in warning
 
 
 def test_a_mutable_tag_decides_instead_of_the_expired_approval(load):

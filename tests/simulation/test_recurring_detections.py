@@ -6,7 +6,7 @@ from incident_commander.api.detection import DetectedFailure
 from incident_rehearsal._simulator.detection import DETECTOR
 from tests.simulation.preset_shop import PresetShop
 
-OBSERVE = {"mode": "Observe", "safeFixes.enabled": False}
+OBSERVE = {"mode": "Observe"}
 
 
 def count_alerts(shop, name):

@@ -31,16 +31,9 @@ class AlertsOnAnyError(RequestMonitoring):
 class Shop:
     """Every failure of api is reported with ``status``. Release 2 fails all requests."""
 
-    def __init__(self, monitoring, status, release_analysis="Enabled"):
+    def __init__(self, monitoring, status, detection="Watch"):
         world = self.world = World(1, target_labels=True)
-        policy = build_policy(
-            Mode.AUTO,
-            release_analysis=release_analysis,
-            revert_harmful_edits=True,
-            restore_last_working_state=True,
-            user_edits="Override",
-            verification={"windowSeconds": 240},
-        )
+        policy = build_policy(Mode.AUTO, detection=detection, verification={"windowSeconds": 240})
         self.system, self.keeps_rejecting = RehearsedSystem(world, policies=[policy]), False
         world.add_namespace("shop", managed=True)
         world.add_node("node", cpu="32", memory="64Gi")
@@ -97,7 +90,7 @@ async def test_rollback_after_which_no_request_succeeds_is_not_verified():
 
 
 async def test_it_is_attributed_when_an_alert_reports_it():
-    shop = Shop(AlertsOnAnyError().with_known_names(), "401", release_analysis="Disabled")
+    shop = Shop(AlertsOnAnyError().with_known_names(), "401", detection="Alerts")
     await shop.release(200)
     status = await shop.approve()
     assert status.outcome is Outcome.REMEDIATED, describe(status)

@@ -29,7 +29,7 @@ async def test_a_release_that_fails_quickly_is_still_rolled_back(monkeypatch):
 
 async def test_voters_do_not_restore_fast_failures_because_of_latency(monkeypatch):
     monkeypatch.setitem(TAGS, "1", Behaviour(error_ratio=0.9))
-    shop = Shop(release_analysis="Disabled")
+    shop = Shop(detection="Alerts")
     await shop.release("slow", 90)
     labels = {"alertname": "DetectedRegression", "source": "incident-commander-detector", "severity": "warning"}
     labels |= {"namespace": "shop", "deployment": "web", "request_source": "http/pod", "request_signal": "latency"}

@@ -18,7 +18,7 @@ from tests.simulation.test_release_watch import APPLICATION, MAX_FIX_SECONDS, PR
 
 async def release(seen_by, monitoring=APPLICATION, status="503", also_web=False):
     world = World(1, target_labels=True)
-    policy = build_policy(Mode.AUTO, release_analysis="Enabled", verification={"windowSeconds": 180})
+    policy = build_policy(Mode.AUTO, detection="Watch", verification={"windowSeconds": 180})
     system = RehearsedSystem(world, policies=[policy])
     world.add_namespace("shop", managed=True)
     world.add_node("node", cpu="32", memory="64Gi")

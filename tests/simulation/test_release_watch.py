@@ -41,7 +41,7 @@ def application(context):
 class Shop:
     def __init__(self, monitoring=APPLICATION, mode=Mode.AUTO, rate=5, names=("web",), **spec):
         world = self.world = World(1)
-        spec = {"release_analysis": "Enabled", "verification": {"windowSeconds": 180}, **spec}
+        spec = {"detection": "Watch", "verification": {"windowSeconds": 180}, **spec}
         self.system = RehearsedSystem(world, policies=[build_policy(mode, **spec)])
         world.add_namespace("shop", managed=True)
         for number in range(3):
@@ -117,10 +117,9 @@ async def test_a_second_bad_release_is_rolled_back_too():
     assert [i.status.outcome for i in incidents] == [Outcome.REMEDIATED] * 2, [i.status.message for i in incidents]
 
 
-@pytest.mark.parametrize(("opt_in", "phase"), [(True, Phase.RESOLVED), (False, Phase.AWAITING_APPROVAL)])
 @pytest.mark.slow
-async def test_a_config_map_edit_is_judged_when_pods_load_it(opt_in, phase):
-    shop = Shop(revert_harmful_edits=opt_in)
+async def test_a_config_map_edit_is_judged_when_pods_load_it():
+    shop = Shop()
     await shop.wait(660)
     shop.patch(kinds.CONFIG_MAP, data={"LAYOUT": "columns"})
     assert not await shop.wait(60)
@@ -129,7 +128,7 @@ async def test_a_config_map_edit_is_judged_when_pods_load_it(opt_in, phase):
             shop.world.api.delete(kinds.POD, "shop", pod["metadata"]["name"])
             await shop.wait(10)
     (incident,) = await shop.wait(700)
-    assert (incident.status.phase, incident.status.action) == (phase, "RevertChange"), incident.status.message
+    assert (incident.status.phase, incident.status.action) == (Phase.RESOLVED, "RevertChange"), incident.status.message
     assert shop.verdicts == ["ReleaseRegressed"]
 
 
@@ -160,10 +159,10 @@ def queries(monkeypatch):
     return sent
 
 
-@pytest.mark.parametrize(("tag", "rate", "verdict"), [("errors", 5, "Regressed"), ("2", 0.05, "NotJudged")])
-async def test_report_records_one_event_and_queries_only_until_then(queries, tag, rate, verdict):
-    shop = Shop(rate=rate, release_analysis="Report")
-    await shop.release(tag, 0)
+@pytest.mark.parametrize(("rate", "verdict"), [(40, "Good"), (0.05, "NotJudged")])
+async def test_a_verdict_is_one_event_and_ends_the_queries(queries, rate, verdict):
+    shop = Shop(rate=rate)
+    await shop.release("2", 0)
     assert not queries
     await shop.wait(660)
     shop.restart_detector()
@@ -175,7 +174,7 @@ async def test_report_records_one_event_and_queries_only_until_then(queries, tag
 
 
 async def test_a_pending_verdict_lists_the_namespace_only_after_a_change(queries):
-    shop = Shop(rate=0.05, release_analysis="Report")
+    shop = Shop(rate=0.05)
 
     def count_lists():
         calls = (entry.call for entry in shop.world.audit.entries)
@@ -238,7 +237,7 @@ async def test_a_later_alert_joins_the_incident():
 
 @pytest.mark.slow
 async def test_voters_do_not_take_the_alerts_numbers_on_trust():
-    shop = Shop(release_analysis="Disabled")
+    shop = Shop(detection="Alerts")
     await shop.release("2", 90)
     labels = {"alertname": "DetectedRegression", "source": "incident-commander-detector", "severity": "warning"}
     labels |= {"namespace": "shop", "deployment": "web", "request_source": "http/pod", "request_signal": "errors"}

@@ -20,7 +20,7 @@ def assert_waits(status, reason):
 
 @pytest.mark.parametrize("change", [Shop.release, CHANGES["config"][0]], ids=["release", "config"])
 async def test_a_change_stays_under_a_caller_that_was_released_after_it(change):
-    shop = Shop(monitoring=lambda: RequestMonitoring(for_seconds=180), revert_harmful_edits=True)
+    shop = Shop(monitoring=lambda: RequestMonitoring(for_seconds=180))
     status = await shop.run(lambda _: (change(shop), shop.world.clock.after(110, lambda: shop.web.roll_out(tag="2"))))
     assert_waits(status, "the caller Deployment/shop/web was released since")
 
@@ -74,7 +74,7 @@ async def test_an_upgraded_cache_is_not_emptied_a_second_time():
     ids=["release", "config", "caller of a namesake"],
 )
 async def test_a_newer_caller_in_another_namespace_needs_approval_and_is_not_named(change, released):
-    shop = Shop(monitoring=lambda: RequestMonitoring(for_seconds=180), revert_harmful_edits=True)
+    shop = Shop(monitoring=lambda: RequestMonitoring(for_seconds=180))
     shop.world.add_namespace("bank")
     callers = {
         name: Service(shop.world, "bank", name, lambda _: Behaviour(), ("1", "2"), 1, env={"API_URL": address})

@@ -16,7 +16,6 @@ from tests.simulation.preset_shop import PresetShop
 
 CRASH = {"exit_after": 1.0, "exit": Exit(1, ("panic: nil map",))}
 SINGLE = {"strategy": "Recreate", "replicas": 1}
-RELEASED = {"safeFixes.enabled": False}
 WEB = {"kind": "Deployment", "name": "web"}
 REMOVE_VARIABLE = "spec: {template: {spec: {containers: [{name: web, env: null}]}}}"
 
@@ -59,11 +58,11 @@ async def test_the_only_pod_is_restored_without_a_page(behaviour, change):
     assert not shop.pages
 
 
-@pytest.mark.parametrize(("preset", "policy"), [(Preset.AUTO, RELEASED), (Preset.APPROVE, {}), (Preset.OBSERVE, {})])
-async def test_other_policies_write_nothing_and_record_what_auto_would_do(preset, policy):
-    shop = await PresetShop(if_edited(CRASH), preset=preset, policy=policy, **SINGLE).settle()
+@pytest.mark.parametrize("preset", [Preset.APPROVE, Preset.OBSERVE])
+async def test_other_modes_write_nothing_and_record_what_auto_would_do(preset):
+    shop = await PresetShop(if_edited(CRASH), preset=preset, **SINGLE).settle()
     edit_mode(shop)
-    assert (await shop.decide()).with_safe_fixes == "Apply"
+    assert (await shop.decide()).decision == "Apply"
     await shop.run(600)
     assert shop.pages
     assert not shop.writes
@@ -117,9 +116,8 @@ async def release_slower(seconds, **options):
     return shop
 
 
-@pytest.mark.parametrize("policy", [{}, RELEASED])
-async def test_a_slightly_slower_release_stays_and_pages_no_one(policy):
-    shop = await release_slower(0.07, policy=policy)
+async def test_a_slightly_slower_release_stays_and_pages_no_one():
+    shop = await release_slower(0.07)
     assert (shop.status.plan.autonomy.decision, shop.status.attention.reason) == ("Report", "MildHarm")
     await shop.run(3600)
     assert (shop.status.phase, shop.status.outcome) == (Phase.CLOSED, Outcome.EXPIRED)
@@ -151,16 +149,14 @@ async def test_a_mild_effect_that_becomes_an_outage_is_not_left_alone(delay):
     assert await shop.run(600, lambda: bool(shop.pages or shop.writes))
 
 
-@pytest.mark.parametrize(
-    ("fault", "decision"), [({"accepts_probes": lambda: False}, "AskThenApply"), ({"answer_status": 503}, "Ask")]
-)
-async def test_only_pods_that_hang_are_restarted_without_a_response(fault, decision):
+@pytest.mark.parametrize("fault", [{"accepts_probes": lambda: False}, {"answer_status": 503}])
+async def test_a_restart_of_unready_pods_needs_approval(fault):
     shop = PresetShop(lambda _: {})
     await shop.run(4000)
     for pod, container in shop.world.kubelet.running():
         if pod["metadata"]["name"].startswith("web-"):
             container.behaviour = replace(container.behaviour, **fault)
-    assert (await shop.decide()).decision == decision
+    assert (await shop.decide()).decision == "Ask"
 
 
 async def test_a_restart_that_the_kubelet_has_tried_is_withdrawn():

@@ -1,4 +1,4 @@
-"""With escalateSevereHarm, measured severe harm reaches the routes for Critical, once, and widens nothing."""
+"""Measured severe harm reaches the routes for Critical, once, and widens nothing."""
 
 from dataclasses import replace
 
@@ -27,9 +27,9 @@ from tests.simulation.test_detection import CRASHING, OOM, Shop
 from tests.unit.processes.gateway.harness import alert, webhook
 
 
-def build_shop(*traits, escalates=True, policies=()):
+def build_shop(*traits, policies=()):
     """Build a shop in mode Approve whose pager is routed only Critical Incidents."""
-    own = build_policy(Mode.APPROVE, name="severe", detection="Watch", escalate_severe_harm=escalates)
+    own = build_policy(Mode.APPROVE, name="severe", detection="Watch")
     shop = Shop(*traits, policies=[own, *policies])
     notify = [{"destination": "pager", "events": ["ApprovalRequired", "Escalated"]}]
     route = {"metadata": {"name": "critical"}, "spec": {"match": {"severities": ["Critical"]}, "notify": notify}}
@@ -53,9 +53,8 @@ async def test_an_outage_pages_once_as_critical_and_says_why(steps, harm):
     assert f"It is Critical because {harm}" in page.summary.problem
 
 
-@pytest.mark.parametrize(("traits", "escalates"), [(["recreate"], False), ([], True)])
-async def test_an_incident_stays_a_warning_without_the_setting_or_while_old_pods_serve(traits, escalates):
-    shop, pager = build_shop(*traits, escalates=escalates)
+async def test_an_incident_stays_a_warning_while_old_pods_serve():
+    shop, pager = build_shop()
     (incident,) = await shop.inject(CRASHING, 100)
     assert (incident.severity, incident.status.phase) == (Severity.WARNING, Phase.AWAITING_APPROVAL)
     assert pager.notices == []
@@ -86,7 +85,7 @@ def _restrict_to_warnings(shop):
 @pytest.mark.parametrize(("ratio", "severity"), [(1.0, Severity.CRITICAL), (0.2, Severity.WARNING)])
 async def test_a_regression_is_critical_if_most_requests_fail(monkeypatch, ratio, severity):
     monkeypatch.setitem(releases.TAGS, "errors", replace(releases.HEALTHY, error_ratio=ratio))
-    shop = releases.Shop(escalate_severe_harm=True)
+    shop = releases.Shop()
     (incident,) = await shop.release("errors", 120)
     assert (incident.severity, incident.status.phase) == (severity, Phase.VERIFYING)
     assert ("of requests (0% before) at" in summarise(incident).problem) is (severity is Severity.CRITICAL)

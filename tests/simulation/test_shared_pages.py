@@ -14,7 +14,7 @@ from tests.simulation.test_keeping_going import UNKNOWN_MODE, apply_first_fix, s
 from tests.simulation.test_one_page import describe
 from tests.unit.processes.gateway.harness import alert, webhook
 
-ASK = {"mode": "Approve", "safeFixes.enabled": False}
+ASK = {"mode": "Approve"}
 
 
 class Duty:

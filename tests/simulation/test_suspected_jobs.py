@@ -62,7 +62,7 @@ def fail_silently(site):
 
 @pytest.mark.parametrize("settings", [DATABASE, {"DATABASE_URL": "postgres://orders.example.com:5432/orders"}])
 async def test_job_that_locks_a_table_is_suspended_after_approval(settings):
-    site = Batch(settings, user_edits="Override", restore_last_working_state=True)
+    site = Batch(settings)
     status = await site.run(lambda s: s.start_job(backoffLimit=0), Batch.lock_while_running, pause=5)
     assert_offer(status, SUSPEND)
     assert [(p.verb, p.resource, p.name) for p in status.approval.permissions] == [("patch", "jobs", "report")]

@@ -38,20 +38,16 @@ async def test_a_finished_migration_that_has_left_the_tail_refuses_the_rollback(
 
 
 async def test_a_long_log_without_a_migration_leaves_the_rollback_automatic():
-    app = await release_unready("No pending migrations", *CHATTER, safe_fixes=True)
+    app = await release_unready("No pending migrations", *CHATTER)
     await app.expect_fix("RollbackRollout")
 
 
-@pytest.mark.parametrize("safe_fixes", [True, False])
-async def test_a_crash_loop_that_no_agent_recorded_has_lost_its_first_log(safe_fixes):
-    app = await App(release_as(crash()), safe_fixes=safe_fixes).wait()
+async def test_a_crash_loop_that_no_agent_recorded_has_lost_its_first_log():
+    app = await App(release_as(crash())).wait()
     for recorder in app.system.run_recorders.values():
         recorder.away = True
     app.release()
-    if safe_fixes:
-        await app.expect_request("RollbackRollout", "first start of container app is gone")
-    else:
-        await app.expect_fix("RollbackRollout")
+    await app.expect_request("RollbackRollout", "first start of container app is gone")
 
 
 def run_job(app, name, **metadata):
@@ -88,7 +84,7 @@ async def test_a_deleted_hook_is_named_although_the_image_never_started(labels, 
 
 
 async def test_the_hook_of_the_restored_release_does_not_count():
-    app = App(lambda _: Behaviour(), safe_fixes=True)
+    app = App(lambda _: Behaviour())
     await run_and_delete_job(app, "seed", annotations={"helm.sh/hook": "post-install"})
     await app.wait()
     app.release("missing")
@@ -104,27 +100,23 @@ async def test_a_later_job_is_seen_without_a_journal():
     await app.expect_request("RollbackRollout", "Job backfill ran after the release")
 
 
-@pytest.mark.parametrize("safe_fixes", [True, False])
-async def test_a_gap_in_the_journals_may_hide_a_hook(safe_fixes):
-    app = await App(lambda _: Behaviour(), safe_fixes=safe_fixes).wait()
+async def test_a_gap_in_the_journals_may_hide_a_hook():
+    app = await App(lambda _: Behaviour()).wait()
     stop_journals(app)
     await run_and_delete_job(app, "prepare")
     stop_journals(app, is_stopped=False)
     app.release("missing")
-    if safe_fixes:
-        await app.expect_request("RollbackRollout", "have watched Jobs only since")
-    else:
-        await app.expect_fix("RollbackRollout")
+    await app.expect_request("RollbackRollout", "have watched Jobs only since")
 
 
 async def test_an_image_that_never_started_left_nothing_on_its_volume():
-    app = await App(lambda _: Behaviour(), members="OrderedReady", has_volume=True, safe_fixes=True).wait()
+    app = await App(lambda _: Behaviour(), members="OrderedReady", has_volume=True).wait()
     app.release("missing")
     await app.expect_fix("RollbackRollout")
 
 
-async def release_migration(annotations, *, safe_fixes=True):
-    app = await App(release_as(crash(after=(MIGRATED,))), safe_fixes=safe_fixes).wait()
+async def release_migration(annotations):
+    app = await App(release_as(crash(after=(MIGRATED,)))).wait()
     notes = {key: note.format(app.repository) for key, note in annotations.items()}
     app.body["spec"]["template"]["metadata"]["annotations"] = notes
     app.release()
@@ -145,26 +137,24 @@ async def test_an_owner_can_declare_one_version_compatible():
     await app.expect_fix("RollbackRollout")
 
 
-@pytest.mark.parametrize(("note", "safe_fixes"), [("do not roll back", True), ("", False)])
-async def test_the_declaration_needs_the_field_and_yields_to_a_ban(note, safe_fixes):
-    app = await release_migration({ANNOTATION_ROLLBACK_SAFE: "{}:2", "note": note}, safe_fixes=safe_fixes)
+async def test_the_declaration_yields_to_a_ban():
+    app = await release_migration({ANNOTATION_ROLLBACK_SAFE: "{}:2", "note": "do not roll back"})
     await app.expect(Phase.ESCALATED)
     assert "DataMigrated" in {plan.reason for plan in app.status.rejected_plans}
 
 
 @pytest.mark.parametrize(
-    ("key", "edits_config", "safe_fixes", "asks"),
+    ("key", "edits_config", "asks"),
     [
-        ("checksum/config", False, True, True),
-        ("checksum/secret", True, True, True),
-        ("checksum/config", True, True, False),
-        ("git-sha", False, True, False),
-        ("checksum/secret", False, False, False),
+        ("checksum/config", False, True),
+        ("checksum/secret", True, True),
+        ("checksum/config", True, False),
+        ("git-sha", False, False),
     ],
 )
-async def test_a_revert_does_not_restore_a_secret(key, edits_config, safe_fixes, asks):
+async def test_a_revert_does_not_restore_a_secret(key, edits_config, asks):
     variable = {"name": "KEY", "valueFrom": {"secretKeyRef": {"name": "keys", "key": "key", "optional": True}}}
-    options = {"annotations": {key: "a1"}, "container": {"env": [variable]}, "safe_fixes": safe_fixes}
+    options = {"annotations": {key: "a1"}, "container": {"env": [variable]}}
     app = await App(lambda _: Behaviour(), **options).wait()
     if edits_config:
         app.world.set_config("shop", "app", {"DB_HOST": "blue.db.example", "DB_USER": "app-1", "PAGE_SIZE": "20"})

@@ -6,14 +6,15 @@ from incident_commander._processes.executor.check import Denied, evaluate_guards
 from incident_commander._reporting.formatting.blast_radius import describe_blast_radius
 from incident_commander._reporting.summary.advice import list_tasks
 from incident_commander.api import kinds
+from incident_commander.api.autonomy import AutonomyDecision
 from incident_commander.api.fix_proposal import FIX_PROPOSAL
 from incident_commander.api.incident import Outcome, Phase
-from incident_commander.api.presets import Preset, build_policy, set_path
+from incident_commander.api.presets import Preset, build_policy
 from incident_commander.errors import Invalid
 from incident_rehearsal._simulator.faults import Crash, Fault
 from tests.simulation.release_shop import BAD, CRASH, ERRORS, HELM, KUBECTL, ReleaseShop
 
-RELEASED = {"safeFixes.enabled": False}
+ONLY_ROLLBACKS = {"actions": ["RollbackRollout"]}
 STRATEGY = {"strategy": {"rollingUpdate": {"maxUnavailable": "100%"}}}
 
 
@@ -58,8 +59,8 @@ async def test_one_write_restores_the_template_and_the_strategy(behaviour):
     assert (get_max_unavailable(shop), shop.get_env("web"), list_tasks(shop.incident)) == (0, {}, [])
 
 
-async def test_a_released_policy_restores_only_the_template_and_asks_for_a_review():
-    shop = await ReleaseShop(fail(), manager=KUBECTL, policy=RELEASED).settle()
+async def test_a_policy_without_reverts_restores_only_the_template_and_asks_for_a_review():
+    shop = await ReleaseShop(fail(), manager=KUBECTL, policy=ONLY_ROLLBACKS).settle()
     shop.release("web", env=BAD, spec=STRATEGY)
     assert "does not revert spec.strategy of Deployment/web" in describe_blast_radius(await decide(shop))
     assert (await finish(shop)).outcome is Outcome.REMEDIATED
@@ -196,20 +197,18 @@ async def test_workloads_that_only_time_joins_need_one_approval():
     assert ([shop.get_env(name) for name in shop.names], len(shop.writes)) == ([{}, {}, {}, BAD], 1)
 
 
-@pytest.mark.parametrize(("manager", "policy", "reason"), [(KUBECTL, {}, "their time"), (HELM, RELEASED, "safeFixes")])
-async def test_the_executor_refuses_a_wide_plan_that_claims_to_be_automatic(manager, policy, reason):
-    shop = await ReleaseShop(fail(), ("api",), manager=manager, preset=Preset.APPROVE).settle()
+async def test_the_executor_refuses_a_wide_plan_that_claims_to_be_automatic():
+    shop = await ReleaseShop(fail(), ("api",), manager=KUBECTL, preset=Preset.APPROVE).settle()
     for name in shop.names:
         shop.release(name, env=BAD)
-    plan = (await decide(shop)).model_copy(update={"approval_reason": None})
+    plan = await decide(shop)
+    plan = plan.model_copy(update={"autonomy": plan.autonomy.model_copy(update={"decision": AutonomyDecision.APPLY})})
     automatic = build_policy(Preset.AUTO, "shop", ["shop"])
-    for path, value in policy.items():
-        set_path(automatic["spec"], path, value)
     shop.world.edit(kinds.REMEDIATION_POLICY, None, "shop", spec=automatic["spec"])
     reading = await read_step(shop.world.cluster(), shop.incident, plan, plan.steps[1], "operator")
     with pytest.raises(Denied) as denial:
         evaluate_guards(reading, shop.incident, plan, [], shop.world.clock.now(), "operator")
-    assert reason in str(denial.value)
+    assert "their time" in str(denial.value)
 
 
 async def test_siblings_that_fail_one_after_the_other_are_all_reverted():
@@ -220,8 +219,8 @@ async def test_siblings_that_fail_one_after_the_other_are_all_reverted():
     assert not shop.pages
 
 
-async def test_a_released_policy_rolls_back_one_workload_and_names_the_others():
-    shop = await ReleaseShop(fail(), ("api",), manager=KUBECTL, policy=RELEASED).settle()
+async def test_a_policy_without_reverts_rolls_back_one_workload_and_names_the_others():
+    shop = await ReleaseShop(fail(), ("api",), manager=KUBECTL, policy=ONLY_ROLLBACKS).settle()
     shop.release("web", env=BAD)
     shop.release("api", env=BAD)
     plan = await decide(shop)

@@ -32,7 +32,6 @@ TAGS = {
     "crashes": Behaviour(exit_after=1, exit=Exit(1, ("panic: nil map",))),
 }
 BACKLOG = Rule("OrdersWaiting", "rabbitmq_queue_messages > 200", for_seconds=30)
-OPTED_IN = {"detection": True, "automaticFixes": True}
 
 
 def consume(context):
@@ -44,12 +43,10 @@ def consume(context):
 class Shop:
     """Two workers that can take six of the four messages that arrive each second."""
 
-    def __init__(
-        self, workers=OPTED_IN, rules=(), broker="shop", strategy="RollingUpdate", seed=1, exporter=None, **spec
-    ):
+    def __init__(self, rules=(), broker="shop", strategy="RollingUpdate", seed=1, exporter=None, **spec):
         world = self.world = World(seed, rules=rules, scrape_seconds=30, noise=True)
         groups = {"namespaceGroups": [{"name": "shop", "namespaces": ["shop", broker]}]} if broker != "shop" else {}
-        spec = {"workers": workers, "verification": {"windowSeconds": 240}, **groups, **spec}
+        spec = {"detection": "Watch", "verification": {"windowSeconds": 240}, **groups, **spec}
         self.git = SimulatedGitOps(world) if "gitOps" in spec else None
         self.system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO, **spec)], gitops=self.git)
         for namespace in sorted({"shop", broker}):
@@ -165,19 +162,15 @@ async def test_a_harmful_release_is_detected_and_rolled_back(tag, broker):
     assert "request" not in top.summary
 
 
-async def test_without_the_opt_ins_a_backlog_alert_leads_to_an_offer():
-    shop = await start(workers={}, rules=[BACKLOG])
+async def test_without_detection_a_backlog_alert_leads_to_the_rollback():
+    shop = await start(detection="Alerts", rules=[BACKLOG])
     shop.worker.roll_out(tag="requeues")
-    offer = await shop.approve("RollbackRollout")
-    assert [alert.name for alert in offer.spec.alerts] == [BACKLOG.alert]
-    assert_remediated(await shop.finish())
-
-
-async def test_detection_alone_changes_nothing_without_approval():
-    shop = await start(workers={"detection": True})
-    shop.worker.roll_out(tag="requeues")
-    offer = await shop.approve("RollbackRollout")
-    assert "spec.workers.automaticFixes" in offer.status.plan.approval_reason
+    incident = await shop.finish()
+    assert ([alert.name for alert in incident.spec.alerts], incident.status.action) == (
+        [BACKLOG.alert],
+        "RollbackRollout",
+    )
+    assert_remediated(incident)
 
 
 async def test_an_edit_that_renames_the_queue_is_reverted():
@@ -218,8 +211,8 @@ async def test_a_silent_hang_gets_a_restart_that_stays_while_the_backlog_drains(
     assert (len(shop.system.incidents()), len(shop.writes)) == (1, 1)
 
 
-async def test_a_teams_own_runbook_comes_first_and_needs_no_worker_opt_in():
-    shop = await start(workers={}, rules=[BACKLOG])
+async def test_a_teams_own_runbook_comes_first():
+    shop = await start(detection="Alerts", rules=[BACKLOG])
     check = {"name": "backlog", "query": "max(rabbitmq_queue_messages)", "operator": ">", "threshold": "200"}
     steps = [{"name": "restart", "action": "RestartRollout"}]
     spec = {"match": {"alerts": [BACKLOG.alert], "promql": [check]}, "steps": steps}
@@ -227,7 +220,6 @@ async def test_a_teams_own_runbook_comes_first_and_needs_no_worker_opt_in():
     shop.hang()
     incident = await shop.reach(Phase.VOTING)
     assert incident.status.plan.runbook == "restart-worker"
-    assert "workers" not in (incident.status.plan.approval_reason or "")
 
 
 async def test_a_purge_with_stopped_producers_is_no_recovery():
@@ -240,7 +232,7 @@ async def test_a_purge_with_stopped_producers_is_no_recovery():
 
 
 async def test_a_purge_does_not_heal_a_hung_worker():
-    shop = await start(workers={}, rules=[replace(BACKLOG, expression="rabbitmq_queue_messages > 1500")])
+    shop = await start(detection="Alerts", rules=[replace(BACKLOG, expression="rabbitmq_queue_messages > 1500")])
     shop.hang()
     await shop.finish()
     shop.queue.backlog = 0
@@ -249,7 +241,7 @@ async def test_a_purge_does_not_heal_a_hung_worker():
 
 
 async def test_a_worker_that_stops_crashing_but_consumes_nothing_is_not_remediated():
-    shop = await start(workers={}, rules=DEFAULT_RULES, strategy="Recreate")
+    shop = await start(detection="Alerts", rules=DEFAULT_RULES, strategy="Recreate")
     shop.worker.roll_out(tag="crashes")
     shop.world.clock.every(1, shop.hang)
     status = (await shop.finish()).status
@@ -333,7 +325,7 @@ async def test_a_producers_release_is_suspected_when_its_messages_are_not_consum
 
 @pytest.mark.parametrize(("tag", "verdict"), [("2", "ReleaseGood"), ("requeues", "ReleaseRegressed")])
 async def test_a_release_gets_a_verdict_from_its_queue(tag, verdict):
-    shop = await start(workers={"detection": True}, release_analysis="Enabled")
+    shop = await start()
     shop.worker.roll_out(tag=tag)
     incidents = await shop.wait(360)
     reasons = [event["reason"] for event in shop.world.api.store.scan(kinds.EVENT)]
@@ -377,7 +369,7 @@ async def pause(shop, seconds):
 
 @pytest.mark.parametrize(("seconds", "alerts"), [(150, 1), (330, 2)])
 async def test_a_pause_that_has_healed_by_itself_is_reported_again_only_if_it_lasts_longer(seconds, alerts):
-    shop = await start(workers={"detection": True})
+    shop = await start()
     await pause(shop, 150)
     await shop.wait(1900)
     shop.system.engine.stop(DETECTOR)
@@ -431,7 +423,7 @@ async def test_a_release_is_not_rolled_back_on_late_samples_without_approval(nam
 
 async def test_a_late_merge_is_verified_on_a_slow_exporters_samples_from_after_it():
     shop = Shop(
-        workers={"automaticFixes": True},
+        detection="Alerts",
         rules=DEFAULT_RULES,
         strategy="Recreate",
         exporter=CLOUDWATCH_EXPORTER,

@@ -48,10 +48,6 @@ def blame(monkeypatch):
     return install
 
 
-def build_site(**options):
-    return Site(restore_last_working_state=True, **options)
-
-
 def read_spec(site, kind=kinds.DEPLOYMENT, name="api"):
     return site.world.api.get(kind, "shop", name)["spec"]
 
@@ -82,7 +78,7 @@ def stop(site, **metadata):
 
 async def test_scaling_back_from_zero_needs_an_approver_who_could_do_it(blame):
     blame("Deployment/api")
-    site = build_site(user_edits="Override")
+    site = Site()
     status = await site.run(stop)
     assert [(p.verb, p.resource, p.name) for p in status.approval.permissions] == [("patch", "deployments", "api")]
     await preview(site)
@@ -107,14 +103,14 @@ def stop_for_keda(site):
 @pytest.mark.parametrize("change", [stop_for_keda, lambda site: stop(site, annotations={"ticket": "SEC-7"})])
 async def test_workload_that_was_stopped_on_purpose_is_not_offered(blame, change):
     blame("Deployment/api")
-    status = await build_site().run(change)
+    status = await Site().run(change)
     assert status.phase is Phase.ESCALATED, describe(status)
     assert [plan.reason for plan in status.rejected_plans] == ["StoppedOnPurpose"]
 
 
 async def test_suspended_cron_job_is_resumed(blame):
     blame("CronJob/export")
-    site = build_site()
+    site = Site()
     add_client(kinds.CRON_JOB)(site)
     await site.run(lambda s: s.patch(kinds.CRON_JOB, "export", spec={"suspend": True}), Site.fail_requests)
     assert "a run that it missed" in site.incident.status.plan.summary, describe(site.incident.status)
@@ -129,7 +125,7 @@ async def test_external_name_is_restored_after_approval():
     def point_to(host):
         return lambda site: site.patch(kinds.SERVICE, "stock", spec={"externalName": host})
 
-    site = build_site(address={"STOCK_URL": "http://stock"})
+    site = Site(address={"STOCK_URL": "http://stock"})
     site.create(kinds.SERVICE, "stock", spec={"type": "ExternalName", "externalName": "api.shop.svc.cluster.local"})
     await site.run(point_to("apl.shop.svc.cluster.local"), Site.fail_requests, pause=2)
     site.world.clock.after(30, site.lose_pods)  # That ends the errors, so the revert gets no credit.
@@ -140,7 +136,7 @@ async def test_external_name_is_restored_after_approval():
 
 async def test_setting_and_the_release_that_loaded_it_are_reverted_together(blame):
     blame("ConfigMap/api", "Deployment/api")
-    site = build_site(approval={"forMeasuredHarm": True})
+    site = Site()
     await site.run(lambda s: s.patch(kinds.CONFIG_MAP, data={"BACKEND": "none"}), lambda s: s.release(args=["-v"]))
     effects = site.incident.status.hypotheses[0].facts["revertEffects"]
     assert effects == "restores ConfigMap/api, restores Deployment/api"
@@ -157,7 +153,7 @@ def replace_config(site):
 
 
 async def test_pruned_config_map_returns_with_its_release():
-    site = build_site()
+    site = Site()
     status = await site.run(replace_config)
     assert list_writes(status) == ["RevertChange ConfigMap/api", ROLLBACK], describe(status)
     for false_reason in ("database address", "cannot start", "does not exist"):
@@ -168,7 +164,7 @@ async def test_pruned_config_map_returns_with_its_release():
 
 async def test_without_the_charts_opt_in_the_command_restores_both(blame):
     blame("Deployment/api")
-    site = build_site(reverts_objects=False)
+    site = Site(reverts_objects=False)
     status = await site.run(replace_config)
     assert status.phase is Phase.ESCALATED, describe(status)
     assert status.hypotheses[0].facts["revertEffects"] == "creates ConfigMap/api, restores Deployment/api"
@@ -177,7 +173,7 @@ async def test_without_the_charts_opt_in_the_command_restores_both(blame):
 
 @pytest.mark.parametrize("change", [replace_config, lambda s: (s.delete(kinds.CONFIG_MAP), s.lose_pods())])
 async def test_config_map_with_a_password_gets_no_offer_and_names_the_key(change):
-    site = build_site(container={"args": ["/scripts/run.sh"]})
+    site = Site(container={"args": ["/scripts/run.sh"]})
     site.patch(kinds.CONFIG_MAP, data={"run.sh": SCRIPT})
     await site.system.engine.run(seconds=700)
     status = await site.run(change)
@@ -202,7 +198,7 @@ async def test_voters_without_logs_confirm_a_deletion_that_only_a_log_links():
         target = kinds.DEPLOYMENT.body(namespace="shop", name="web")
         site.create(kinds.INCIDENT, "down", spec={"severity": "Critical", "targetRef": target, "alerts": [firing]})
 
-    site = build_site(address={"ZONE": "east"})
+    site = Site(address={"ZONE": "east"})
     await site.system.engine.run(seconds=700)
     status = await site.run(fail_lookups, alert, pause=30)
     assert (status.phase, list_writes(status)) == (Phase.AWAITING_APPROVAL, ["RevertChange Service/api"]), describe(
@@ -213,7 +209,7 @@ async def test_voters_without_logs_confirm_a_deletion_that_only_a_log_links():
 
 async def test_voters_without_logs_abstain_on_a_change_that_nothing_ties_to_the_failure(blame):
     blame("CronJob/export", needs_logs=True)
-    site = build_site()
+    site = Site()
     add_client(kinds.CRON_JOB)(site)
     status = await site.run(lambda s: s.patch(kinds.CRON_JOB, "export", spec={"suspend": True}), Site.fail_requests)
     assert status.phase is Phase.ESCALATED, describe(status)
