@@ -142,7 +142,7 @@ generate: $(STAMP) dashboards ## regenerate CRDs, escalation Runbooks, the chart
 
 manifests: $(STAMP) ## regenerate deploy/ and the chart's values table, schema, CRDs and Runbooks (needs Helm)
 	@$(BIN)/python -m generators.chart_files
-	@$(BIN)/python -m generators.chart_schema && $(BIN)/python -m generators.manifests && $(BIN)/python -m generators.chart_values
+	@$(BIN)/python -m generators.chart_schema && $(BIN)/python -m generators.chart_values && $(BIN)/python -m generators.manifests
 
 docs: $(STAMP) ## build the manual in out/site; broken links are errors
 	@$(BIN)/mkdocs build

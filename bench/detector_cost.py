@@ -90,7 +90,6 @@ async def measure(workloads: int, changed: int) -> dict[str, float]:
         patch.object(cluster, "list", meter.wrap(cluster.list, "lists")),
     ):
         manifest = build_policy(Preset.AUTO, "shop", ["shop"])
-        manifest["spec"]["workers"] = {"detection": False}
         system = RehearsedSystem(world, policies=[RemediationPolicy.model_validate(manifest)])
         world.add_namespace("shop", managed=True)
         world.add_node("node", cpu="64", memory="128Gi")

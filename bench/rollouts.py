@@ -14,8 +14,6 @@ from pathlib import Path
 import yaml
 
 from bench.proc import cpu_seconds, peak_mib
-from charts.helm import template
-from e2e.harness.api import path_of
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
 from incident_commander.api import kinds
@@ -67,7 +65,7 @@ def _list(house: House, kind: kinds.Kind) -> list[Object]:
 def _roll_out(house: House) -> list[str]:
     """Deploy and release every workload. Return an hour of samples for the old pods, and the new pods' future ones."""
     house.namespace(_NAMESPACE)
-    house.policy("shop", _NAMESPACE, releaseAnalysis="Enabled")
+    house.policy("shop", _NAMESPACE)
     with HollowKubelet(house.plane, period_seconds=2.0):
         for name in _NAMES:
             house.deploy(_NAMESPACE, name, replicas=_REPLICAS)
@@ -99,17 +97,12 @@ def _iter_samples(pod: Object, times: range, error_ratio: float) -> Iterator[str
 
 
 def _start_detector(house: House) -> int:
-    values = "detector.enabled=true,detector.ignoreSilences=true,detector.releaseAnalysis=true"
-    rbac = template(f"--set={values},prometheus.url={house.prometheus_url}", "-s", "templates/rbac/detector.yaml")
-    for manifest in filter(None, yaml.safe_load_all(rbac)):
-        house.plane.request("POST", path_of(manifest).rpartition("/")[0], manifest)
     request = house.plane.request("POST", kinds.SERVICE_ACCOUNT.path(OPERATOR_NAMESPACE, "detector") + "/token", {})
     (token := house.folder / "detector.token").write_text(request["status"]["token"])
     house.ports["detector"] = free_port()
     house.settings |= {
         f"{PREFIX}SCANNER_GATEWAY_URL": f"http://127.0.0.1:{house.ports['gateway']}",
         f"{PREFIX}SCANNER_TOKEN_FILE": str(token),
-        f"{PREFIX}DETECTOR_RELEASE_ANALYSIS": "true",
     }
     house.start("gateway", "detector")
     return house.processes["detector"].pid

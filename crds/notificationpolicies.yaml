@@ -125,8 +125,7 @@ spec:
                     required: [destination]
                     properties:
                       destination:
-                        description: >-
-                          A name from the chart's notifications.destinations, or webhook for notifications.urlSecret.
+                        description: A name from the chart's notifications.destinations.
                         type: string
                         minLength: 1
                         maxLength: 63

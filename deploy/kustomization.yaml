@@ -13,11 +13,13 @@ resources:
   - admission/executor-not-here.yaml
   - admission/executor-pod-labels-only.yaml
   - admission/executor-replicasets-to-zero.yaml
+  - admission/executor-revert-objects.yaml
   - admission/fix-proposals.yaml
   - admission/gateway-spec-only.yaml
   - admission/incident-status-owners.yaml
   - admission/incident-target-namespace.yaml
   - admission/own-objects-only.yaml
+  - admission/patch-fields-only.yaml
   - admission/people-decide-only.yaml
   - admission/rules-of-people.yaml
   - rbac/actions.yaml
@@ -25,7 +27,10 @@ resources:
   - rbac/agents.yaml
   - rbac/changes.yaml
   - rbac/coordinator.yaml
+  - rbac/detector.yaml
   - rbac/executor.yaml
+  - rbac/fix-proposals.yaml
   - rbac/gateway.yaml
   - rbac/log-readers.yaml
   - rbac/people.yaml
+  - rbac/revert-objects.yaml

@@ -5,6 +5,7 @@ metadata:
   name: ${NAMESPACE}
 spec:
   mode: Auto
+  detection: Alerts
   releaseGraceSeconds: 0
   match:
     namespaces: ["${NAMESPACE}"]

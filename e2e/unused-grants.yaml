@@ -202,11 +202,11 @@
     - limitranges
     - resourcequotas
     - services
-  why: granted with E2E_REVERT_OBJECTS=1; tests/chart/test_revert_objects.py checks them on a real API server
+  why: tests/chart/test_revert_objects.py checks them on a real API server
 - identities: [executor, agent-verification]
   verbs: [patch]
   resources: [limitranges, networkpolicies.networking.k8s.io, resourcequotas]
-  why: granted with E2E_REVERT_OBJECTS=1; tests/chart/test_revert_objects.py checks them on a real API server
+  why: tests/chart/test_revert_objects.py checks them on a real API server
 - identities: [agent-detection, agent-verification]
   verbs: [create, delete, get, patch]
   resources:
@@ -218,8 +218,32 @@
     [coordinator, executor, agent-communication, agent-detection, agent-diagnosis, agent-prediction, agent-resolution, agent-verification]
   verbs: [delete, get, patch]
   resources: [fixproposals.incidentcommander.io, fixproposals/status.incidentcommander.io]
-  why: granted with E2E_FIX_PROPOSALS=1; tests/chart/test_fix_proposals.py checks them on a real API server
+  why: tests/chart/test_fix_proposals.py checks them on a real API server
 - identities: [coordinator]
   verbs: [create]
   resources: [incidents.incidentcommander.io]
-  why: granted with E2E_FIX_PROPOSALS=1; tests/chart/test_fix_proposals.py checks it on a real API server
+  why: tests/chart/test_fix_proposals.py checks it on a real API server
+- identities: [detector]
+  verbs: [create, get, list, watch]
+  resources: ["*"]
+  core: true
+  why: no core scenario starts the detector
+- identities: [detector]
+  verbs: [create, get, list, watch]
+  resources:
+    - configmaps
+    - events
+    - httproutes.gateway.networking.k8s.io
+    - ingresses.networking.k8s.io
+    - jobs.batch
+    - namespaces
+    - serviceprofiles.incidentcommander.io
+  why: used only by release and change analysis, which e2e/dependencies exercises
+- identities: ["agent-*", coordinator, detector]
+  verbs: [list]
+  resources: [ingressroutes.traefik.io]
+  why: the cluster does not run Traefik's CRDs; e2e/unattended does
+- identities: [gateway]
+  verbs: [list]
+  resources: [configmaps]
+  why: used only to find the consumer of a queue, which e2e/dependencies exercises

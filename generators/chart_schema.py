@@ -1,14 +1,18 @@
-"""`python -m generators.chart_schema`: write the options of each integration into values.schema.json."""
+"""`python -m generators.chart_schema`: write integrations and removed values into values.schema.json."""
 
+import copy
 import json
 from collections.abc import Mapping
 from typing import Any
+
+import yaml
 
 from charts.helm import CHART
 from incident_commander._adapters import destinations, event_sinks, llm, logs, memory
 from incident_commander._core.ports import Driver
 
 FILE = CHART / "values.schema.json"
+REMOVED: dict[str, str] = yaml.safe_load((CHART / "files" / "removed-values.yaml").read_text())
 
 
 def with_products(schema: dict[str, Any]) -> dict[str, Any]:
@@ -22,6 +26,15 @@ def with_products(schema: dict[str, Any]) -> dict[str, Any]:
         "memoryStore": _build_drivers_schema(memory.DRIVERS),
     }
     return {**schema, "$defs": {**schema["$defs"], **definitions}}
+
+
+def with_removed_values(schema: dict[str, Any]) -> dict[str, Any]:
+    """Return the schema with any content allowed in the removed values, so that the chart can refuse them itself."""
+    result = copy.deepcopy(schema)
+    for path in REMOVED:
+        parent, key = path.split(".")
+        result["properties"][parent]["properties"][key] = {"deprecated": True}
+    return result
 
 
 def _build_drivers_schema(drivers: Mapping[str, Driver[Any]]) -> dict[str, Any]:
@@ -57,4 +70,4 @@ def _build_options_schema(driver: Driver[Any]) -> dict[str, Any]:
 
 
 if __name__ == "__main__":
-    FILE.write_text(json.dumps(with_products(json.loads(FILE.read_text())), indent=2) + "\n")
+    FILE.write_text(json.dumps(with_removed_values(with_products(json.loads(FILE.read_text()))), indent=2) + "\n")

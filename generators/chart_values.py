@@ -1,4 +1,4 @@
-"""`python -m generators.chart_values`: write the chart's table of values from the comments of values.yaml.
+"""`python -m generators.chart_values`: write the presets' actions into values.yaml, and its comments into a table.
 
 A comment that begins with `# --` describes the value below it, with everything in it.
 """
@@ -10,6 +10,8 @@ from pathlib import Path
 import yaml
 
 from charts.helm import CHART
+from incident_commander.api.plan import ActionName
+from incident_commander.api.presets import DISABLED_ACTIONS
 
 README = CHART / "README.md"
 _BEGIN, _END = "<!-- values: made by `make manifests` of values.yaml -->\n", "<!-- end of values -->"
@@ -56,14 +58,21 @@ def with_table(readme: str, values: str) -> str:
     return pattern.sub(lambda _: _BEGIN + table(values) + _END, readme)
 
 
+def with_actions(values: str) -> str:
+    """Return values.yaml with the presets' default for each action."""
+    pattern = re.compile(rf"^  ({'|'.join(ActionName)}): \w+$", re.MULTILINE)
+    return pattern.sub(lambda match: f"  {match[1]}: {json.dumps(match[1] not in DISABLED_ACTIONS)}", values)
+
+
 def _escape_cell(text: str) -> str:
     return text.replace("|", "\\|")
 
 
 def write(chart: Path = CHART) -> None:
-    """Update the values table in the chart's README."""
-    readme = chart / "README.md"
-    readme.write_text(with_table(readme.read_text(), (chart / "values.yaml").read_text()))
+    """Update the actions in values.yaml, and the values table in the chart's README."""
+    readme, values = chart / "README.md", chart / "values.yaml"
+    values.write_text(with_actions(values.read_text()))
+    readme.write_text(with_table(readme.read_text(), values.read_text()))
 
 
 if __name__ == "__main__":

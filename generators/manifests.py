@@ -9,15 +9,18 @@ import sys
 from pathlib import Path
 
 from charts.helm import ROOT, HelmError, template
+from incident_commander.api.presets import DISABLED_ACTIONS
 
 DEPLOY = ROOT / "deploy"
 FOLDERS = ("admission", "rbac")
+ALL_ACTIONS = "all-actions.yaml"
 _SOURCE = re.compile(r"^---\n# Source: incident-commander/templates/(.+)\n", re.MULTILINE)
 # Labels that apply only to Helm releases.
 _HELM_LABELS = re.compile(
     r"^ *(helm\.sh/chart|app\.kubernetes\.io/(name|instance|version|managed-by)): .*\n", re.MULTILINE
 )
 _GENERATED = "# Made by `make manifests` of charts/incident-commander/templates/{}: edit that one.\n"
+_ALL_ACTIONS_HEAD = "# Made by `make manifests`. Apply it last to permit the actions that the presets leave out.\n"
 _KUSTOMIZATION = """\
 # Made by `make manifests`.
 apiVersion: kustomize.config.k8s.io/v1beta1
@@ -29,19 +32,32 @@ resources:
 
 def wanted() -> dict[str, str]:
     """Render the expected files, keyed by path relative to deploy/. Raises HelmError."""
+    files = _render()
+    manifests = {name: _GENERATED.format(name) + "---\n".join(texts) for name, texts in sorted(files.items())}
+    resources = "".join(f"  - {name}\n" for name in manifests)
+    widened = _render(*(f"--set=actions.{action}=true" for action in DISABLED_ACTIONS))
+    changed = [text for name, texts in sorted(widened.items()) for text in texts if text not in files.get(name, ())]
+    return {
+        **manifests,
+        "kustomization.yaml": _KUSTOMIZATION + resources,
+        ALL_ACTIONS: _ALL_ACTIONS_HEAD + "---\n".join(changed),
+    }
+
+
+def _render(*arguments: str) -> dict[str, list[str]]:
+    """Return the documents of each template in ``FOLDERS``."""
     files: dict[str, list[str]] = {}
-    parts = _SOURCE.split(template())
+    parts = _SOURCE.split(template(*arguments))
     for name, text in zip(parts[1::2], parts[2::2], strict=True):
         if name.split("/")[0] in FOLDERS:
             files.setdefault(name, []).append(_HELM_LABELS.sub("", text).strip() + "\n")
-    manifests = {name: _GENERATED.format(name) + "---\n".join(texts) for name, texts in sorted(files.items())}
-    resources = "".join(f"  - {name}\n" for name in manifests)
-    return {**manifests, "kustomization.yaml": _KUSTOMIZATION + resources}
+    return files
 
 
 def stored() -> dict[str, str]:
     """Read the generated files that are currently in deploy/."""
-    files = [DEPLOY / "kustomization.yaml", *(f for folder in FOLDERS for f in (DEPLOY / folder).rglob("*.yaml"))]
+    files = [DEPLOY / "kustomization.yaml", DEPLOY / ALL_ACTIONS]
+    files += (file for folder in FOLDERS for file in (DEPLOY / folder).rglob("*.yaml"))
     return {str(file.relative_to(DEPLOY)): file.read_text() for file in files if file.exists()}
 
 

@@ -41,7 +41,7 @@ spec:
       expression: >-
         request.userInfo.username in ['system:serviceaccount:{{ .Release.Namespace }}:executor',
         'system:serviceaccount:{{ .Release.Namespace }}:agent-verification']"""
-_TEMPLATE = """{{- if (.Values.fixProposals).enabled }}
+_TEMPLATE = """{{- if include "incident-commander.canWrite" $ }}
 # Generated from actions/_patch/table.py by `make generate`. It limits PatchObject to the allowed fields.
 %(header)s
     # A rollback or revert may restore any field. Only PatchObject asks for strict validation, a request option

@@ -26,13 +26,11 @@ from bench.soak.schedule import Month
 from bench.soak.stories import Stories
 from bench.soak.tenants import Tenants
 from bench.table import show
-from charts.helm import template
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.settings import PREFIX
 from tests.controlplane import Assets, find_or_build
 from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.house import ROOT, House
-from tests.functional.installed import apply_manifests
 from tests.ports import free_port
 
 OUT = Path("out/bench-soak.json")
@@ -129,9 +127,7 @@ def _measure(
 
 
 def _start_detector(house: House) -> None:
-    """Grant the detector the chart's permissions, and start it."""
-    values = ("--set=detector.enabled=true", "--set=detector.ignoreSilences=true")
-    apply_manifests(house.plane, yaml.safe_load_all(template(*values, "--show-only=templates/rbac/detector.yaml")))
+    """Start the detector."""
     kubeconfig = yaml.safe_load(house.plane.kubeconfig_for(f"{OPERATOR_NAMESPACE}/detector").read_text())
     token = house.folder / "detector.token"
     token.write_text(kubeconfig["users"][0]["user"]["token"])

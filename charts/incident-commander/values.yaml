@@ -1,5 +1,8 @@
 # Default values, also listed in README.md. Maps are preferred to lists because Helm merges maps but replaces lists.
 
+# -- The most that the operator may do. observe grants no permission to write to workloads. approve rejects policies in mode Auto. auto allows every mode. Under each preset, nothing is written until a RemediationPolicy allows it.
+preset: auto
+
 image:
   # -- Image repository. Build the image with `docker build .` in the project root.
   repository: incident-commander
@@ -16,7 +19,7 @@ imagePullSecrets: []
 clusterLabels: {}
 
 prometheus:
-  # -- URL of Prometheus (or Thanos, Mimir), reachable from the pods. Without it, the evidence has no metrics or alert states and fixes cannot be verified.
+  # -- URL of Prometheus (or Thanos, Mimir), reachable from the pods. It turns on release analysis, change analysis and forecasts. Without it, the evidence has no metrics, and fixes are verified on pods alone.
   url: ""
   tokenSecret:
     # -- Existing Secret with a bearer token for Prometheus. Optional; requires HTTPS.
@@ -98,8 +101,6 @@ gateway:
   resources:
     requests: {cpu: 50m, memory: 160Mi}
     limits: {memory: 512Mi}
-  # -- Let the gateway list all ConfigMaps, so that a backlog alert reaches a worker whose queue is named only in one.
-  readConfigMaps: false
   # -- ServiceAccount annotations.
   serviceAccountAnnotations: {}
   service:
@@ -235,10 +236,8 @@ executor:
   replicas: 1
   # -- System namespaces (kube-system, kube-public, kube-node-lease) that the executor may modify, provided a RemediationPolicy also lists them by exact name. Admission denies writes to the other system namespaces regardless of policy. Evictions are allowed everywhere, because node drains need them.
   systemNamespaces: []
-  # -- Grant no permission to write to workloads, not even for the verification agent's dry runs. Fixes are still planned and recommended, so keep every policy in mode Observe.
-  readOnly: false
-  # -- Let the executor revert the creation or deletion of a Service, ConfigMap, route or HPA, any change to a NetworkPolicy, ResourceQuota or LimitRange, and the creation of a workload, which it stops. Applies in namespaces labelled `incidentcommander.io/managed=true`. Every such plan needs an approver who could make the same write.
-  revertObjects: false
+  # -- Let the executor revert the creation or deletion of a Service, ConfigMap, route or HPA, any change to a NetworkPolicy, ResourceQuota or LimitRange, and the creation of a workload, which it stops. Applies in namespaces labelled `incidentcommander.io/managed=true`. Every such plan needs an approver who could make the same write. Has no effect under the preset observe, or without actions.RevertChange.
+  revertObjects: true
   # -- Keys of labels that a mutating webhook changes or removes when a workload, ConfigMap, Service, route or HPA is updated. Admission otherwise denies such a write, because the executor may not change labels.
   mutatedLabels: []
   # -- Resource requests and limits.
@@ -248,12 +247,8 @@ executor:
   # -- ServiceAccount annotations.
   serviceAccountAnnotations: {}
 
-fixProposals:
-  # -- Accept fixes from users, pipelines and AI assistants that are bound to the ClusterRole `incident-proposer`. The operator votes on each fix, applies it after approval, and verifies or undoes it.
-  enabled: false
-
 mcp:
-  # -- Serve the assistant's tools over HTTPS; see docs/mcp.md. With fixProposals.enabled, callers can also propose fixes.
+  # -- Serve the assistant's tools over HTTPS; see docs/mcp.md. Callers with the ClusterRole `incident-proposer` can also propose fixes.
   enabled: false
   # -- The URL that clients use, as https://HOST/mcp. Defaults to https://mcp.NAMESPACE.svc/mcp.
   url: ""
@@ -293,9 +288,8 @@ mcp:
   # -- ServiceAccount annotations, such as the IAM role for Amazon Managed Prometheus.
   serviceAccountAnnotations: {}
 
+# The scanner forecasts which resources will run out. It runs if prometheus.url is set.
 scanner:
-  # -- Open Incidents for resources that are forecast to run out. Requires prometheus.url.
-  enabled: false
   # -- Shell globs for the namespaces to scan. Empty scans all namespaces and the nodes.
   namespaces: []
   # -- Built-in resources to skip, such as hpa.
@@ -313,19 +307,12 @@ scanner:
   # -- ServiceAccount annotations.
   serviceAccountAnnotations: {}
 
+# The detector opens Incidents without waiting for an alert, except where a policy sets detection to Alerts.
 detector:
-  # -- Open Incidents from the cluster's state, without waiting for an alert, where a policy sets detection to Watch. See docs/detection.md.
-  enabled: false
-  # -- Judge releases from request metrics, where a policy sets releaseAnalysis. Requires detector.enabled and prometheus.url. This lets the detector query Prometheus and read ConfigMaps. See docs/detection.md.
-  releaseAnalysis: false
-  # -- Also judge every other recorded change on a service's path, such as an edited Service or a dependency that is scaled to zero. Requires releaseAnalysis and changes.enabled. This lets the detector list Jobs. See docs/detection.md.
-  changeAnalysis: false
   # -- How long to leave a Helm upgrade to roll back by itself. Set it to your longest --timeout.
   helmTimeoutSeconds: 300
   # -- Wait only for Helm upgrades that are still pending. This grants the detector list and watch on all Secrets.
   readHelmReleases: false
-  # -- Run without reading silences from notifications.alertmanagerUrl.
-  ignoreSilences: false
   # -- Resource requests and limits.
   resources:
     requests: {cpu: 100m, memory: 192Mi}
@@ -336,8 +323,6 @@ detector:
 agents:
   # -- Number of replicas per agent, with leader election. Voting tolerates an unavailable agent, but diagnosis waits for its own, so use 2 for a standby that takes over within 25 s of a node failure.
   replicas: 1
-  # -- Let the resolution and verification agents read container logs, like the diagnosis agent. If false, a plan needs approval when it rests on logs or when one of these three agents does not vote for it.
-  crossCheckLogs: true
   # -- Resource requests and limits per agent.
   resources:
     requests: {cpu: 40m, memory: 128Mi}
@@ -386,9 +371,8 @@ gitOps:
       requests: {cpu: 50m, memory: 192Mi}
       limits: {memory: 1536Mi}
 
+# The detection and verification agents record changes for a day. Each stores up to 2.5 MiB in ConfigMaps in the release namespace.
 changes:
-  # -- Enable the change journal: the detection and verification agents record cluster changes and previous values for a day. Each stores up to 2.5 MiB in ConfigMaps in the release namespace.
-  enabled: true
   # -- Additional resources to record, as plural.group, for example [certificates.cert-manager.io]. Both agents get permission to list them. Adding secrets records who changed a Secret and when, but permission to list Secrets also exposes their values.
   resources: []
   # -- Store e-mail addresses in the journal, so that objects with one can be restored whole. Anyone who can read ConfigMaps in the release namespace can then read the addresses of all namespaces. Setting it back to false erases them. Credentials are never stored.
@@ -401,20 +385,8 @@ notifications:
   people: []
   # -- Links to include in notifications, as NAME: URL, for example Dashboard: https://grafana.example/d/1?var-ns={namespace}. {namespace}, {name}, {kind}, {target}, {alert} and {runbook} are filled in from the Incident.
   links: {}
-  # -- Alertmanager from which silences are read, for example http://alertmanager-operated.monitoring:9093. If empty, silences do not pause paging.
+  # -- Alertmanager from which silences are read, for example http://alertmanager-operated.monitoring:9093. If empty, silences do not pause paging, and the detector reads them only from alertPolling.url.
   alertmanagerUrl: ""
-  # -- Webhook payload format: JSON, or Slack for Slack-compatible incoming webhooks.
-  format: JSON
-  urlSecret:
-    # -- Existing Secret with the URL of a webhook to notify when a plan awaits approval or an Incident is escalated. Optional.
-    name: ""
-    # -- Key within the Secret.
-    key: url
-  tokenSecret:
-    # -- Existing Secret with a bearer token for the notification webhook. Optional.
-    name: ""
-    # -- Key within the Secret.
-    key: token
 
 audit:
   # -- Up to four external audit sinks, as NAME: {type: postgresql, ...}; see docs/reference/audit.md. Options ending in File accept a Secret reference.
@@ -439,11 +411,11 @@ investigator:
   enabled: false
   # -- Also investigate Incidents that end with an unknown or uncertain cause.
   automatic: true
-  # -- Investigate every Incident that the rules cannot fix, and let the model propose a fix. Requires fixProposals.enabled.
+  # -- Investigate every Incident that the rules cannot fix, and let the model propose a fix. Requires the preset approve or auto.
   proposeFixes: false
   # -- Also investigate while a rule's unproven plan awaits approval, and show the approver the result. The plan stays as it is.
   secondOpinion: false
-  # -- Let automatic investigations read the recorded changes of webhooks, RBAC, Namespaces, PriorityClasses and cluster DNS. They are sent to the model, whose text is then withheld from the Incident. Requires changes.enabled.
+  # -- Let automatic investigations read the recorded changes of webhooks, RBAC, Namespaces, PriorityClasses and cluster DNS. They are sent to the model, whose text is then withheld from the Incident.
   readSharedObjects: false
   # -- Time limit of one investigation. Raise it for a slow local model.
   timeoutSeconds: 210
@@ -467,21 +439,21 @@ keys:
   # -- Validity of a new signing key in days. Rotate keys before they expire: `incident-commander keys rotate ROLE`.
   validityDays: 365
 
-# -- Enabled actions. A disabled action is never proposed and the executor gets no permissions for it, regardless of policy; Incidents name the value that enables it. An enabled action runs only where a RemediationPolicy allows it.
+# -- Enabled actions. The defaults are the presets', which change no node or volume, block no traffic and stop no schedule. A disabled action is never proposed and the executor gets no permissions for it, regardless of policy; Incidents name the value that enables it. An enabled action runs only where a RemediationPolicy allows it.
 actions:
   AbortRollout: true
-  CordonNode: true
+  CordonNode: false
   DeleteJob: true
   DeletePod: true
-  DrainNode: true
+  DrainNode: false
   Escalate: true
   EvictPod: true
-  ExpandVolume: true
+  ExpandVolume: false
   GitOpsProposal: true
-  IsolatePod: true
-  LimitTraffic: true
+  IsolatePod: false
+  LimitTraffic: false
   PatchHPA: true
-  # -- Apply a proposed patch or manifest. Takes effect only with `fixProposals.enabled`, and then needs RevertChange.
+  # Apply a proposed patch or manifest. Needs RevertChange.
   PatchObject: true
   RestartRollout: true
   RevertAsApprover: true
@@ -492,14 +464,14 @@ actions:
   RunJob: true
   ScaleWorkload: true
   SetEnv: true
-  # Has no effect until customResourceFields lists a resource.
-  SetField: true
+  # Enable it together with customResourceFields.
+  SetField: false
   SetResources: true
-  SuspendCronJob: true
+  SuspendCronJob: false
   SuspendJob: true
-  UncordonNode: true
+  UncordonNode: false
 
-# -- What SetField may write, by custom resource (`plural.group`): `fields` (JSON Pointers below /spec), `annotations`, and `triggers` (annotations that start a one-off operation). RBAC and admission allow nothing else.
+# -- What SetField may write, by custom resource (`plural.group`): `fields` (JSON Pointers below /spec), `annotations`, and `triggers` (annotations that start a one-off operation). RBAC and admission allow nothing else. Requires actions.SetField.
 customResourceFields: {}
 
 runbooks:

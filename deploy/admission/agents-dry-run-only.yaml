@@ -31,6 +31,11 @@ spec:
       expression: >-
         !(request.resource.group == 'incidentcommander.io' && request.resource.resource == 'changequeries' &&
         request.operation in ['UPDATE', 'DELETE'])
+    # The policy fix-proposals covers responses.
+    - name: is-no-fix-preview
+      expression: >-
+        !(request.resource.group == 'incidentcommander.io' && request.resource.resource == 'fixproposals' &&
+        request.operation in ['UPDATE', 'DELETE'] && has(oldObject.spec.previewKey))
     - name: is-not-a-review
       expression: "!(request.resource.group in ['authentication.k8s.io', 'authorization.k8s.io'])"
   validations:

@@ -29,7 +29,7 @@ spec:
     - name: after
       expression: "has(object.metadata.labels) ? dyn(object.metadata.labels) : dyn({})"
   validations:
-    # With fixProposals.enabled, the coordinator opens Incidents. The policy decisions-of-people denies decisions in them.
+    # The coordinator opens Incidents for proposed fixes. The policy decisions-of-people denies decisions in them.
     - expression: >-
         request.operation != 'CREATE' || (!has(object.metadata.finalizers) && !has(object.metadata.ownerReferences) &&
         !has(object.spec.prediction) && (!has(object.metadata.annotations) ||

@@ -42,7 +42,7 @@ spec:
         variables.account + ' may write one Lease only: incident-commander/' + variables.account
     - expression: >-
         request.resource.resource != 'configmaps' ||
-        (request.operation == 'UPDATE' && request.namespace != 'incident-commander' &&
+        (request.namespace != 'incident-commander' &&
         (variables.account == 'executor' ||
         (variables.account == 'agent-verification' && has(request.dryRun) && request.dryRun))) || (request.operation != 'DELETE' &&
         request.namespace == 'incident-commander' && (variables.account == 'executor' ?

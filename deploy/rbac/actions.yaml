@@ -8,27 +8,15 @@ metadata:
   labels:
     app.kubernetes.io/part-of: incident-commander
 rules:
-  # RevertChange.
+  # PatchObject, RevertChange.
   - apiGroups: [""]
     resources: [configmaps]
-    verbs: [patch]
-  # CordonNode, DrainNode, UncordonNode.
-  - apiGroups: [""]
-    resources: [nodes]
-    verbs: [patch]
-  # ExpandVolume.
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
     verbs: [patch]
   # DeletePod.
   - apiGroups: [""]
     resources: [pods]
     verbs: [delete]
-  # IsolatePod.
-  - apiGroups: [""]
-    resources: [pods]
-    verbs: [patch]
-  # DrainNode, EvictPod.
+  # EvictPod.
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]
@@ -36,11 +24,11 @@ rules:
   - apiGroups: [""]
     resources: [pods/resize]
     verbs: [patch]
-  # RevertChange.
+  # PatchObject, RevertChange.
   - apiGroups: [""]
     resources: [services]
     verbs: [patch]
-  # RestartRollout, RevertChange, RollbackRollout, ScaleWorkload, SetEnv, SetResources.
+  # PatchObject, RestartRollout, RevertChange, RollbackRollout, ScaleWorkload, SetEnv, SetResources.
   - apiGroups: [apps]
     resources: [daemonsets, deployments, statefulsets]
     verbs: [patch]
@@ -56,11 +44,11 @@ rules:
   - apiGroups: [argoproj.io]
     resources: [rollouts/status]
     verbs: [patch]
-  # PatchHPA, RevertChange.
+  # PatchHPA, PatchObject, RevertChange.
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [patch]
-  # RevertChange, SuspendCronJob.
+  # PatchObject, RevertChange.
   - apiGroups: [batch]
     resources: [cronjobs]
     verbs: [patch]
@@ -76,18 +64,14 @@ rules:
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [patch]
-  # RevertChange.
+  # PatchObject, RevertChange.
   - apiGroups: [gateway.networking.k8s.io]
     resources: [httproutes]
     verbs: [patch]
-  # RevertChange.
+  # PatchObject, RevertChange.
   - apiGroups: [networking.k8s.io]
     resources: [ingresses]
     verbs: [patch]
-  # LimitTraffic.
-  - apiGroups: [networking.k8s.io]
-    resources: [networkpolicies]
-    verbs: [create, delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -127,6 +127,10 @@ rules:
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]
     verbs: [get, list]
+  # Traefik names its request metrics after routes.
+  - apiGroups: [traefik.io]
+    resources: [ingressroutes]
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

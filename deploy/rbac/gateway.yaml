@@ -17,6 +17,10 @@ metadata:
   labels:
     app.kubernetes.io/part-of: incident-commander
 rules:
+  # Find the consumer of a queue that is named only in a ConfigMap.
+  - apiGroups: [""]
+    resources: [configmaps]
+    verbs: [list]
   # Look up the pod, PVC, node or Service named in an alert, and its controller.
   - apiGroups: [""]
     resources: [namespaces, nodes, persistentvolumeclaims, pods, services]

@@ -82,11 +82,8 @@ def _build_policy(apps: Sequence[GroupedApplication]) -> Json:
     policy = build_policy()
     groups = [{"name": app.namespace, "namespaces": app.list_group()} for app in apps if len(app.list_group()) > 1]
     policy["spec"] |= {
-        "releaseAnalysis": "Enabled",
-        "restoreLastWorkingState": True,
         "verification": {"windowSeconds": 60},
         "limits": {"maxPerHour": 1000, "maxPerNamespacePerHour": 10, "maxConcurrent": 20},
-        "workers": {"detection": True, "automaticFixes": True},
         **({"namespaceGroups": groups} if groups else {}),
     }
     return policy
@@ -94,7 +91,6 @@ def _build_policy(apps: Sequence[GroupedApplication]) -> Json:
 
 async def _run(cases: Sequence[Case], options: argparse.Namespace) -> list[Record]:
     os.environ["PATH"] = os.pathsep.join([str(PROGRAMS), os.environ["PATH"]])
-    os.environ["E2E_REVERT_OBJECTS"] = "1"
     timing = FaultTiming(options.baseline, alert_timeout=0, deadline=max(options.deadline, options.harmless))
     async with AsyncExitStack() as exits:
         rules, logs = load_rules(options.rules, cases, fast=True), options.out / "stack"

@@ -58,7 +58,6 @@ async def _resume(options: argparse.Namespace) -> int:
 
 async def _run(cases: Sequence[Case], options: argparse.Namespace) -> list[Record]:
     os.environ["PATH"] = os.pathsep.join([str(PROGRAMS), os.environ["PATH"]])
-    os.environ["E2E_REVERT_OBJECTS"] = "1"
     timing = Timing(options.baseline, alert_timeout=240, deadline=options.deadline)
     observer = (CaseChecker if options.check else Observer)(options.baseline)
     async with AsyncExitStack() as exits:
@@ -88,8 +87,6 @@ async def _enable_detection(exits: AsyncExitStack, stack: Stack, log: Path) -> N
     policy = build_policy()
     policy["spec"] |= {
         "mode": "Approve",  # The fault must last until it is recorded.
-        "releaseAnalysis": "Enabled",
-        "restoreLastWorkingState": True,
         "verification": {"windowSeconds": 60},
         "limits": {"maxPerHour": 100, "maxConcurrent": 20},
     }

@@ -12,7 +12,7 @@ from charts.helm import CHART
 from e2e.cluster.parts import layout
 from e2e.harness.api import Api, Json
 from e2e.harness.commands import run
-from e2e.harness.install import list_opt_ins, uninstall
+from e2e.harness.install import uninstall
 from e2e.harness.streaming import stream
 from e2e.harness.waiting import Failure, NotYet, Teller, wait_for
 from incident_commander.api.names import OPERATOR_NAMESPACE, ROLES
@@ -86,8 +86,7 @@ async def remove_release(api: Api, say: Teller) -> None:
 async def install(say: Teller, chart: Path = CHART, settings: Sequence[str] = (), values: Sequence[Path] = ()) -> None:
     """Run `helm upgrade --install` and wait until every pod is ready. Later ``values`` files override earlier ones."""
     say(f"installing the chart {chart.name}")
-    opt_ins = list_opt_ins() if chart == CHART else []
-    given = [part for setting in (*_SETTINGS, *opt_ins, *settings) for part in ("--set", setting)]
+    given = [part for setting in (*_SETTINGS, *settings) for part in ("--set", setting)]
     await helm(
         "upgrade",
         "--install",

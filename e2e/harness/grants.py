@@ -13,7 +13,7 @@ from e2e.harness.manifests import ROOT
 from incident_commander.api.names import OPERATOR_NAMESPACE
 
 REASONS = ROOT / "e2e" / "unused-grants.yaml"
-_SHIPPED = ROOT / "deploy" / "rbac"
+_DEPLOY = ROOT / "deploy"
 
 
 @dataclass(frozen=True, order=True)
@@ -102,8 +102,9 @@ def granted(
 
 
 def shipped() -> set[Right]:
-    """Return the permissions granted in ``deploy/``."""
-    documents = [d for f in sorted(_SHIPPED.glob("*.yaml")) for d in yaml.safe_load_all(f.read_text()) if d]
+    """Return the permissions granted in ``deploy/``, with all actions."""
+    files = [*sorted(_DEPLOY.glob("rbac/*.yaml")), _DEPLOY / "all-actions.yaml"]
+    documents = [d for f in files for d in yaml.safe_load_all(f.read_text()) if d]
     bindings = [d for d in documents if d["kind"].endswith("Binding")]
     return granted((d for d in documents if d["kind"].endswith("Role")), bindings, OPERATOR_NAMESPACE)
 

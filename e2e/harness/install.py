@@ -1,6 +1,5 @@
 """Installs the CRDs, RBAC, admission policies and Runbooks, and six Agents with new keys."""
 
-import os
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
@@ -12,13 +11,14 @@ from charts.helm import template
 from e2e.harness.api import INCIDENTS, Api, Json, path_of
 from e2e.harness.cluster import MARK
 from e2e.harness.commands import run
-from e2e.harness.manifests import ROOT, in_order, read_folder
+from e2e.harness.manifests import ROOT, in_order, read, read_folder
 from e2e.harness.waiting import NotYet, Teller, wait_for
 from incident_commander._core.consensus.keys import SigningKey
 from incident_commander.api.names import API_VERSION, ROLES
+from incident_commander.api.presets import DISABLED_ACTIONS
 
-REVERT_OBJECTS = "executor.revertObjects=true"
-FIX_PROPOSALS = "fixProposals.enabled=true"
+ALL_ACTIONS = ",".join(f"actions.{action}=true" for action in sorted(DISABLED_ACTIONS))
+"""The chart setting that ``deploy/all-actions.yaml`` is rendered with."""
 _KEY_VALIDITY = timedelta(hours=6)
 
 
@@ -30,14 +30,13 @@ class Installation:
 
 
 async def install(api: Api, folder: Path, say: Teller) -> Installation:
-    """Apply everything; safe to repeat. Private keys are written below ``folder``."""
+    """Apply everything, with permissions for all actions; safe to repeat. Private keys are written below ``folder``."""
     crds = read_folder(ROOT / "crds")
     await api.apply(crds)
     for crd in crds:
         await wait_until_established(api, crd["metadata"]["name"], say)
-    await api.apply(await _deployment())
-    if opt_ins := list_opt_ins():
-        await api.apply(render_opt_ins(*opt_ins))
+    await api.apply(await read_deployment())
+    await api.apply(read(ROOT / "deploy" / "all-actions.yaml"))
     await api.apply(read_folder(ROOT / "runbooks"))
     keys = {role: SigningKey.generate() for role in ROLES}
     await _delete_agents(api)
@@ -48,25 +47,9 @@ async def install(api: Api, folder: Path, say: Teller) -> Installation:
 async def uninstall(api: Api, say: Teller) -> None:
     """Remove the installation. CRDs go last, which also deletes the Incidents."""
     say("removing the installation")
-    documents = [*await _deployment(), *read_folder(ROOT / "runbooks"), *read_folder(ROOT / "crds")]
-    for document in [*(render_opt_ins(*list_opt_ins()) if list_opt_ins() else ()), *documents]:
+    documents = [*await read_deployment(), *read_folder(ROOT / "runbooks"), *read_folder(ROOT / "crds")]
+    for document in documents:
         await api.delete(path_of(document))
-
-
-def reverts_objects() -> bool:
-    """Return True if ``E2E_REVERT_OBJECTS=1`` asks for the chart value ``executor.revertObjects``."""
-    return os.environ.get("E2E_REVERT_OBJECTS") == "1"
-
-
-def accepts_fix_proposals() -> bool:
-    """Return True if ``E2E_FIX_PROPOSALS=1`` asks for the chart value ``fixProposals.enabled``."""
-    return os.environ.get("E2E_FIX_PROPOSALS") == "1"
-
-
-def list_opt_ins() -> list[str]:
-    """Return the chart settings that the environment asks for."""
-    settings = {REVERT_OBJECTS: reverts_objects(), FIX_PROPOSALS: accepts_fix_proposals()}
-    return [setting for setting, is_on in settings.items() if is_on]
 
 
 def render_opt_ins(*settings: str, values: Sequence[Path] = ()) -> list[Json]:
@@ -79,12 +62,7 @@ def render_opt_ins(*settings: str, values: Sequence[Path] = ()) -> list[Json]:
     return list(filter(None, (yaml.safe_load(text) for text in changed if text not in default)))
 
 
-def render_revert_objects() -> list[Json]:
-    """Render the admission policies and RBAC objects that ``executor.revertObjects`` adds or changes."""
-    return render_opt_ins(REVERT_OBJECTS)
-
-
-async def _deployment() -> list[Json]:
+async def read_deployment() -> list[Json]:
     """Render deploy/kustomization.yaml, keeping the suite's label on the namespace."""
     text = (await run("kubectl", "kustomize", str(ROOT / "deploy"))).out
     documents = in_order([document for document in yaml.safe_load_all(text) if document])

@@ -11,7 +11,7 @@ from typing import Protocol
 import aiohttp
 
 from e2e.harness.identities import Identities
-from e2e.harness.install import Installation, accepts_fix_proposals, reverts_objects
+from e2e.harness.install import Installation
 from e2e.harness.processes import Program
 from e2e.harness.waiting import NotYet, Teller, wait_for
 from incident_commander.api.names import OPERATOR_NAMESPACE, ROLES
@@ -144,8 +144,7 @@ async def operator(
             "INCIDENT_COMMANDER_KUBECONFIG": str(kubeconfig),
             "INCIDENT_COMMANDER_NAMESPACE": OPERATOR_NAMESPACE,
             "INCIDENT_COMMANDER_PROMETHEUS_URL": prometheus,
-            "INCIDENT_COMMANDER_FIX_PROPOSALS": str(accepts_fix_proposals()).lower(),
-            "INCIDENT_COMMANDER_REVERT_OBJECTS": str(reverts_objects()).lower(),
+            "INCIDENT_COMMANDER_DISABLED_ACTIONS": "",
             "INCIDENT_COMMANDER_GATEWAY_BIND" if name == "gateway" else "INCIDENT_COMMANDER_HEALTH_BIND": addresses[
                 name
             ],

@@ -6,12 +6,7 @@ from e2e.harness.api import Json
 from e2e.harness.cluster import MARK
 from incident_commander.api.presets import Preset, build_policy
 
-ALERTS_ONLY: Json = {
-    "detection": "Alerts",
-    "releaseAnalysis": "Disabled",
-    "workers": {"detection": False},
-    "prevention": "Observe",
-}
+ALERTS_ONLY: Json = {"detection": "Alerts", "prevention": "Observe"}
 """Turns off every source of fixes but alerts. A suite turns on again the ones that it measures."""
 
 

@@ -1,4 +1,4 @@
-"""Runs the optional scanner and detector as local processes."""
+"""Runs the scanner and detector as local processes."""
 
 import contextlib
 import json
@@ -62,19 +62,9 @@ async def prepare_scanner(
 
 def render_detector_rbac(*, read_helm_releases: bool = False) -> list[Json]:
     """Render the chart's ServiceAccount and RBAC objects for the detector."""
-    values = {"enabled": True, "ignoreSilences": True, "readHelmReleases": read_helm_releases}
-    text = template("--set-json", f"detector={json.dumps(values)}", "--show-only", "templates/rbac/detector.yaml")
+    setting = f"--set=detector.readHelmReleases={json.dumps(read_helm_releases)}"
+    text = template(setting, "--show-only=templates/rbac/detector.yaml")
     return list(filter(None, yaml.safe_load_all(text)))
-
-
-def _render_release_analysis_rbac(prometheus: str, *, change_analysis: bool) -> list[Json]:
-    values = (
-        f"detector.enabled=true,detector.ignoreSilences=true,detector.releaseAnalysis=true,prometheus.url={prometheus}"
-        f",detector.changeAnalysis={json.dumps(change_analysis)}"
-    )
-    files = [f"--show-only=templates/rbac/{name}.yaml" for name in ("agents", "coordinator", "detector")]
-    documents = filter(None, yaml.safe_load_all(template("--set", values, *files)))
-    return [document for document in documents if "Role" in document["kind"]]
 
 
 @contextlib.asynccontextmanager
@@ -86,11 +76,10 @@ async def run_detector(
     *,
     read_helm_releases: bool = False,
     prometheus: str = "",
-    change_analysis: bool = False,
 ) -> AsyncIterator[Program]:
     """Run a ready detector with the chart's RBAC while the block runs. The gateway must be a local process.
 
-    A ``prometheus`` URL enables release analysis, which ``change_analysis`` extends.
+    A ``prometheus`` URL enables release and change analysis.
     """
     await api.apply(render_detector_rbac(read_helm_releases=read_helm_releases))
     with tempfile.TemporaryDirectory() as directory:
@@ -101,14 +90,11 @@ async def run_detector(
             "KUBECONFIG": await identities.service_account(OPERATOR_NAMESPACE, "detector"),
             "HEALTH_BIND": address,
             "ALERTMANAGER_URL": alertmanager,
+            "PROMETHEUS_URL": prometheus,
             "SCANNER_GATEWAY_URL": gateway,
             "SCANNER_TOKEN_FILE": folder / "token",
             "DETECTOR_HELM_RELEASES": json.dumps(read_helm_releases),
         }
-        if prometheus:
-            await api.apply(_render_release_analysis_rbac(prometheus, change_analysis=change_analysis))
-            settings |= {"PROMETHEUS_URL": prometheus, "DETECTOR_RELEASE_ANALYSIS": "true"}
-            settings["DETECTOR_CHANGE_ANALYSIS"] = json.dumps(change_analysis)
         environment = {PREFIX + name: str(value) for name, value in settings.items()}
         program = Program("detector", [str(PROGRAMS / "incident-commander"), "detector"], environment, log)
         try:

@@ -66,6 +66,7 @@ class Stage(Workbench):
         documents = read(policy, self.variables) if policy.exists() else []
         for document in (document for document in documents if document["kind"] == "RemediationPolicy"):
             document["spec"].setdefault("releaseGraceSeconds", 0)  # The default would only add minutes of waiting.
+            document["spec"].setdefault("detection", "Alerts")  # The chart's detector would precede the alert rules.
             if self.recorder is not None:
                 document["spec"]["mode"] = "Observe"
         await self._apply(documents)

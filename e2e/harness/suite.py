@@ -17,7 +17,7 @@ from e2e.harness.bundles import Recorded, Recorder
 from e2e.harness.channels import Channels, channels
 from e2e.harness.cluster import MARK, Cluster, have_outage_image, take_possession
 from e2e.harness.identities import Identities
-from e2e.harness.install import install, uninstall
+from e2e.harness.install import ALL_ACTIONS, install, uninstall
 from e2e.harness.manifests import OUT
 from e2e.harness.monitoring import Monitoring, of_local_cluster
 from e2e.harness.operator import Operator, operator
@@ -190,7 +190,7 @@ async def prepare(
     # Start reading here to exclude requests from a terminating earlier installation.
     audit = AuditLog(cluster.audit_log) if cluster.audit_log is not None else None
     if by_chart:
-        await chart.install(say)
+        await chart.install(say, settings=[ALL_ACTIONS])
         running: Operator = chart.Release(api)
     else:
         say("installing CRDs, RBAC, admission policies, runbooks and agents")

@@ -3,13 +3,15 @@
 import asyncio
 import json
 import shutil
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
 
 import yaml
 
 from charts.helm import CHART
 from e2e.cluster.parts import images
 from e2e.harness import chart, image
-from e2e.harness.api import Json
+from e2e.harness.api import INCIDENTS, Json
 from e2e.harness.cluster import take_possession
 from e2e.harness.commands import run
 from e2e.harness.manifests import ROOT
@@ -59,7 +61,8 @@ async def check_rollback(context: Context) -> None:
     keys, runbooks = await context.read_keys(), await context.read_specs("runbooks")
     too_little = {"memory": "24Mi"}
     await _write_values(context, {"executor": {"resources": {"requests": too_little, "limits": too_little}}})
-    output = await context.docs.run_failing_upgrade()
+    async with _require_approval(context):
+        output = await context.docs.run_failing_upgrade()
     context.check("rolled back" in output and "executor" in output, "Helm reports the executor and rolls back", output)
     statuses = [revision["status"] for revision in json.loads(await context.run_helm("history", "--output=json"))]
     context.check(statuses[-2:] == ["failed", "deployed"], "the history shows the failure and the rollback", statuses)
@@ -77,7 +80,8 @@ async def check_upgrade(context: Context) -> None:
     before = {outage: await outage.wait_for_phase(context, phase) for outage, phase in phases.items()}
     keys = await context.read_keys()
     await _write_values(context, {})
-    await context.docs.paste("chart-upgrade")
+    async with _require_approval(context):
+        await context.docs.paste("chart-upgrade")
     await _wait_for_pods(context, chart.IMAGE)
     for outage, phase in phases.items():
         status = (await outage.read_incident(context))["status"]
@@ -107,6 +111,18 @@ async def check_history(context: Context) -> None:
     outcome = undone["status"]["outcome"]
     context.check(outcome == "RolledBack", "a fix by the previous version can be undone", outcome)
     await context.wait_for_audit_record(undone)
+
+
+@asynccontextmanager
+async def _require_approval(context: Context) -> AsyncIterator[None]:
+    """Put the policies in mode Auto into mode Approve meanwhile, as an upgrade that turns detection on requires."""
+    policies = f"{INCIDENTS}/remediationpolicies"
+    names = [p["metadata"]["name"] for p in await context.api.items(policies) if p["spec"]["mode"] == "Auto"]
+    for name in names:
+        await context.api.merge(f"{policies}/{name}", {"spec": {"mode": "Approve"}})
+    yield
+    for name in names:
+        await context.api.merge(f"{policies}/{name}", {"spec": {"mode": "Auto"}})
 
 
 async def _write_values(context: Context, overrides: Json) -> None:

@@ -2,7 +2,6 @@
 
 import asyncio
 import json
-import os
 import sys
 from collections.abc import Callable, Coroutine
 from contextlib import AsyncExitStack
@@ -33,7 +32,7 @@ _FIX_SECONDS = 420
 
 async def main() -> int:
     """Run the acceptance test. Raises ``Failure``."""
-    say, os.environ["E2E_FIX_PROPOSALS"] = Teller(), "1"
+    say = Teller()
     (template,) = scenario.find(["approve"])
     teams = [replace(template, name=name, folder=HERE) for name in ("python", "typescript")]
     async with AsyncExitStack() as stack:

@@ -6,6 +6,7 @@ metadata:
   labels: {incidentcommander.io/e2e: "true"}
 spec:
   mode: Auto
+  detection: Alerts
   match: {namespaces: ["", "${NAMESPACE}"]}
   actions: [CordonNode, UncordonNode, RestartRollout, RollbackRollout, EvictPod, DeletePod]
   releaseGraceSeconds: 0

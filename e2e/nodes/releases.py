@@ -16,7 +16,12 @@ from e2e.nodes.cluster import Nodes
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from release.source import export_commit
 
-PREVIOUS_COMMIT = "3a01c46d"
+PREVIOUS_COMMIT = "0b8e08a5"
+_PREVIOUS_SETTINGS = (
+    "detector.enabled=true,detector.ignoreSilences=true,detector.releaseAnalysis=true,detector.changeAnalysis=true",
+    "scanner.enabled=true,fixProposals.enabled=true,notifications.urlSecret.name=",
+)
+"""The preset auto, without which the upgrade is refused under a policy in mode Auto, and no second destination."""
 _REPOSITORY = "localhost/incident-commander"
 _PREVIOUS_IMAGE = f"{_REPOSITORY}:{PREVIOUS_COMMIT}"
 _OVERRIDES = Path(__file__).with_name("values.yaml")
@@ -92,7 +97,9 @@ class Releases:
         values = [folder / "examples" / "production.yaml", _OVERRIDES] if is_production else [_OVERRIDES]
         repository, _, tag = image.rpartition(":")
         settings = (f"image.repository={repository}", f"image.tag={tag}", "metrics.scrapeAnnotations=false")
-        await chart.install(self.context.log, folder, settings, values)
+        await chart.install(
+            self.context.log, folder, settings if source == ROOT else settings + _PREVIOUS_SETTINGS, values
+        )
 
     def _describe(self, release: Release) -> str:
         files = [_OVERRIDES, *sorted(file for file in CHART.rglob("*") if file.is_file())]

@@ -11,7 +11,7 @@ from e2e.harness.audit import Cost, Write
 from incident_commander.api.names import OPERATOR_NAMESPACE
 
 OPERATOR_ACCOUNTS = f"system:serviceaccount:{OPERATOR_NAMESPACE}:"
-_ANNOUNCEMENTS = ("*Applying fix*", '"event": "Acting"')
+_ANNOUNCEMENT = '"event": "Acting"'
 """Mark the notification that precedes a write, in the Slack and JSON formats. It is neither a fix nor a page."""
 
 
@@ -90,7 +90,7 @@ def list_changes(writes: Sequence[Write], namespace: str) -> list[Write]:
 def select_pages(notifications: Sequence[Json], subject: str, since: float) -> list[Json]:
     """Return the notifications since a Unix time that mention the subject and ask for a user."""
     recent = (item for item in notifications if item["at"] >= since and subject in item["text"])
-    return [item for item in recent if not any(mark in item["text"] for mark in _ANNOUNCEMENTS)]
+    return [item for item in recent if _ANNOUNCEMENT not in item["text"]]
 
 
 def check_leadership(writes: Sequence[Write]) -> list[tuple[str, str]]:

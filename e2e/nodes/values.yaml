@@ -10,7 +10,8 @@ metrics:
   serviceMonitor: {enabled: false}
 prometheusRule: {enabled: false}
 notifications:
-  urlSecret: {name: pager, key: url}
+  destinations:
+    chat: {type: webhook, urlFile: {name: pager, key: url}}
 networkPolicies:
   notificationPorts: [8080]
 # The case dead-node needs these.

@@ -97,8 +97,6 @@ async def _run(options: argparse.Namespace) -> int:
         policy = build_policy() if cases else build_release_policy()
         if options.suite == "outages":  # The report and the undo must not come from a shortened verification.
             del policy["spec"]["verification"]
-        if is_churn := options.suite == "churn":
-            policy["spec"]["releaseAnalysis"] = "Enabled"
         await stack.api.apply([policy])
         detector = await exits.enter_async_context(
             run_detector(
@@ -106,8 +104,7 @@ async def _run(options: argparse.Namespace) -> int:
                 stack.operator.gateway,
                 stack.monitoring.alertmanager,
                 out / "logs/detector.log",
-                prometheus=stack.monitoring.prometheus if is_churn or not cases else "",
-                change_analysis=is_churn,
+                prometheus=stack.monitoring.prometheus if options.suite == "churn" or not cases else "",
             )
         )
         is_clean = await _measure(options, stack, cases, out)

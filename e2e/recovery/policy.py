@@ -21,9 +21,9 @@ def build_policy() -> Json:
 
 
 def build_release_policy() -> Json:
-    """Return a policy that rolls back on release analysis alone, with a short verification."""
+    """Return a policy that rolls back without an alert, with a short verification."""
     overrides = {
-        "releaseAnalysis": "Enabled",
+        "detection": "Watch",
         "actions": ["RollbackRollout"],
         "limits": {"maxPerHour": 100, "maxConcurrent": 12},
         "verification": {"windowSeconds": 120},

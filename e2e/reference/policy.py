@@ -6,6 +6,6 @@ from incident_commander.api.policy import DEFAULT_ACTIONS
 
 
 def build_reference_policy() -> Json:
-    """Return a policy that waits for alerts, also reruns Jobs and reverts harmful edits, and has no grace period."""
-    overrides = ALERTS_ONLY | {"actions": list(DEFAULT_ACTIONS), "revertHarmfulEdits": True, "releaseGraceSeconds": 0}
+    """Return a policy that waits for alerts, also reruns Jobs, and has no grace period."""
+    overrides = ALERTS_ONLY | {"actions": list(DEFAULT_ACTIONS), "releaseGraceSeconds": 0}
     return build_suite_policy("reference", ["team-*"], overrides)

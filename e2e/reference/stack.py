@@ -2,6 +2,7 @@
 
 import asyncio
 import itertools
+import json
 import os
 import secrets
 import shutil
@@ -17,7 +18,7 @@ from e2e.harness.api import Api, Json
 from e2e.harness.audit import AuditLog
 from e2e.harness.cluster import bring_up, take_down, take_possession
 from e2e.harness.identities import Identities
-from e2e.harness.install import install, list_opt_ins, render_opt_ins
+from e2e.harness.install import ALL_ACTIONS, install, render_opt_ins
 from e2e.harness.manifests import ROOT
 from e2e.harness.monitoring import Monitoring
 from e2e.harness.operator import Processes, operator
@@ -114,7 +115,9 @@ async def start_stack(
 
     relay = Relay(session)
     identities = await Identities.of_current_cluster(api, private)
-    settings = {"INCIDENT_COMMANDER_NOTIFY_URL": f"{relay.url}/pages"}
+    destinations = private / "relay-destinations.json"
+    destinations.write_text(json.dumps({"webhook": {"type": "webhook", "url": f"{relay.url}/pages"}}))
+    settings = {"INCIDENT_COMMANDER_NOTIFY_DESTINATIONS_FILE": str(destinations)}
     processes = _add_gateway_replica(await operator(identities, installation, logs, monitors.prometheus, settings))
     if configure:
         processes = await configure(processes, identities, monitors)
@@ -149,7 +152,7 @@ async def start_detector(exits: AsyncExitStack, stack: Stack, log: Path) -> None
     """Run the detector with release and change analysis. The clean-up fails if it or the operator has exited."""
     alertmanager, prometheus = stack.monitoring.alertmanager, stack.monitoring.prometheus
     detector = await exits.enter_async_context(
-        run_detector(stack.api, stack.operator.gateway, alertmanager, log, prometheus=prometheus, change_analysis=True)
+        run_detector(stack.api, stack.operator.gateway, alertmanager, log, prometheus=prometheus)
     )
     exits.callback(detector.check)
     exits.push_async_callback(stack.operator.alive)
@@ -160,7 +163,7 @@ async def _add_investigator(processes: Processes, identities: Identities, models
     # Only RBAC and admission are rendered, but the chart requires a model.
     model = "languageModels.models.any.type=bedrock,languageModels.models.any.region=us-east-1"
     switches = "investigator.enabled=true,investigator.proposeFixes=true"
-    await identities.api.apply(render_opt_ins(*list_opt_ins(), switches, model))
+    await identities.api.apply(render_opt_ins(ALL_ACTIONS, switches, model))
     token = identities.folder / "investigator.token"
     token.write_text(await identities.token(OPERATOR_NAMESPACE, "coordinator", AUDIENCE))
 

@@ -22,7 +22,7 @@ from e2e.reference.monitoring import load_rules
 from e2e.reference.policy import build_reference_policy
 from e2e.reference.stack import start_stack
 from e2e.reverts.models import Assistant, Investigator
-from e2e.reverts.proposing import Proposer, ScriptedProposer
+from e2e.reverts.proposing import ScriptedProposer
 from e2e.reverts.score import Record
 from e2e.reverts.trial import Responder, Timing, run_trial
 
@@ -82,9 +82,6 @@ async def _resume(options: argparse.Namespace) -> int:
 async def _run(cases: Sequence[Case], responder: Responder, options: argparse.Namespace) -> None:
     helm = (await run(str(layout.HERE / "binaries"), "helm", seconds=1200)).out.strip()
     os.environ["PATH"] = os.pathsep.join([str(PROGRAMS), helm, os.environ["PATH"]])
-    os.environ["E2E_REVERT_OBJECTS"] = "1"
-    if isinstance(responder, Proposer):
-        os.environ["E2E_FIX_PROPOSALS"] = "1"
     slots = asyncio.Semaphore(options.jobs or (4 if options.assistant or options.models else 12))
     timing = Timing(options.baseline, options.alert_timeout, options.deadline or responder.deadline)
     async with AsyncExitStack() as exits:
@@ -93,7 +90,6 @@ async def _run(cases: Sequence[Case], responder: Responder, options: argparse.Na
             exits, cases, rules, options.out / "stack", models=responder.models, prometheus_cpu="500m"
         )
         policy = build_reference_policy()
-        policy["spec"]["restoreLastWorkingState"] = True
         policy["spec"]["limits"] = {"maxPerHour": 1000, "maxPerNamespacePerHour": 10}  # Cases share no budget.
         await responder.prepare(stack, policy["spec"])
         await stack.api.apply([policy])

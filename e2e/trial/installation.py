@@ -1,6 +1,5 @@
 """Installs and removes the monitoring stack, the chart and the shop. The same code runs on every cluster."""
 
-import json
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -14,8 +13,7 @@ from e2e.harness.suite import delete_leftovers
 from e2e.harness.waiting import Failure, NotYet, Teller, wait_for
 from e2e.trial import images
 from incident_commander.api.names import GROUP, OPERATOR_NAMESPACE
-from incident_commander.api.plan import ActionName
-from incident_commander.api.presets import Preset, build_policy, list_chart_settings
+from incident_commander.api.presets import Preset, build_policy
 
 SHOP, MONITORING_NAMESPACE = "shop", "monitoring"
 LABEL = "incidentcommander.io/trial"
@@ -56,14 +54,9 @@ def build_monitoring() -> list[Json]:
 
 
 def list_settings() -> list[str]:
-    """Return the chart values of the preset ``auto`` and then the trial's own, for Helm's ``--set``."""
-    preset: Json = {setting.path: setting.value for setting in list_chart_settings(Preset.AUTO, ActionName)}
-    preset |= {f"actions.{action}": is_enabled for action, is_enabled in preset.pop("actions").items()}
-    # The first outage is left to an alert rule, so that the tutorial shows both ways to open an Incident.
-    preset |= {"detector.releaseAnalysis": False, "detector.changeAnalysis": False}
+    """Return the trial's chart values, for Helm's ``--set``."""
     repository, _, tag = images.OPERATOR.rpartition(":")
     return [
-        *(f"{path}={json.dumps(value)}" for path, value in preset.items()),
         f"image.repository={repository}",
         f"image.tag={tag}",
         "gateway.replicas=1",
@@ -79,8 +72,8 @@ def build_shop_policy() -> Json:
     policy = build_policy(Preset.AUTO, SHOP, [SHOP])
     policy["spec"] |= {
         "actions": ["RollbackRollout"],
-        "releaseAnalysis": "Disabled",
-        "workers": {"detection": False},
+        # The first outage is left to an alert rule. The tutorial then turns the detector on, to show both.
+        "detection": "Alerts",
         "releaseGraceSeconds": 0,
         "limits": {"cooldownSeconds": 0, "maxPerHour": 100},
         "verification": {"windowSeconds": 90, "settleSeconds": 15, "pollSeconds": 5},

@@ -1,4 +1,4 @@
-"""Configures the operator's local processes as the chart does with the values of the preset ``auto``."""
+"""Configures the operator's local processes as the chart does with its default values."""
 
 import asyncio
 import json
@@ -11,7 +11,7 @@ import yaml
 from charts.helm import template
 from e2e.harness.api import Json
 from e2e.harness.identities import Identities
-from e2e.harness.install import render_opt_ins
+from e2e.harness.install import read_deployment, render_opt_ins
 from e2e.harness.monitoring import Monitoring
 from e2e.harness.operator import Processes
 from e2e.harness.presets import build_suite_policy
@@ -19,8 +19,7 @@ from e2e.harness.processes import Program
 from e2e.unattended.pager import Pager
 from incident_commander._processes.runtime.investigator import AUDIENCE
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.api.plan import ActionName
-from incident_commander.api.presets import Preset, list_chart_settings, set_path
+from incident_commander.api.presets import set_path
 from incident_commander.settings import PREFIX
 from tests.ports import free_port
 
@@ -45,6 +44,7 @@ async def configure(
     ``files`` have more chart values, which override the preset's.
     """
     values = [_write_values(monitoring, identities.folder), *files]
+    await identities.api.apply(await read_deployment())  # Withdraws the actions that the preset leaves out.
     await identities.api.apply(await asyncio.to_thread(render_opt_ins, values=values))
     text = await asyncio.to_thread(template, values=values)
     objects = {(item["kind"], item["metadata"]["name"]): item for item in yaml.safe_load_all(text) if item}
@@ -88,9 +88,8 @@ def _write_config(config_map: Json, folder: Path) -> Path:
 
 
 def _write_values(monitoring: Monitoring, folder: Path) -> Path:
-    """Write the preset's chart values and the suite's addresses to a file, and return its path."""
-    settings: Json = {setting.path: setting.value for setting in list_chart_settings(Preset.AUTO, ActionName)}
-    settings |= {
+    """Write the suite's addresses to a values file, and return its path."""
+    settings: Json = {
         "prometheus.url": monitoring.prometheus,
         "notifications.alertmanagerUrl": monitoring.alertmanager,
         # This makes the chart configure notifications. ``configure`` replaces the file.

@@ -9,7 +9,7 @@ RELEASES = Row(
     (
         Panel(
             "Releases by verdict",
-            "Each verdict is also an Event on the workload. Empty without detector.releaseAnalysis.",
+            "Each verdict is also an Event on the workload. Empty without prometheus.url.",
             Unit.SHORT,
             [Target(recent(releases.RELEASES, ("verdict",)), "{{verdict}}")],
             width=8,

@@ -99,7 +99,7 @@ a label such as `queue` on a recording rule such as `queue:backlog:sum`. Keep th
 - If several workloads have an equal claim, the Incident has no target, and its page names them. Declare the producers
   in a ServiceProfile, or add the consumer's `namespace` and `deployment` labels to the rule.
 - An alert about the broker itself, or about a total without a queue, stays with the broker.
-- The gateway cannot use client metrics. It reads ConfigMaps only if the chart's `gateway.readConfigMaps` is true.
+- The gateway cannot use client metrics.
 
 ## Declaring queues
 

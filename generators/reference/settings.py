@@ -21,7 +21,7 @@ _DEFAULTS = {
     "NOTIFY_LINKS": "unset",
     "PROMETHEUS_HEADERS": "unset",
     "PROMETHEUS_SHARED": "`true`",
-    "CHANGES": "`true`",
+    "DISABLED_ACTIONS": "those that the chart disables",
 }
 _HEAD = """# Settings
 

@@ -13,10 +13,26 @@ from typing import Any
 from incident_commander.api.custom_fields import NO_CUSTOM_FIELDS, CustomFields, parse_custom_fields
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
+from incident_commander.api.presets import DISABLED_ACTIONS, Preset
 from incident_commander.errors import ConfigurationError
 from incident_commander.log_level import LogLevel
 
 PREFIX = "INCIDENT_COMMANDER_"
+_DESTINATION_STEP = f"add a destination of type webhook or slack to {PREFIX}NOTIFY_DESTINATIONS_FILE"
+_DETECTION_STEP = "to turn detection off, set detection: Alerts in a RemediationPolicy"
+_REMOVED = {
+    "CHANGES": "the change journal is always on",
+    "DETECTOR_CHANGE_ANALYSIS": _DETECTION_STEP,
+    "DETECTOR_ENABLED": _DETECTION_STEP,
+    "DETECTOR_RELEASE_ANALYSIS": _DETECTION_STEP,
+    "EXECUTOR_READ_ONLY": f"if it was true, set {PREFIX}PRESET=observe",
+    "FIX_PROPOSALS": "to accept no proposed fix, bind no user to the ClusterRole incident-proposer",
+    "NOTIFY_FORMAT": _DESTINATION_STEP,
+    "NOTIFY_TOKEN_FILE": f"{_DESTINATION_STEP}, with tokenFile",
+    "NOTIFY_URL": f"{_DESTINATION_STEP}, with url",
+    "NOTIFY_URL_FILE": f"{_DESTINATION_STEP}, with urlFile",
+}
+"""The variables that stop a process, each with the step to take. Ignoring one could lose pages or lift a limit."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,9 +71,9 @@ class Settings:
     Alerts and series of other clusters are ignored. If unset, nothing is filtered.
     """
     prometheus_url: str | None = None
-    """PROMETHEUS_URL: The Prometheus that the coordinator and agents query.
+    """PROMETHEUS_URL: The Prometheus that the coordinator, the agents and the detector query.
 
-    If unset, the evidence has no metrics or alert states.
+    If unset, the evidence has no metrics or alert states, and the detector judges no release, change or queue.
     """
     prometheus_token_file: Path | None = None
     """PROMETHEUS_TOKEN_FILE: File with a bearer token for Prometheus, read on each request."""
@@ -83,13 +99,17 @@ class Settings:
     """KEY_FILE: The agent's signing key (PEM)."""
     keys_dir: Path | None = None
     """KEYS_DIR: For ``run --all``: a folder with one ``<agent>.pem`` for each agent."""
-    disabled_actions: frozenset[ActionName] = frozenset()
-    """DISABLED_ACTIONS: Comma-separated actions that are never proposed or executed.
+    preset: Preset = Preset.AUTO
+    """PRESET: The chart value ``preset``.
+
+    Under ``observe``, FixProposals are refused and a policy's status reports that the executor cannot write. The
+    chart's RBAC and admission policies enforce the rest.
+    """
+    disabled_actions: frozenset[ActionName] = DISABLED_ACTIONS
+    """DISABLED_ACTIONS: Comma-separated actions that are never proposed or executed. An empty value enables all.
 
     Use the same value for the coordinator, executor and agents. The chart derives it from ``actions``.
     """
-    changes: bool = True
-    """CHANGES: Set to ``false`` on the agents and the executor to disable the change journal."""
     changes_resources: tuple[str, ...] = ()
     """CHANGES_RESOURCES: Additional resources for the detection and verification agents to record, as comma-separated
     ``plural.group``: ``certificates.cert-manager.io,secrets``.
@@ -113,19 +133,6 @@ class Settings:
 
     Incidents labelled ``incidentcommander.io/keep=true`` are neither counted nor deleted.
     """
-    notify_url: str | None = None
-    """NOTIFY_URL: Webhook that the coordinator posts to when a plan awaits approval or an Incident finishes as
-    Escalated or Recommended.
-
-    Delivery is at least once; retries have the same ``Idempotency-Key``. Failures are counted in
-    ``incident_commander_notifications_total``.
-    """
-    notify_url_file: Path | None = None
-    """NOTIFY_URL_FILE: File with the webhook URL, if the URL is sensitive. Read for each message."""
-    notify_format: str = "JSON"
-    """NOTIFY_FORMAT: ``JSON``, or ``Slack`` for Slack-compatible incoming webhooks."""
-    notify_token_file: Path | None = None
-    """NOTIFY_TOKEN_FILE: File with a bearer token for the webhook, read for each message."""
     notify_destinations_file: Path | None = None
     """NOTIFY_DESTINATIONS_FILE: YAML file of notification destinations, as ``NAME: {type: slack, ...}``.
 
@@ -150,8 +157,8 @@ class Settings:
     If it is set on the coordinator, notifications link to the Incident's page.
     """
     alertmanager_url: str | None = field(default=None, kw_only=True, repr=False)
-    """ALERTMANAGER_URL: The Alertmanager from which silences are read. Without it, silences do not pause
-    paging."""
+    """ALERTMANAGER_URL: The Alertmanager from which silences are read. Without it, silences pause neither paging nor
+    detection."""
     alert_polling_url: str | None = field(default=None, kw_only=True, repr=False)
     """ALERT_POLLING_URL: The Alertmanager that the gateway polls for alerts, or its replicas, comma-separated."""
     alert_polling_matchers: str | None = field(default=None, kw_only=True)
@@ -206,18 +213,10 @@ class Settings:
     """SCANNER_TOKEN_FILE: File with the token of the scanner's or detector's ServiceAccount."""
     scanner_ca_file: Path | None = field(default=None, kw_only=True)
     """SCANNER_CA_FILE: The gateway's certificate or its CA (PEM). Defaults to the public CAs."""
-    executor_read_only: bool = field(default=False, kw_only=True)
-    """EXECUTOR_READ_ONLY: The chart value ``executor.readOnly``, so that a policy's status can report it."""
-    detector_enabled: bool = field(default=False, kw_only=True)
-    """DETECTOR_ENABLED: The chart value ``detector.enabled``, so that an Incident can say that the detector was off."""
     detector_helm_timeout_seconds: int = field(default=300, kw_only=True)
     """DETECTOR_HELM_TIMEOUT_SECONDS: How long the detector leaves a Helm upgrade to roll back by itself."""
     detector_helm_releases: bool = field(default=False, kw_only=True)
     """DETECTOR_HELM_RELEASES: ``true`` reads the status of Helm releases from the labels of their Secrets."""
-    detector_release_analysis: bool = field(default=False, kw_only=True)
-    """DETECTOR_RELEASE_ANALYSIS: ``true`` judges releases where a policy sets ``releaseAnalysis``. Needs Prometheus."""
-    detector_change_analysis: bool = field(default=False, kw_only=True)
-    """DETECTOR_CHANGE_ANALYSIS: ``true`` extends release analysis to every recorded change on a service's path."""
     gitops_repositories: str | None = field(default=None, kw_only=True)
     """GITOPS_REPOSITORIES: JSON list of the repositories that the executor may use, each with its namespaces."""
     gitops_credentials_dir: Path | None = field(default=None, kw_only=True)
@@ -244,10 +243,8 @@ class Settings:
     """IDENTITY: Holder identity for leader election. Defaults to the hostname, which is the pod name."""
     custom_fields: CustomFields = NO_CUSTOM_FIELDS
     """CUSTOM_RESOURCE_FIELDS: The chart value ``customResourceFields`` as JSON, for the executor and the agents."""
-    revert_objects: bool = False
+    revert_objects: bool = True
     """REVERT_OBJECTS: The chart value ``executor.revertObjects``, for the executor and the agents."""
-    fix_proposals: bool = False
-    """FIX_PROPOSALS: Whether FixProposals are accepted. The chart value is ``fixProposals.enabled``."""
     changes_store_emails: bool = False
     """CHANGES_STORE_EMAILS: Whether the detection and verification agents store e-mail addresses in the change journal,
     so that a restore includes them. The chart value is ``changes.storeEmails``.
@@ -266,6 +263,8 @@ class Settings:
                 raise ConfigurationError(f"{PREFIX}{name} is {value!r}; it must be {' or '.join(choices)}")
             return value
 
+        if steps := [f"{PREFIX}{name} ({step})" for name, step in _REMOVED.items() if text(name)]:
+            raise ConfigurationError(f"these settings no longer exist; take each step and unset it: {'; '.join(steps)}")
         level = text("LOG_LEVEL") or LogLevel.INFO.value
         if level.lower() not in list(LogLevel):
             raise ConfigurationError(f"{PREFIX}LOG_LEVEL is {level!r}; it must be one of {', '.join(LogLevel)}")
@@ -277,9 +276,7 @@ class Settings:
             raise ConfigurationError(
                 f"{PREFIX}GATEWAY_TLS_CERT_FILE and {PREFIX}GATEWAY_TLS_KEY_FILE: one of them is set; set both, or none"
             )
-        shared, notify = one_of("PROMETHEUS_SHARED", "true", "false"), one_of("NOTIFY_FORMAT", "JSON", "Slack")
-        if text("NOTIFY_URL") and text("NOTIFY_URL_FILE"):
-            raise ConfigurationError(f"{PREFIX}NOTIFY_URL and {PREFIX}NOTIFY_URL_FILE are both set; set one of them")
+        disabled = environment.get(f"{PREFIX}DISABLED_ACTIONS")
         # Optional settings are used without validation.
         optional: dict[str, Any] = {
             setting.name: text(setting.name.upper()) for setting in fields(cls) if setting.default is None
@@ -291,17 +288,16 @@ class Settings:
             namespace=text("NAMESPACE") or OPERATOR_NAMESPACE,
             cluster_labels=_parse_pairs("CLUSTER_LABELS", text("CLUSTER_LABELS"), "cluster=east,region=eu"),
             prometheus_headers=_parse_pairs("PROMETHEUS_HEADERS", text("PROMETHEUS_HEADERS"), "X-Scope-OrgID=team-a"),
-            prometheus_shared=shared == "true",
-            disabled_actions=_parse_actions(text("DISABLED_ACTIONS") or ""),
+            prometheus_shared=one_of("PROMETHEUS_SHARED", "true", "false") == "true",
+            preset=Preset(one_of("PRESET", Preset.AUTO, Preset.APPROVE, Preset.OBSERVE)),
+            disabled_actions=DISABLED_ACTIONS if disabled is None else _parse_actions(disabled),
             custom_fields=_parse_custom_fields(text("CUSTOM_RESOURCE_FIELDS") or ""),
-            fix_proposals=one_of("FIX_PROPOSALS", "false", "true") == "true",
-            revert_objects=one_of("REVERT_OBJECTS", "false", "true") == "true",
+            revert_objects=one_of("REVERT_OBJECTS", "true", "false") == "true",
             investigate_automatically=one_of("INVESTIGATE_AUTOMATICALLY", "true", "false") == "true",
             investigator_proposes=one_of("INVESTIGATOR_PROPOSES", "false", "true") == "true",
             investigator_second_opinion=one_of("INVESTIGATOR_SECOND_OPINION", "false", "true") == "true",
             investigator_reads_shared=one_of("INVESTIGATOR_READS_SHARED", "false", "true") == "true",
             investigation_seconds=_parse_seconds("INVESTIGATION_SECONDS", text("INVESTIGATION_SECONDS") or "210"),
-            changes=one_of("CHANGES", "true", "false") == "true",
             changes_store_emails=one_of("CHANGES_STORE_EMAILS", "false", "true") == "true",
             changes_resources=_parse_resources(text("CHANGES_RESOURCES") or ""),
             gateway_bind=Address.parse(text("GATEWAY_BIND") or "127.0.0.1:8080", "GATEWAY_BIND"),
@@ -315,12 +311,7 @@ class Settings:
             detector_helm_timeout_seconds=_parse_seconds(
                 "DETECTOR_HELM_TIMEOUT_SECONDS", text("DETECTOR_HELM_TIMEOUT_SECONDS") or "300"
             ),
-            executor_read_only=one_of("EXECUTOR_READ_ONLY", "false", "true") == "true",
-            detector_enabled=one_of("DETECTOR_ENABLED", "false", "true") == "true",
             detector_helm_releases=one_of("DETECTOR_HELM_RELEASES", "false", "true") == "true",
-            detector_release_analysis=one_of("DETECTOR_RELEASE_ANALYSIS", "false", "true") == "true",
-            detector_change_analysis=one_of("DETECTOR_CHANGE_ANALYSIS", "false", "true") == "true",
-            notify_format=notify,
             notify_links=_build_console_link(text("CONSOLE_URL"))
             | _parse_pairs("NOTIFY_LINKS", text("NOTIFY_LINKS"), "Dashboard=https://grafana.example/d/1"),
             health_bind=Address.parse(text("HEALTH_BIND") or "0.0.0.0:8081", "HEALTH_BIND"),

@@ -14,8 +14,6 @@ ON_THE_PATH_OF_A_FIX = ("gateway", "coordinator", "executor", *(f"agent-{role}" 
 EVERY_POD = {
     "prometheus": {"url": "http://prometheus:9090"},
     "console": {"enabled": True},
-    "scanner": {"enabled": True},
-    "detector": {"enabled": True, "ignoreSilences": True},
     "mcp": {"enabled": True, "tls": {"secretName": "tls"}},
     "investigator": {"enabled": True},
     "languageModels": {"models": {"local": {"type": "openai", "model": "m"}}},
@@ -118,6 +116,9 @@ class TestDrain:
         budgets = index(manifests, "PodDisruptionBudget")
         for name, deployment in index(manifests, "Deployment").items():
             matching = [n for n, b in budgets.items() if selects(b["spec"]["selector"], deployment["spec"]["template"])]
+            if name in ("detector", "scanner"):  # One pod each.
+                assert matching == []
+                continue
             assert matching == [name]
             assert budgets[name]["spec"]["maxUnavailable"] == 1
             assert budgets[name]["spec"]["unhealthyPodEvictionPolicy"] == "AlwaysAllow"

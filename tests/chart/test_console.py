@@ -78,6 +78,8 @@ def test_constrained_impersonation_writes_only_incidents_and_the_breaker(full: M
         ("impersonate:user-info", "users"): ["ada"],
         ("impersonate:user-info", "groups"): ["sre"],
         ("impersonate-on:user-info:create", "incidents"): None,
+        ("impersonate-on:user-info:create", "fixproposals"): None,
+        ("impersonate-on:user-info:patch", "fixproposals"): None,
         ("impersonate-on:user-info:create", "changequeries"): None,
         ("impersonate-on:user-info:create", "selfsubjectreviews"): None,
         ("impersonate-on:user-info:patch", "incidents"): None,

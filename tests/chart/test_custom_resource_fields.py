@@ -42,7 +42,11 @@ SPEC = {"instances": 3, "imageName": "pg:17", "config": {"ratio": 0.5}, "storage
 
 
 def render(listed, *options):
-    text = template("--set=runbooks.install=false", f"--set-json=customResourceFields={json.dumps(listed)}", *options)
+    text = template(
+        "--set=runbooks.install=false,actions.SetField=true",
+        f"--set-json=customResourceFields={json.dumps(listed)}",
+        *options,
+    )
     return [manifest for manifest in yaml.load_all(text, yaml.CSafeLoader) if manifest]
 
 
@@ -71,8 +75,8 @@ def test_chart_and_settings_reject_the_same_entries(resource, lists, named):
         Settings.from_environment({VARIABLE: json.dumps({resource: lists})})
 
 
-def test_nothing_is_granted_by_default_or_with_the_action_disabled(rendered):
-    text = str([*rendered, *render(LISTED, "--set=actions.SetField=false")])
+def test_nothing_is_granted_by_default_or_without_a_list(rendered):
+    text = str([*rendered, *render({})])
     assert "set-field" not in text
     assert VARIABLE not in text
 

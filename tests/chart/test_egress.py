@@ -20,18 +20,21 @@ EVERYTHING = {
     "traceStore": {"tempoUrl": URL},
     "tracing": {"endpoint": URL},
     "gitOps": {"repositories": [REPOSITORY]},
-    "notifications": {"urlSecret": {"name": "hook"}, "alertmanagerUrl": URL},
+    "notifications": {
+        "destinations": {"hook": {"type": "webhook", "urlFile": {"name": "hook", "key": "url"}}},
+        "alertmanagerUrl": URL,
+    },
     "audit": {"sinks": {"archive": {"type": "postgresql", "url": "postgresql://audit@db.example/audit"}}},
     "memory": {"store": {"type": "opensearch", "url": URL}},
     "languageModels": {"models": {"hosted": {"type": "bedrock", "region": "eu-west-1"}}},
     "console": {"enabled": True, "url": URL, "oidc": {"issuer": URL, "clientId": "console"}},
-    **{name: {"enabled": True} for name in ("detector", "scanner", "investigator")},
+    "investigator": {"enabled": True},
 }
 CORE = {"gateway", "coordinator", "executor", "agent-diagnosis", "agent-detection"}
 PODS = CORE | {"console", "detector", "scanner", "investigator", "setup"}
 CALLERS = {
     "apiServerTo": PODS,
-    "prometheusTo": PODS - {"gateway", "executor", "detector", "setup"},
+    "prometheusTo": PODS - {"gateway", "executor", "setup"},
     "alertmanagerTo": {"gateway", "coordinator", "detector"},
     "tracingTo": CORE,
     "forgesTo": {"executor"},

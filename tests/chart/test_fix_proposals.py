@@ -1,4 +1,4 @@
-"""The chart value fixProposals.enabled: its RBAC and admission on a real API server."""
+"""Proposed fixes: their RBAC and admission on a real API server."""
 
 import asyncio
 import contextlib
@@ -11,7 +11,7 @@ import pytest
 import yaml
 
 from charts.helm import CHART, HelmError
-from e2e.harness.install import FIX_PROPOSALS, render_opt_ins
+from e2e.harness.install import render_opt_ins
 from incident_commander._adapters.clock import SystemClock
 from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander._facts.kube.content import get_content
@@ -27,8 +27,7 @@ from incident_commander.api import kinds
 from incident_commander.api.fix_proposal import FIX_PROPOSAL, MAX_PROPOSED_STEPS, FixProposalSpec
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.errors import Conflict, Invalid
-from incident_commander.settings import PREFIX
-from tests.chart.test_console import read_env, render
+from tests.chart.test_console import render
 from tests.controlplane import ApiError, ControlPlane
 from tests.controlplane.hollow_kubelet import HollowKubelet
 from tests.controlplane.stub_prometheus import StubPrometheus
@@ -36,12 +35,11 @@ from tests.functional.actions.test_patches_are_accepted import _record
 from tests.functional.docs.blocks import ROOT, blocks
 from tests.functional.docs.shell import Shell
 from tests.functional.house import House
-from tests.functional.installed import MERGE_PATCH, Installed, install, manifests, wait
+from tests.functional.installed import MERGE_PATCH, Installed, apply_manifests, install, manifests, wait
 from tests.unit.fixes.actions import patches
 from tests.unit.fixes.actions.test_patch_object import patch
 from tests.unit.processes.user_requests.fixes import REQUEST
 
-VARIABLE = f"{PREFIX}FIX_PROPOSALS"
 PATH = FIX_PROPOSAL.path("shop")
 OWNER = {"apiVersion": "v1", "kind": "Pod", "name": "gone", "uid": "1"}
 
@@ -64,14 +62,13 @@ def submit(cluster, **spec):
     return f"{PATH}/{cluster.user('bot').request('POST', PATH, build_fix(**spec))['metadata']['name']}"
 
 
-def test_nothing_is_granted_by_default(rendered):
-    assert not [m for m in rendered for rule in m.get("rules") or () if "fixproposals" in rule["resources"]]
-    assert VARIABLE not in str(rendered)
+def test_the_preset_observe_grants_no_write_to_proposals():
+    rules = [rule for m in render("preset=observe").values() for rule in m.get("rules") or ()]
+    assert {verb for r in rules if "fixproposals" in r["resources"] for verb in r["verbs"]} == {"get", "list", "watch"}
 
 
-def test_the_components_get_the_setting_and_only_the_new_role_can_propose():
-    objects = render(FIX_PROPOSALS).values()
-    assert {read_env(m).get(VARIABLE) for m in objects if m["kind"] == "Deployment"} == {"true"}
+def test_only_the_proposer_role_can_propose():
+    objects = render().values()
     (role,) = (
         m for m in objects for r in m.get("rules") or () if "fixproposals" in r["resources"] and "create" in r["verbs"]
     )
@@ -81,7 +78,7 @@ def test_the_components_get_the_setting_and_only_the_new_role_can_propose():
 
 def test_patches_need_the_access_to_config_maps():
     with pytest.raises(HelmError, match=r"actions\.RevertChange=true"):
-        render(FIX_PROPOSALS, "actions.RevertChange=false")
+        render("actions.RevertChange=false")
 
 
 def test_admission_and_the_operator_resolve_a_kind_to_the_same_resource():
@@ -96,10 +93,11 @@ def cluster(control_plane_assets):
         install(plane)
         plane.request("POST", kinds.NAMESPACE.path(), kinds.NAMESPACE.body(metadata={"name": "shop"}))
         request = (installed.administrator(), "POST", PATH, build_fix())
-        assert "fixProposals.enabled=true" in explain_denial(*request)
-        objects = yaml.dump_all(render_opt_ins(FIX_PROPOSALS))
-        applied = installed.kubectl("apply", "--server-side", "--force-conflicts", "-f", "-", stdin=objects)
-        assert applied.returncode == 0, applied.stderr
+        observing = render_opt_ins("preset=observe")
+        (refusing,) = (m for m in observing if m["metadata"]["name"].startswith("fix-proposals."))
+        apply_manifests(plane, [refusing])
+        wait("proposals are accepted", lambda: "proposed fixes are off" in explain_denial(*request))
+        install(plane)
         wait("the policy is not enforced", lambda: "spec.author must be" in explain_denial(*request))
         for user in ("bot", "ada"):
             installed.allow(user, "incident-proposer", "shop")
@@ -316,7 +314,6 @@ def prometheus():
 @pytest.mark.apiserver
 def test_the_coordinator_starts_and_cancels_a_fix_with_the_charts_permissions(cluster, tmp_path, prometheus):
     house, bot = House(cluster.plane, prometheus.url, tmp_path), cluster.user("bot")
-    house.settings[VARIABLE] = "true"
     house.namespace("flow")
     house.policy("flow", "flow", mode="Approve")
     house.deploy("flow", "web")
@@ -337,7 +334,6 @@ def test_the_coordinator_starts_and_cancels_a_fix_with_the_charts_permissions(cl
 def house(cluster, tmp_path):
     with StubPrometheus() as prometheus, HollowKubelet(cluster.plane):
         house = House(cluster.plane, prometheus.url, tmp_path)
-        house.settings[VARIABLE] = "true"
         house.namespace("previews")
         house.policy("previews", "previews")
         house.deploy("previews", "web", replicas=2)

@@ -12,7 +12,7 @@ MODEL = "type=bedrock region=eu-west-1 credentialsFile.name=aws credentialsFile.
 @pytest.mark.parametrize("proposes", [False, True])
 def test_the_investigator_can_neither_change_workloads_nor_sign(proposes):
     model = [f"languageModels.models.aws.{option}" for option in MODEL.split()]
-    model += ["fixProposals.enabled=true", *["investigator.proposeFixes=true"] * proposes]
+    model += ["investigator.proposeFixes=true"] * proposes
     manifests = render("investigator.enabled=true", "logStore.type=loki,logStore.url=http://loki:3100", *model)
     roles = [
         m["roleRef"] for m in manifests.values() if any(s["name"] == "investigator" for s in m.get("subjects", ()))

@@ -30,7 +30,7 @@ from tests.ports import free_port
 from tests.unit.agents.investigation.test_commands import models  # noqa: F401
 
 pytestmark = pytest.mark.apiserver
-PROPOSING = "fixProposals.enabled=true,investigator.proposeFixes=true"
+PROPOSING = "investigator.proposeFixes=true"
 MODEL = "languageModels.models.aws.type=bedrock,languageModels.models.aws.region=eu-west-1"
 
 

@@ -13,12 +13,6 @@ def rendered(*values):
     return roles, {one["name"]: one.get("value") for one in variables}
 
 
-def test_without_a_journal_nobody_may_keep_one():
-    roles, variables = rendered("changes.enabled=false")
-    assert not [name for name in roles if name.startswith("incident-commander-changes")]
-    assert variables["INCIDENT_COMMANDER_CHANGES"] == "false"
-
-
 def test_what_is_named_may_be_watched():
     roles, variables = rendered("changes.resources={certificates.cert-manager.io,secrets}")
     assert variables["INCIDENT_COMMANDER_CHANGES_RESOURCES"] == "certificates.cert-manager.io,secrets"

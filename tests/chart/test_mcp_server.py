@@ -48,7 +48,7 @@ from tests.controlplane.hollow_kubelet import HollowKubelet
 from tests.functional.installed import MERGE_PATCH, Installed, install, wait
 from tests.unit.cli.stage import incident
 
-ENABLED = "mcp.enabled=true,mcp.tls.secretName=tls,fixProposals.enabled=true"
+ENABLED = "mcp.enabled=true,mcp.tls.secretName=tls"
 SERVER = f"system:serviceaccount:{OPERATOR_NAMESPACE}:mcp"
 MARKERS = {"shop": "marigold", "bank": "zeppelin"}
 KEY = ECKey.generate_key(parameters={"kid": "1"})

@@ -66,3 +66,10 @@ def test_polling_needs_no_route(tmp_path: Path) -> None:
     text = notes(tmp_path, "alertPolling.url=http://alertmanager:9093")
     assert "\n\n2. The gateway polls" in text
     assert "route:" not in text
+
+
+def test_missing_silences_are_reported_until_an_alertmanager_is_named(tmp_path: Path) -> None:
+    warning = "your silences stop neither"
+    assert warning in notes(tmp_path)
+    for value in ("notifications.alertmanagerUrl", "alertPolling.url"):
+        assert warning not in notes(tmp_path, f"{value}=http://alertmanager:9093")

@@ -1,16 +1,22 @@
-"""The chart accepts each preset's values, and grants the permissions that the preset's policy needs."""
+"""What each preset installs and permits, with and without the values that `doctor` writes."""
 
+import json
 from itertools import product
 
 import pytest
 import yaml
 
 from charts.helm import CHART, NAMESPACE, HelmError, template
+from e2e.harness.install import render_opt_ins
 from e2e.trial.installation import list_settings
-from incident_commander._cli.doctor.setup import format_values
+from incident_commander.api import kinds
+from incident_commander.api.policy import DEFAULT_ACTIONS
 from incident_commander.api.presets import Preset, build_policy
 from incident_commander.settings import Settings
+from tests.chart.test_console import read_env
 from tests.chart.test_doctor_values import render
+from tests.controlplane import ApiError, ControlPlane
+from tests.functional.installed import MERGE_PATCH, apply_manifests, install, wait
 from tests.unit.cli.doctor.stacks import discover, server
 
 PROMETHEUS = server("metrics", "prom/prometheus", port=9090, pod_port=9090)
@@ -33,6 +39,11 @@ def list_deployments(manifests):
     return {m["metadata"]["name"] for m in manifests if m["kind"] == "Deployment"}
 
 
+def read_settings(manifests):
+    (coordinator,) = (m for m in manifests if (m["kind"], m["metadata"]["name"]) == ("Deployment", "coordinator"))
+    return Settings.from_environment(read_env(coordinator))
+
+
 def list_outside_writes(manifests):
     """Return the writes that any binding grants outside the operator's namespace, except to its own resources."""
     roles = {(m["kind"], m["metadata"]["name"]): m["rules"] for m in manifests if m["kind"].endswith("Role")}
@@ -47,52 +58,80 @@ def list_outside_writes(manifests):
 
 
 async def test_observe_detects_and_forecasts_but_cannot_write_to_workloads(tmp_path):
-    setup, manifests = await render_preset(Preset.OBSERVE, tmp_path)
+    _, manifests = await render_preset(Preset.OBSERVE, tmp_path)
     assert list_deployments(manifests) >= {"detector", "scanner"}
-    assert setup.values["detector"] == {"enabled": True, "releaseAnalysis": True, "changeAnalysis": True}
     written = {resource for _, resource, _ in list_outside_writes(manifests)}
     assert written == {"events", "tokenreviews", "subjectaccessreviews"}
 
 
 @pytest.mark.parametrize("preset", [Preset.APPROVE, Preset.AUTO])
-async def test_the_permissions_are_those_of_the_policies_actions(preset, tmp_path):
-    setup, manifests = await render_preset(preset, tmp_path)
-    own, widest = (build_policy(p, "shop", ["shop"])["spec"]["actions"] for p in (preset, Preset.APPROVE))
+async def test_the_permissions_are_those_of_the_presets_actions(preset, tmp_path):
+    _, manifests = await render_preset(preset, tmp_path)
     (role,) = (m for m in manifests if m["metadata"]["name"] == "incident-commander-actions")
-    assert expand(role["rules"]) == expand(rule for action in widest for rule in NEEDS[action])
-    assert expand(rule for action in own for rule in NEEDS[action]) <= list_outside_writes(manifests)
-    assert setup.values["actions"].keys() == NEEDS.keys()
-    assert all(setup.values["actions"][action] for action in own)
+    assert expand(role["rules"]) == expand(rule for action in DEFAULT_ACTIONS for rule in NEEDS[action])
+    assert expand(role["rules"]) <= list_outside_writes(manifests)
 
 
-@pytest.mark.parametrize(("objects", "running"), [([], set()), (PROMETHEUS, {"scanner"}), (ALERTMANAGER, {"detector"})])
-async def test_what_the_cluster_cannot_support_stays_off_with_a_warning(objects, running, tmp_path):
-    setup, manifests = await render_preset(Preset.APPROVE, tmp_path, objects)
+def test_a_bare_chart_detects_and_changes_no_node_or_volume(rendered):
+    assert list_deployments(rendered) & {"detector", "scanner"} == {"detector"}
+    written = {resource for _, resource, _ in list_outside_writes(rendered)}
+    assert "deployments" in written
+    assert not written & {"nodes", "persistentvolumeclaims"}
+    settings, defaults = read_settings(rendered), Settings.from_environment({})
+    assert settings.preset is defaults.preset is Preset.AUTO
+    assert settings.disabled_actions == defaults.disabled_actions
+    assert settings.revert_objects is defaults.revert_objects is True
+
+
+@pytest.mark.parametrize(
+    ("objects", "running", "missing"),
+    [(PROMETHEUS, {"detector", "scanner"}, "no silences"), (ALERTMANAGER, {"detector"}, "no release analysis")],
+)
+async def test_doctor_reports_what_the_cluster_cannot_support(objects, running, missing, tmp_path):
+    setup, manifests = await render_preset(None, tmp_path, objects)
     assert list_deployments(manifests) & {"detector", "scanner"} == running
-    assert any("detector.releaseAnalysis" in finding.message for finding in setup.findings)
-    assert "Off, because it needs" in format_values(setup)
+    assert any(missing in finding.message for finding in setup.findings)
 
 
-async def test_only_a_preset_adds_comments_and_it_keeps_the_discovered_values():
-    plain, preset = [await discover([*PROMETHEUS, *ALERTMANAGER], preset=p) for p in (None, Preset.AUTO)]
-    assert "#" not in format_values(plain)
-    assert format_values(preset).startswith(format_values(plain))
-    assert yaml.safe_load(format_values(preset)) == preset.values
-    assert "  # Forecast what will run out, in all namespaces.\n  enabled: true\n" in format_values(preset)
+@pytest.mark.parametrize("preset", Preset)
+async def test_doctor_adds_only_the_preset_to_what_it_found(preset, tmp_path):
+    setup, manifests = await render_preset(preset, tmp_path)
+    assert setup.values == (await discover([*PROMETHEUS, *ALERTMANAGER])).values | {"preset": preset}
+    assert read_settings(manifests).preset is preset
 
 
-async def test_the_coordinator_knows_the_switches_that_it_reports(tmp_path):
-    _, manifests = await render_preset(Preset.OBSERVE, tmp_path)
-    (pod,) = (m for m in manifests if (m["kind"], m["metadata"]["name"]) == ("Deployment", "coordinator"))
-    (container,) = pod["spec"]["template"]["spec"]["containers"]
-    settings = Settings.from_environment({env["name"]: env["value"] for env in container["env"] if "value" in env})
-    assert (settings.executor_read_only, settings.detector_enabled) == (True, True)
-    assert (settings.detector_release_analysis, settings.detector_change_analysis) == (True, True)
+@pytest.mark.parametrize(
+    "setting",
+    [
+        "gitOps.repositories[0]={url: 'https://github.com/a/b', provider: GitHub, namespaces: [shop], credentials: a}",
+        "customResourceFields={clusters.postgresql.cnpg.io: {fields: [/spec/instances]}}",
+    ],
+)
+def test_observe_rejects_a_value_that_grants_writes(setting):
+    path, _, value = setting.partition("=")
+    with pytest.raises(HelmError, match=r"grants write permissions, which the preset observe forbids"):
+        template("--set=preset=observe,actions.SetField=true", f"--set-json={path}={json.dumps(yaml.safe_load(value))}")
 
 
-def test_read_only_rejects_a_value_that_grants_writes():
-    with pytest.raises(HelmError, match=r"executor\.revertObjects grants write permissions"):
-        template("--set=executor.readOnly=true,executor.revertObjects=true")
+@pytest.mark.apiserver
+def test_approve_admits_no_policy_in_mode_auto(control_plane_assets):
+    path = kinds.REMEDIATION_POLICY.path()
+
+    def explain_denial(method, path, body, content_type="application/json"):
+        try:
+            plane.request(method, f"{path}?dryRun=All", body, content_type)
+        except ApiError as error:
+            return str(error)
+        return ""
+
+    with ControlPlane(control_plane_assets) as plane:
+        install(plane)
+        automatic = build_policy(Preset.AUTO, "automatic", ["shop"])
+        assert explain_denial("POST", path, automatic) == ""
+        apply_manifests(plane, render_opt_ins("preset=approve"))
+        wait("the policy is not enforced", lambda: "preset=auto" in explain_denial("POST", path, automatic))
+        plane.request("POST", path, build_policy(Preset.APPROVE, "asking", ["shop"]))
+        assert "preset=auto" in explain_denial("PATCH", f"{path}/asking", {"spec": {"mode": "Auto"}}, MERGE_PATCH)
 
 
 def test_the_trial_installs_the_preset():

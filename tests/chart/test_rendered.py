@@ -8,12 +8,16 @@ import pytest
 import yaml
 
 from charts.helm import CHART, ROOT, template
+from e2e.harness.install import ALL_ACTIONS
 from incident_commander._cli.work import guarded
 from incident_commander._processes.runtime import event_sinks
 from incident_commander._processes.runtime.destinations import parse_destinations
 from incident_commander.api.names import ROLES
+from incident_commander.api.presets import DISABLED_ACTIONS
 from incident_commander.api.quantity import parse_quantity
+from incident_commander.settings import Settings
 from tests.chart.conftest import Manifest
+from tests.chart.test_console import read_env
 
 PROCESSES = ("gateway", "coordinator", "executor", *(f"agent-{role}" for role in ROLES))
 ADMISSION = ("ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding")
@@ -29,11 +33,10 @@ def render(*settings: str, **options: Any) -> list[Manifest]:
     return [m for m in yaml.safe_load_all(template(*arguments, **options)) if m]
 
 
-@pytest.mark.parametrize("value", ["true", "null", "false"])
-def test_log_access_is_withheld_only_on_request(value: str) -> None:
-    bindings = of_kind(render(f"agents.crossCheckLogs={value}"), "ClusterRoleBinding")
+def test_two_more_agents_read_logs(rendered: list[Manifest]) -> None:
+    bindings = of_kind(rendered, "ClusterRoleBinding")
     readers = [s["name"] for b in bindings if b["roleRef"]["name"].endswith("log-reader") for s in b["subjects"]]
-    assert readers == ([] if value == "false" else ["agent-resolution", "agent-verification"])
+    assert readers == ["agent-resolution", "agent-verification"]
 
 
 def holds_the_hook(manifests: list[Manifest], hook: str) -> list[Manifest]:
@@ -76,11 +79,13 @@ def test_the_page_about_installing_says_what_all_pods_need(rendered: list[Manife
 class TestIdentities:
     def test_each_process_has_a_deployment_and_a_service_account_of_its_name(self, rendered: list[Manifest]) -> None:
         accounts = {m["metadata"]["name"] for m in of_kind(rendered, "ServiceAccount")}
-        assert accounts == {*PROCESSES, "setup"}
+        assert accounts == {*PROCESSES, "detector", "setup"}
         for deployment in of_kind(rendered, "Deployment"):
             name = deployment["metadata"]["name"]
             assert deployment["spec"]["template"]["spec"]["serviceAccountName"] == name
-        assert sorted(m["metadata"]["name"] for m in of_kind(rendered, "Deployment")) == sorted(PROCESSES)
+        assert sorted(m["metadata"]["name"] for m in of_kind(rendered, "Deployment")) == sorted(
+            [*PROCESSES, "detector"]
+        )
 
     def test_each_key_is_mounted_by_its_own_agent_only(self, rendered: list[Manifest]) -> None:
         mounted = {
@@ -90,19 +95,6 @@ class TestIdentities:
             if "secret" in volume
         }
         assert mounted == {(f"agent-{role}", f"agent-{role}-key") for role in ROLES}
-
-    def test_who_tells_people_reads_the_address_from_its_secret(self) -> None:
-        settings = ("notifications.urlSecret.name=slack", "notifications.tokenSecret.name=token")
-        for manifests, name in (
-            (render(*settings), "coordinator"),
-            (render(*settings, "allInOne.enabled=true"), "all-in-one"),
-        ):
-            pod = pods(manifests)[name]
-            env = {e["name"]: e.get("value") for e in pod["containers"][0]["env"]}
-            assert env["INCIDENT_COMMANDER_NOTIFY_URL_FILE"] == "/var/run/incident-commander/notify-url/value"
-            assert env["INCIDENT_COMMANDER_NOTIFY_TOKEN_FILE"] == "/var/run/incident-commander/notify-token/value"
-            assert {v["secret"]["secretName"] for v in pod["volumes"] if "secret" in v} >= {"slack", "token"}
-        assert "NOTIFY" not in template()
 
     @pytest.mark.parametrize(("layout", "teller"), [((), "coordinator"), (("allInOne.enabled=true",), "all-in-one")])
     def test_the_file_of_destinations_names_secrets_where_they_are_mounted(
@@ -237,11 +229,16 @@ class TestKeys:
         first = pods(rendered)["setup"]["initContainers"][0]
         assert first["args"] == ["keys", "guarded", "--namespace", "incident-commander"]
 
+    def test_the_hook_checks_the_preset_before_it_changes_anything(self) -> None:
+        _, second, _ = pods(render("preset=approve"))["setup"]["initContainers"]
+        assert second["args"] == ["preset", "check", "approve", "--namespace", "incident-commander"]
+
     def test_the_hook_may_change_no_secret_and_read_none_but_the_six(self, rendered: list[Manifest]) -> None:
         roles = [m for m in of_kind(rendered, "Role") if m["metadata"]["name"] == "incident-commander-setup"]
         (role,) = [m for m in roles if not withdraws(m)]
         by_verb = {verb: rule for rule in role["rules"] for verb in rule["verbs"]}
-        assert by_verb.keys() == {"create", "get"}
+        assert by_verb.keys() == {"create", "get", "list"}
+        assert by_verb["list"]["resources"] == ["deployments"]
         assert by_verb["get"]["resourceNames"] == sorted(f"agent-{r}-key" for r in ROLES)
 
     def test_without_crds_install_the_hook_may_not_write_crds(self) -> None:
@@ -250,12 +247,12 @@ class TestKeys:
         (role,) = [m for m in roles if not withdraws(m)]
         rules = [rule for rule in role["rules"] if "customresourcedefinitions" in rule["resources"]]
         assert [rule["verbs"] for rule in rules] == [["get"]]
-        assert pods(manifests)["setup"]["initContainers"][1]["args"] == ["crds", "check"]
+        assert pods(manifests)["setup"]["initContainers"][2]["args"] == ["crds", "check"]
 
 
 class TestActions:
     def rights(self, *settings: str) -> set[str]:
-        (role,) = [m for m in render(*settings) if m["metadata"]["name"] == "incident-commander-actions"]
+        (role,) = [m for m in render(ALL_ACTIONS, *settings) if m["metadata"]["name"] == "incident-commander-actions"]
         return {resource for rule in role["rules"] for resource in rule["resources"]}
 
     def test_an_action_that_is_off_takes_its_rights_along(self) -> None:
@@ -264,7 +261,7 @@ class TestActions:
         assert everything - self.rights(
             "actions.CordonNode=false", "actions.UncordonNode=false", "actions.DrainNode=false"
         ) >= {"nodes"}
-        of_cron_jobs = ("actions.SuspendCronJob=false", "actions.RevertChange=false")
+        of_cron_jobs = ("actions.SuspendCronJob=false", "actions.RevertChange=false", "actions.PatchObject=false")
         assert "cronjobs" in everything - self.rights(*of_cron_jobs)
         assert "cronjobs" in self.rights(*of_cron_jobs[:1])  # the other needs it as well
 
@@ -274,7 +271,7 @@ class TestActions:
 
     @pytest.mark.parametrize("layout", [(), ("allInOne.enabled=true",)])
     def test_every_process_is_told_which_actions_are_off(self, layout: tuple[str, ...]) -> None:
-        manifests = render("actions.DeletePod=false", "actions.DrainNode=false", *layout)
+        manifests = render(ALL_ACTIONS, "actions.DeletePod=false", "actions.DrainNode=false", *layout)
         deployments = of_kind(manifests, "Deployment")
         assert deployments
         for deployment in deployments:
@@ -301,21 +298,22 @@ class TestActions:
             assert env["INCIDENT_COMMANDER_PROMETHEUS_SHARED"] == "false"
             mounts = {mount["name"]: mount["mountPath"] for mount in pod["containers"][0]["volumeMounts"]}
             assert env["INCIDENT_COMMANDER_PROMETHEUS_HEADERS_FILE"] == f"{mounts['prometheus-headers']}/value"
-        assert asking == 1 + len(ROLES)
+        assert asking == len(("coordinator", "detector", "scanner", *ROLES))
 
     @pytest.mark.parametrize("given", ["actions.DeletePod=null", "actions=null"])
     def test_an_action_that_a_null_takes_out_is_off(self, given: str) -> None:
         """Helm removes the value, and with it the rights: nobody may propose it then."""
         rendered = [m for m in yaml.safe_load_all(template("--set-json", given)) if m]
         needs = yaml.safe_load((CHART / "files" / "actions.yaml").read_text())
-        off = "DeletePod" if "." in given else ",".join(sorted(needs))
+        off = ",".join(sorted({"DeletePod", *DISABLED_ACTIONS} if "." in given else needs))
         for deployment in of_kind(rendered, "Deployment"):
             (container,) = deployment["spec"]["template"]["spec"]["containers"]
             env = {entry["name"]: entry.get("value", "") for entry in container["env"]}
             assert env["INCIDENT_COMMANDER_DISABLED_ACTIONS"] == off
 
-    def test_with_every_action_on_nothing_is_said(self, rendered: list[Manifest]) -> None:
-        assert "DISABLED_ACTIONS" not in yaml.safe_dump_all(rendered)
+    def test_with_every_action_on_none_is_disabled(self) -> None:
+        for deployment in of_kind(render(ALL_ACTIONS), "Deployment"):
+            assert Settings.from_environment(read_env(deployment)).disabled_actions == frozenset()
 
     def test_agents_may_read_config_maps_only_where_an_edit_may_be_taken_back(self, rendered: list[Manifest]) -> None:
         def readable(manifests: list[Manifest]) -> bool:
@@ -325,7 +323,7 @@ class TestActions:
             return any("configmaps" in rule["resources"] for rule in role["rules"])
 
         assert readable(rendered)
-        assert not readable(render("actions.RevertChange=false"))
+        assert not readable(render("actions.RevertChange=false,actions.PatchObject=false"))
 
     def test_who_writes_is_the_executor_and_who_tries_is_verification(self, rendered: list[Manifest]) -> None:
         bound = [
@@ -381,7 +379,7 @@ def test_the_port_of_prometheus_address_is_open(url: str, ports: list[int]) -> N
 class TestNotifications:
     """The webhook's address is in a Secret: its port is a value."""
 
-    SETTING = "notifications.urlSecret.name=slack"
+    SETTING = "notifications.destinations.chat.type=slack,notifications.destinations.chat.urlFile=/run/chat"
 
     def policy(self, *settings: str) -> Manifest:
         (found,) = [m for m in of_kind(render(*settings), "NetworkPolicy") if m["metadata"]["name"] == "notifications"]
@@ -557,7 +555,7 @@ class TestDisruption:
 class TestAllInOne:
     def test_is_one_pod_that_may_act_as_the_nine_and_as_nobody_else(self) -> None:
         manifests = render("allInOne.enabled=true")
-        assert [m["metadata"]["name"] for m in of_kind(manifests, "Deployment")] == ["all-in-one"]
+        assert [m["metadata"]["name"] for m in of_kind(manifests, "Deployment")] == ["all-in-one", "detector"]
         (role,) = [m for m in of_kind(manifests, "Role") if m["metadata"]["name"] == "incident-commander-all-in-one"]
         (rule,) = role["rules"]
         assert (rule["verbs"], sorted(rule["resourceNames"])) == (["impersonate"], sorted(PROCESSES))

@@ -5,8 +5,6 @@ import contextlib
 import pytest
 import yaml
 
-from charts.helm import HelmError, template
-from e2e.harness.install import render_revert_objects
 from incident_commander._adapters.clock import SystemClock
 from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander._facts.collect.situation import read_situation
@@ -31,7 +29,7 @@ from incident_commander.settings import PREFIX, Settings
 from tests.chart.routes import CRD, ROUTE_STORIES
 from tests.chart.test_console import read_env, render
 from tests.controlplane import ApiError, ControlPlane
-from tests.functional.installed import MERGE_PATCH, Installed, install, wait
+from tests.functional.installed import MERGE_PATCH, Installed, install, manifests, wait
 from tests.unit.core.consensus import council
 from tests.unit.fixes.actions.recorded import STORIES, History, get_settings, service, workload
 from tests.unit.fixes.gitops.test_rendered_change import URL, RenderedSite
@@ -40,20 +38,20 @@ VARIABLE = f"{PREFIX}REVERT_OBJECTS"
 MARKED = {"name": "new", "annotations": {ANNOTATION_MADE_BY: "1"}}
 
 
-def test_nothing_is_granted_by_default(rendered):
-    assert "revert-objects" not in str(rendered)
-    assert VARIABLE not in str(rendered)
+@pytest.mark.parametrize(
+    "setting",
+    ["executor.revertObjects=false", "preset=observe", "actions.RevertChange=false,actions.PatchObject=false"],
+)
+def test_nothing_is_granted_if_it_is_off(setting):
+    objects = render(setting)
+    assert not [name for name in objects if "revert-objects" in name]
+    assert not Settings.from_environment(read_env(objects["Deployment/executor"])).revert_objects
 
 
 def test_the_executor_and_the_agents_get_the_setting():
-    deployments = [m for m in render("executor.revertObjects=true").values() if m["kind"] == "Deployment"]
+    deployments = [m for m in render().values() if m["kind"] == "Deployment"]
     values = [read_env(m)[VARIABLE] for m in deployments if any(n in m["metadata"]["name"] for n in ("agent", "exec"))]
     assert [Settings.from_environment({VARIABLE: value}).revert_objects for value in values] == [True] * 7
-
-
-def test_it_needs_the_change_journals():
-    with pytest.raises(HelmError, match=r"changes\.enabled=true"):
-        template("--set=executor.revertObjects=true,changes.enabled=false")
 
 
 def explain_denial(cluster, method, path, body=None, account="executor", query="?dryRun=All"):
@@ -73,8 +71,8 @@ def cluster(control_plane_assets):
             plane.request("POST", kinds.NAMESPACE.path(), kinds.NAMESPACE.body(metadata=metadata))
         for name in ("default", "kube-system"):
             plane.request("PATCH", kinds.NAMESPACE.path(None, name), {"metadata": {"labels": labels}}, MERGE_PATCH)
-        manifests = yaml.dump_all([CRD, *render_revert_objects()])
-        applied = installed.kubectl("apply", "--server-side", "--force-conflicts", "-f", "-", stdin=manifests)
+        objects = yaml.dump_all([CRD, *manifests("deploy/rbac", "deploy/admission")])
+        applied = installed.kubectl("apply", "--server-side", "--force-conflicts", "-f", "-", stdin=objects)
         assert applied.returncode == 0, applied.stderr
         request = ("POST", kinds.SERVICE.path("other"), service(80) | {"metadata": MARKED})
         wait("the policy is not enforced", lambda: "revertObjects" in explain_denial(installed, *request))

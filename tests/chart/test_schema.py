@@ -6,6 +6,7 @@ import pytest
 import yaml
 
 from charts.helm import CHART, HelmError, helm, template
+from e2e.harness.install import ALL_ACTIONS
 
 
 def test_the_chart_passes_its_linter() -> None:
@@ -55,8 +56,8 @@ def test_a_certificate_without_an_issuer_is_refused_with_what_to_set() -> None:
 @pytest.mark.parametrize("off", ["CordonNode", "UncordonNode"])
 def test_draining_without_what_undoes_it_is_refused(off: str) -> None:
     with pytest.raises(HelmError, match=r"or actions\.DrainNode=false"):
-        template("--set", f"actions.{off}=false")
-    template("--set", f"actions.{off}=false,actions.DrainNode=false")
+        template("--set", f"{ALL_ACTIONS},actions.{off}=false")
+    template("--set", f"{ALL_ACTIONS},actions.{off}=false,actions.DrainNode=false")
 
 
 def test_the_production_example_leaves_nodes_alone() -> None:
@@ -95,10 +96,9 @@ class TestWhatCannotBeMeantTogether:
             "prometheus.tokenSecret.name=t",
             "prometheus.caSecret.name=c",
             "gateway.tls.secretName=g",
-            "notifications.urlSecret.name=u",
+            "notifications.destinations.chat.type=slack,notifications.destinations.chat.url=https://chat",
             "languageModels.models.m.type=bedrock,languageModels.models.m.region=eu-central-1",
             "audit.sinks.s.type=kinesis,audit.sinks.s.stream=arn",
-            "notifications.tokenSecret.name=t",
             "notifications.people[0].user=ann,notifications.people[0].slack=T1/U1",
             "actions.DeletePod=false",
         ]
@@ -161,6 +161,3 @@ class TestWhatCannotBeMeantTogether:
         said = self.refused(f"prometheus.{secret}.name=s", "prometheus.url=http://prometheus:9090")
         assert "prometheus.url is http://prometheus:9090" in said
         assert "use https://" in said
-
-    def test_a_token_for_no_webhook_is_refused(self) -> None:
-        assert "notifications.urlSecret.name is not" in self.refused("notifications.tokenSecret.name=s")

@@ -10,9 +10,9 @@ import yaml
 
 from charts.helm import CHART, ROOT, helm, template
 from generators import chart_schema, chart_values, manifests
-from incident_commander._adapters.destinations import BY_FORMAT
 from incident_commander._cli.work.crds import load_shipped_crds
 from incident_commander.api.plan import ActionName
+from incident_commander.api.presets import DISABLED_ACTIONS
 from tests.chart.conftest import Manifest
 
 VALUES = yaml.safe_load((CHART / "values.yaml").read_text())
@@ -29,6 +29,11 @@ def test_the_table_of_values_is_that_of_values_yaml() -> None:
     assert "`prometheus.url`" in readme
 
 
+def test_the_default_actions_are_those_of_the_presets() -> None:
+    disabled = {action for action, is_enabled in VALUES["actions"].items() if not is_enabled}
+    assert disabled == DISABLED_ACTIONS, "run `make manifests`"
+
+
 def test_a_value_without_a_description_is_noticed() -> None:
     with pytest.raises(ValueError, match=r"line 2: image.tag has no"):
         chart_values.rows("image:\n  tag: a\n")
@@ -37,12 +42,14 @@ def test_a_value_without_a_description_is_noticed() -> None:
 def test_the_schema_knows_every_value_and_no_other() -> None:
     def compare(schema: Manifest, values: Manifest, path: str) -> None:
         if "properties" in schema:
-            assert schema["properties"].keys() - {"global"} == values.keys(), path
+            known = {key for key in schema["properties"] if f"{path}.{key}" not in removed}
+            assert known - {"global"} == values.keys(), path
             assert schema["additionalProperties"] is False, path
             for key, value in values.items():
                 if isinstance(value, dict):
                     compare(schema["properties"][key], value, f"{path}.{key}")
 
+    removed = {f"values.{path}" for path in (*chart_schema.REMOVED, "fixProposals")}
     compare(SCHEMA, VALUES, "values")
 
 
@@ -67,12 +74,8 @@ def test_the_actions_are_those_of_the_catalogue() -> None:
     assert needs["Escalate"] == []
 
 
-def test_messages_have_the_formats_that_there_are_destinations_for() -> None:
-    assert SCHEMA["properties"]["notifications"]["properties"]["format"]["enum"] == list(BY_FORMAT)
-
-
 def test_the_schema_has_the_options_of_each_destination() -> None:
-    assert chart_schema.with_products(SCHEMA) == SCHEMA, "run `make manifests`"
+    assert chart_schema.with_removed_values(chart_schema.with_products(SCHEMA)) == SCHEMA, "run `make manifests`"
 
 
 def test_a_package_carries_the_projects_own_crds_and_runbooks(tmp_path: Path) -> None:

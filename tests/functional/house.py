@@ -201,6 +201,7 @@ class House:
         bind = "INCIDENT_COMMANDER_GATEWAY_BIND" if name == "gateway" else "INCIDENT_COMMANDER_HEALTH_BIND"
         environment = {
             "INCIDENT_COMMANDER_KUBECONFIG": str(self.plane.kubeconfig_for(account)),
+            "INCIDENT_COMMANDER_DISABLED_ACTIONS": "",
             "INCIDENT_COMMANDER_PROMETHEUS_URL": self.prometheus_url,
             bind: f"127.0.0.1:{self.ports[name]}",
         }

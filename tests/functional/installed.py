@@ -62,9 +62,10 @@ def manifests(*folders: str, root: Path = ROOT) -> list[dict[str, Any]]:
 
 
 def install(plane: ControlPlane, root: Path = ROOT) -> None:
-    """Apply crds/ and deploy/ (without the samples) and wait until all of it holds. Raises ApiError, TimeoutError."""
+    """Apply crds/ and deploy/ with all actions, and wait until all of it holds. Raises ApiError, TimeoutError."""
     found = manifests("crds", "deploy/rbac", "deploy/admission", root=root)
     found += yaml.safe_load_all((root / "deploy" / "namespace.yaml").read_text())
+    found += yaml.safe_load_all((ROOT / "deploy" / "all-actions.yaml").read_text())
     # Policies are taken over in the order in which they were made: when the last one holds, all do.
     probe_policy, probe_binding = _probe()
     apply_manifests(plane, [*found, probe_policy, probe_binding])

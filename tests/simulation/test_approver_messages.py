@@ -7,8 +7,8 @@ from types import SimpleNamespace
 import pytest
 
 from incident_commander._adapters.destinations.content import build_content
-from incident_commander._adapters.destinations.slack import slack_body
 from incident_commander._adapters.destinations.slack_app import _build_message
+from incident_commander._adapters.destinations.slack_webhook import build_body
 from incident_commander._processes.console.rest.deciding import list_decisions
 from incident_commander._processes.notifier.messages import build_notice
 from incident_commander._reporting.reports.lessons import _suggest_for_step
@@ -49,7 +49,7 @@ def test_messages_have_the_command_instead_of_a_button(history, phase):
     message = _build_message(notice, with_buttons=True)
     buttons = json.dumps([block for block in message["blocks"] if block["type"] == "actions"])
     assert (action in buttons, "Reject" in buttons) == (False, action == "Approve")
-    for text in (json.dumps(message["blocks"]), slack_body(notice)["text"], build_content(notice).text()):
+    for text in (json.dumps(message["blocks"]), build_body(notice)["text"], build_content(notice).text()):
         assert format_command(incident, action) in text
         assert ("the operator made" in text, "remains edited" in text) == (False, False)
     assert notice.changes == ()

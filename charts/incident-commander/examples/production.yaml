@@ -1,5 +1,4 @@
 # High availability (two replicas of each component, on different nodes), TLS for the webhook and restrictive NetworkPolicies.
-# Node actions are disabled; remove the CordonNode, DrainNode and UncordonNode overrides to enable them.
 image:
   repository: registry.example.com/platform/incident-commander
 imagePullSecrets: [{name: registry}]
@@ -15,17 +14,13 @@ gateway:
 coordinator:
   replicas: 2
 notifications:
-  format: Slack
-  urlSecret: {name: incident-commander-slack, key: url}
+  destinations:
+    chat: {type: slack, urlFile: {name: incident-commander-slack, key: url}}
 executor:
   replicas: 2
 agents:
   replicas: 2
 requireSeparateNodes: true
-actions:
-  CordonNode: false
-  DrainNode: false
-  UncordonNode: false
 crds:
   # Cluster administrators update the CRDs; an upgrade fails until they have done so.
   install: false

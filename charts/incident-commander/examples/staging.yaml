@@ -2,6 +2,10 @@
 # enabled, and CRDs updated by the setup hook.
 prometheus:
   url: http://prometheus-operated.monitoring:9090
+actions:
+  CordonNode: true
+  DrainNode: true
+  UncordonNode: true
 gateway:
   replicas: 1
 metrics:

@@ -24,7 +24,7 @@ LimitTraffic:
   - {apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [create, delete]}
 PatchHPA:
   - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [patch]}
-PatchObject:  # Granted only with fixProposals.enabled.
+PatchObject:
   - {apiGroups: [""], resources: [configmaps], verbs: [patch]}
   - {apiGroups: [""], resources: [services], verbs: [patch]}
   - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: [patch]}

@@ -46,20 +46,20 @@ alert-polling:
   destinations:
     - {urls: {{ nospace . | splitList "," | toJson }}, portsValue: alertmanagerPorts, peersValue: alertmanagerTo, aws: {{ $sigv4 }}}
 {{- end }}
-{{- if ($values.scanner).enabled }}
+{{- if $values.prometheus.url }}
 scanner:
   only: [scanner]
   destinations: [{ports: [8080], to: {{ $ownPods }}}]
 {{- end }}
-{{- if ($values.detector).enabled }}
 detector:
   only: [detector]
   destinations:
     - {ports: [8080], to: {{ $ownPods }}}
     {{- if $values.notifications.alertmanagerUrl }}
     - {{ toJson $silences }}
+    {{- else if ($values.alertPolling).url }}
+    - {urls: [{{ include "incident-commander.detectorSilences" . | quote }}], portsValue: alertmanagerPorts, peersValue: alertmanagerTo, aws: {{ $sigv4 }}}
     {{- end }}
-{{- end }}
 {{- if ($values.console).enabled }}
 console:
   only: [console]
@@ -110,7 +110,7 @@ tracing:
   except: [console, detector, investigator, mcp, renderer, scanner, setup, test]
   destinations: [{urls: [{{ quote . }}], portsValue: tracingPorts, peersValue: tracingTo}]
 {{- end }}
-{{- if or $values.notifications.urlSecret.name $values.notifications.destinations }}
+{{- if $values.notifications.destinations }}
 notifications:
   only: [{{ $one | default "coordinator" }}]
   destinations:

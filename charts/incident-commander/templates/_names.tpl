@@ -94,7 +94,7 @@ automountServiceAccountToken: false
 {{- $needs := .Files.Get "files/actions.yaml" | fromYaml -}}
 {{- $merged := dict -}}
 {{- range $action, $enabled := .Values.actions -}}
-{{- if and $enabled (not $.Values.executor.readOnly) (or (ne $action "PatchObject") ($.Values.fixProposals).enabled) -}}
+{{- if and $enabled (include "incident-commander.canWrite" $) -}}
 {{- range index $needs $action -}}
 {{- $key := printf "%s %s %s" (join "," .apiGroups) (join "," .resources) (join "," .verbs) -}}
 {{- $known := get $merged $key | default (dict "rule" . "actions" list) -}}

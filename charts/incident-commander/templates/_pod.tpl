@@ -185,31 +185,11 @@ securityContext:
 {{- with and $enabled.SetField .Values.customResourceFields }}
 - {name: INCIDENT_COMMANDER_CUSTOM_RESOURCE_FIELDS, value: {{ toJson . | quote }}}
 {{- end }}
-{{- if (.Values.fixProposals).enabled }}
-- {name: INCIDENT_COMMANDER_FIX_PROPOSALS, value: "true"}
-{{- end }}
-{{- if (.Values.detector).enabled }}
-- {name: INCIDENT_COMMANDER_DETECTOR_ENABLED, value: "true"}
-{{- if .Values.detector.releaseAnalysis }}
-- {name: INCIDENT_COMMANDER_DETECTOR_RELEASE_ANALYSIS, value: "true"}
-{{- end }}
-{{- if .Values.detector.changeAnalysis }}
-- {name: INCIDENT_COMMANDER_DETECTOR_CHANGE_ANALYSIS, value: "true"}
-{{- end }}
-{{- end }}
-{{- if .Values.executor.readOnly }}
-- {name: INCIDENT_COMMANDER_EXECUTOR_READ_ONLY, value: "true"}
-{{- end }}
-{{- if .Values.executor.revertObjects }}
-- {name: INCIDENT_COMMANDER_REVERT_OBJECTS, value: "true"}
-{{- end }}
-{{- if $disabled }}
+- {name: INCIDENT_COMMANDER_PRESET, value: {{ .Values.preset }}}
+- {name: INCIDENT_COMMANDER_REVERT_OBJECTS, value: {{ include "incident-commander.revertsObjects" . | empty | not | quote }}}
 - {name: INCIDENT_COMMANDER_DISABLED_ACTIONS, value: {{ join "," $disabled | quote }}}
-{{- end }}
-{{- if not .Values.changes.enabled }}
-- {name: INCIDENT_COMMANDER_CHANGES, value: "false"}
-{{- else if .Values.changes.resources }}
-- {name: INCIDENT_COMMANDER_CHANGES_RESOURCES, value: {{ join "," .Values.changes.resources | quote }}}
+{{- with .Values.changes.resources }}
+- {name: INCIDENT_COMMANDER_CHANGES_RESOURCES, value: {{ join "," . | quote }}}
 {{- end }}
 {{- if .Values.changes.storeEmails }}
 - {name: INCIDENT_COMMANDER_CHANGES_STORE_EMAILS, value: "true"}
@@ -228,7 +208,7 @@ securityContext:
 
 {{/* The components that get neither Prometheus' settings and credentials nor egress to it. */}}
 {{- define "incident-commander.withoutPrometheus" -}}
-[{{ if not (.Values.detector).releaseAnalysis }}detector, {{ end }}executor, gateway, {{ if (.Values.gitOps).repositories }}renderer, {{ end }}setup]
+[executor, gateway, {{ if (.Values.gitOps).repositories }}renderer, {{ end }}setup]
 {{- end }}
 
 {{/* Map of env, volumes and mounts for components that query Prometheus; empty for others. Arguments: {root, component}. */}}
@@ -478,7 +458,7 @@ mounts: []
 {{- $_ := set $found "mounts" (append $found.mounts (dict "name" "people" "mountPath" $folder "readOnly" true)) -}}
 {{- end -}}
 {{- with .Values.notifications -}}
-{{- if or .urlSecret.name .destinations -}}
+{{- if .destinations -}}
 {{- with .alertmanagerUrl -}}
 {{- $_ := set $found "env" (append $found.env (dict "name" "INCIDENT_COMMANDER_ALERTMANAGER_URL" "value" .)) -}}
 {{- end -}}
@@ -488,19 +468,6 @@ mounts: []
 {{- end -}}
 {{- with $links -}}
 {{- $_ := set $found "env" (append $found.env (dict "name" "INCIDENT_COMMANDER_NOTIFY_LINKS" "value" (join "," .))) -}}
-{{- end -}}
-{{- end -}}
-{{- if .urlSecret.name -}}
-{{- $_ := set $found "env" (append $found.env (dict "name" "INCIDENT_COMMANDER_NOTIFY_FORMAT" "value" .format)) -}}
-{{- end -}}
-{{- range $setting, $secret := dict "URL" .urlSecret "TOKEN" .tokenSecret -}}
-{{- if $secret.name -}}
-{{- $name := printf "notify-%s" (lower $setting) -}}
-{{- $path := printf "/var/run/incident-commander/%s" $name -}}
-{{- $items := list (dict "key" $secret.key "path" "value") -}}
-{{- $_ := set $found "env" (append $found.env (dict "name" (printf "INCIDENT_COMMANDER_NOTIFY_%s_FILE" $setting) "value" (printf "%s/value" $path))) -}}
-{{- $_ := set $found "volumes" (append $found.volumes (dict "name" $name "secret" (dict "secretName" $secret.name "defaultMode" 0440 "items" $items))) -}}
-{{- $_ := set $found "mounts" (append $found.mounts (dict "name" $name "mountPath" $path "readOnly" true)) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

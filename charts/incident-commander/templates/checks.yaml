@@ -1,18 +1,33 @@
 {{- /*
-Rejects invalid combinations of values that values.schema.json accepts individually. Renders nothing.
+Rejects removed values, and invalid combinations of values that values.schema.json accepts individually. Renders nothing.
 */ -}}
+{{- $steps := list -}}
+{{- range $path, $step := .Files.Get "files/removed-values.yaml" | fromYaml -}}
+{{- $parts := splitList "." $path -}}
+{{- if not (index (get $.Values (first $parts) | default dict) (last $parts) | kindIs "invalid") -}}
+{{- $steps = append $steps (printf "  %s: %s" $path $step) -}}
+{{- end -}}
+{{- end -}}
+{{- with $steps -}}
+{{- fail (printf "these values no longer exist. Take each step, and delete the value:\n%s\nSave your values with `helm get values %s -n %s -o yaml`, edit them, and upgrade with -f instead of --reuse-values." (join "\n" .) $.Release.Name $.Release.Namespace) -}}
+{{- end -}}
+{{- $_ := required "preset is not set; set it to observe, approve or auto" .Values.preset -}}
+{{- if and (include "incident-commander.canWrite" .) (.Values.actions).PatchObject (not .Values.actions.RevertChange) -}}
+{{- fail "proposed patches need the access to ConfigMaps that comes with actions.RevertChange: set actions.RevertChange=true as well, or actions.PatchObject=false" -}}
+{{- end -}}
+{{- if and (.Values.actions).DrainNode (not (and .Values.actions.CordonNode .Values.actions.UncordonNode)) -}}
+{{- fail "actions.DrainNode cordons the node, and is undone by uncordoning it: set actions.CordonNode=true and actions.UncordonNode=true as well, or actions.DrainNode=false" -}}
+{{- end -}}
 {{- $set := dict
   "INCIDENT_COMMANDER_AUDIT_SINKS_FILE" "audit.sinks"
-  "INCIDENT_COMMANDER_CHANGES" "changes.enabled"
   "INCIDENT_COMMANDER_CHANGES_RESOURCES" "changes.resources"
   "INCIDENT_COMMANDER_CHANGES_STORE_EMAILS" "changes.storeEmails"
   "INCIDENT_COMMANDER_CLUSTER_LABELS" "clusterLabels"
   "INCIDENT_COMMANDER_CUSTOM_RESOURCE_FIELDS" "customResourceFields"
-  "INCIDENT_COMMANDER_DETECTOR_ENABLED" "detector.enabled"
+  "INCIDENT_COMMANDER_DETECTOR_HELM_RELEASES" "detector.readHelmReleases"
+  "INCIDENT_COMMANDER_DETECTOR_HELM_TIMEOUT_SECONDS" "detector.helmTimeoutSeconds"
   "INCIDENT_COMMANDER_DISABLED_ACTIONS" "actions"
-  "INCIDENT_COMMANDER_EXECUTOR_READ_ONLY" "executor.readOnly"
   "INCIDENT_COMMANDER_REVERT_OBJECTS" "executor.revertObjects"
-  "INCIDENT_COMMANDER_FIX_PROPOSALS" "fixProposals.enabled"
   "INCIDENT_COMMANDER_GATEWAY_BIND" "gateway.service.port"
   "INCIDENT_COMMANDER_GATEWAY_TLS_CERT_FILE" "gateway.tls"
   "INCIDENT_COMMANDER_GATEWAY_TLS_KEY_FILE" "gateway.tls"
@@ -25,11 +40,9 @@ Rejects invalid combinations of values that values.schema.json accepts individua
   "INCIDENT_COMMANDER_LOG_LEVEL" "logLevel"
   "INCIDENT_COMMANDER_NAMESPACE" "helm's --namespace"
   "INCIDENT_COMMANDER_NOTIFY_DESTINATIONS_FILE" "notifications.destinations"
-  "INCIDENT_COMMANDER_NOTIFY_FORMAT" "notifications.format"
   "INCIDENT_COMMANDER_NOTIFY_PEOPLE_FILE" "notifications.people"
   "INCIDENT_COMMANDER_NOTIFY_LINKS" "notifications.links"
-  "INCIDENT_COMMANDER_NOTIFY_TOKEN_FILE" "notifications.tokenSecret"
-  "INCIDENT_COMMANDER_NOTIFY_URL_FILE" "notifications.urlSecret"
+  "INCIDENT_COMMANDER_PRESET" "preset"
   "INCIDENT_COMMANDER_PROMETHEUS_CA_FILE" "prometheus.caSecret"
   "INCIDENT_COMMANDER_PROMETHEUS_HEADERS" "prometheus.headers"
   "INCIDENT_COMMANDER_PROMETHEUS_HEADERS_FILE" "prometheus.headersSecret"
@@ -37,6 +50,10 @@ Rejects invalid combinations of values that values.schema.json accepts individua
   "INCIDENT_COMMANDER_PROMETHEUS_SIGV4_REGION" "prometheus.sigv4.region"
   "INCIDENT_COMMANDER_PROMETHEUS_TOKEN_FILE" "prometheus.tokenSecret"
   "INCIDENT_COMMANDER_PROMETHEUS_URL" "prometheus.url"
+  "INCIDENT_COMMANDER_SCANNER_CA_FILE" "gateway.tls"
+  "INCIDENT_COMMANDER_SCANNER_FILE" "scanner"
+  "INCIDENT_COMMANDER_SCANNER_GATEWAY_URL" "gateway.service.port"
+  "INCIDENT_COMMANDER_SCANNER_TOKEN_FILE" "the ServiceAccount's own token"
 -}}
 {{- if (.Values.tracing).endpoint -}}
 {{- if hasSuffix "/v1/traces" (trimSuffix "/" .Values.tracing.endpoint) -}}
@@ -89,10 +106,10 @@ Rejects invalid combinations of values that values.schema.json accepts individua
 {{- fail (printf "gitOps.repositories[%d].commitMessage has %s; the only placeholders are {title} and {incident}" $index (first .)) -}}
 {{- end -}}
 {{- end -}}
-{{- if .Values.executor.readOnly -}}
-{{- range $name, $value := dict "executor.revertObjects" .Values.executor.revertObjects "customResourceFields" .Values.customResourceFields "gitOps.repositories" (.Values.gitOps).repositories -}}
+{{- if not (include "incident-commander.canWrite" .) -}}
+{{- range $name, $value := dict "customResourceFields" .Values.customResourceFields "gitOps.repositories" (.Values.gitOps).repositories -}}
 {{- if $value -}}
-{{- fail (printf "%s grants write permissions, which executor.readOnly forbids; unset one of them" $name) -}}
+{{- fail (printf "%s grants write permissions, which the preset observe forbids; unset it, or set preset=approve" $name) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -109,11 +126,6 @@ Rejects invalid combinations of values that values.schema.json accepts individua
 {{- if ne $embeds (eq $task "compare") -}}
 {{- fail (printf "languageModels.tasks.%s names %s, which %s" $task $name (ternary "is an embedding model and cannot generate text" "is not an embedding model; use a model whose type ends in -embeddings" $embeds)) -}}
 {{- end -}}
-{{- end -}}
-{{- end -}}
-{{- with .Values.notifications -}}
-{{- if and .tokenSecret.name (not .urlSecret.name) -}}
-{{- fail "notifications.tokenSecret.name is set and notifications.urlSecret.name is not; set it to the Secret with the webhook URL" -}}
 {{- end -}}
 {{- end -}}
 {{- with .Values.console -}}
@@ -169,3 +181,6 @@ Rejects invalid combinations of values that values.schema.json accepts individua
 {{- fail (printf "%s has the same name under annotations and triggers; keep one" $at) }}
 {{- end }}
 {{- end }}
+{{- if and .Values.customResourceFields (not (.Values.actions).SetField) -}}
+{{- fail "customResourceFields lists what the action SetField may write, which is disabled; set actions.SetField=true, or remove customResourceFields" -}}
+{{- end -}}

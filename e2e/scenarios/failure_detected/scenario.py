@@ -3,10 +3,8 @@
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
-from e2e.harness import chart
-from e2e.harness.api import path_of
 from e2e.harness.manifests import OUT
-from e2e.harness.scanner import render_detector_rbac, run_detector
+from e2e.harness.scanner import run_detector
 from e2e.harness.stage import Stage
 
 LETTER = "3"
@@ -29,13 +27,9 @@ async def play(stage: Stage) -> None:
 
 @asynccontextmanager
 async def _enable_detector(stage: Stage) -> AsyncIterator[None]:
-    """Run the detector like the operator: as the chart's pod or as a local process."""
+    """Run the detector as a local process, unless the chart's pod runs."""
     if stage.operator.in_pods:
-        for leftover in render_detector_rbac():  # Helm does not adopt the objects of a local run.
-            await stage.api.delete(path_of(leftover))
-        await chart.install(stage.say, settings=["detector.enabled=true", "detector.ignoreSilences=true"])
-        yield  # After a failure the pod remains, for its log.
-        await chart.install(stage.say)
+        yield
     else:
         log = OUT / "logs" / f"detector-{stage.namespace}.log"
         async with run_detector(stage.api, stage.operator.gateway, "", log):

@@ -2,12 +2,9 @@
 
 # (a) Record Traefik's custom resources in the change journal. Apply crds.yaml first.
 changes:
-  enabled: true
   resources: [ingressroutes.traefik.io, middlewares.traefik.io]
 
 # (b) Let the investigator read shared objects and propose fixes.
-fixProposals:
-  enabled: true
 investigator:
   enabled: true
   proposeFixes: true

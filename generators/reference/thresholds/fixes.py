@@ -19,7 +19,7 @@ from incident_commander._fixes.planning.fix_proposals import restores
 from incident_commander._fixes.verification.credit import capacity
 from incident_commander._fixes.verification.outage import assess
 from incident_commander._fixes.verification.service import harm, served
-from incident_commander._processes.coordinator import late_detection, problem, problem_monitor
+from incident_commander._processes.coordinator import problem, problem_monitor
 from incident_commander._processes.coordinator.approval import withdrawal
 from incident_commander._processes.coordinator.fix_proposals import backends
 from incident_commander._processes.coordinator.fix_proposals import limits as proposal_limits
@@ -161,8 +161,6 @@ def _describe_scorecard() -> Section:
             ("Lower end of the agreement's interval", f"At least {percent(tally._MIN_AGREEMENT)}"),
             ("Days with an agreement", f"At least {tally._MIN_DAYS}"),
             ("Unknown results", f"At most {percent(tally._MAX_UNKNOWN_RATIO)}"),
-            ("The first alert about a failed release is late after", late_detection._DETECTION.min_delay),
-            ("The first alert about a regression is late after", late_detection._RELEASE_ANALYSIS.min_delay),
         ],
     )
 

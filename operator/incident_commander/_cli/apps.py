@@ -75,6 +75,7 @@ _GROUPS = {
     "breaker": decisions.breaker,
     "keys": setup.keys,
     "crds": setup.crds,
+    "preset": setup.presets,
     "memory": memory.app,
     "release": release.app,
     "rules": rules.app,

@@ -20,7 +20,7 @@ SECTIONS = {
     "Review and audit": ("report", "feedback", "scorecard", "verify", "audit", "memory"),
     "Set up and test": (
         *("demo", "docs", "doctor", "policy", "check-model", "rehearse", "rules", "runbook"),
-        *("notify", "crds", "keys", "keygen"),
+        *("notify", "crds", "preset", "keys", "keygen"),
     ),
     "Server processes": (
         "run",

@@ -66,7 +66,7 @@ class Notify(Model):
     """A destination and the events that it receives."""
 
     destination: DestinationName
-    """A name from the chart's notifications.destinations, or webhook for notifications.urlSecret."""
+    """A name from the chart's notifications.destinations."""
     events: Annotated[list[NotificationEvent], Field(max_length=8)] = list(ACTIONABLE_EVENTS)
     """Events to send. Opened: an Incident was created.
 

@@ -3,12 +3,10 @@
 import random
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import Any
 
 from incident_commander.api.incident import Phase
-from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode, RemediationPolicySpec
-from incident_commander.api.presets import Preset, list_chart_settings, nest_settings
+from incident_commander.api.presets import DISABLED_ACTIONS, Preset
 from incident_rehearsal._campaign.chaos import generate_disruption, generate_disruptions
 from incident_rehearsal._campaign.families import FAMILIES, safe_fixes
 from incident_rehearsal._campaign.families.family import Family
@@ -45,21 +43,16 @@ _INTERRUPTIONS = ("crash", "downtime", "downtime", "leader-handover", "failing-d
 _INTERRUPTION_RATIO = 0.4
 
 
-def nest_chart_values(preset: Preset) -> dict[str, Any]:
-    """Return the preset's chart values."""
-    return nest_settings(list_chart_settings(preset, ActionName))
-
-
 def apply_preset(trial: Trial, preset: Preset) -> Trial:
     """Replace the trial's policy and chart values with the unmodified preset's, for all namespaces."""
-    policy, values = RemediationPolicySpec(mode=Mode(preset.title())).to_json(), nest_chart_values(preset)
+    policy = RemediationPolicySpec(mode=Mode(preset.title())).to_json()
     return replace(
         trial,
         preset=preset,
         mode=Mode(policy.pop("mode")),
         policy=policy,
-        disabled_actions=tuple(action for action, is_enabled in values["actions"].items() if not is_enabled),
-        reverts_objects=values["executor"]["revertObjects"],
+        disabled_actions=tuple(sorted(map(str, DISABLED_ACTIONS))),
+        reverts_objects=preset.can_write,
     )
 
 

@@ -41,7 +41,6 @@ from incident_rehearsal._campaign.model import Inputs, SecondEvent, ServiceSpec,
 from incident_rehearsal._campaign.narrowing import FORCED, NarrowingCheck
 from incident_rehearsal._campaign.observer import HealthHistory, Observer, Write
 from incident_rehearsal._campaign.oracle import Oracle
-from incident_rehearsal._campaign.presets import nest_chart_values
 from incident_rehearsal._campaign.proposers.catalogue import FIX_KINDS
 from incident_rehearsal._campaign.proposers.checks import SUCCESSES, FixRecord, select_writes
 from incident_rehearsal._campaign.proposers.proposer import Proposer
@@ -118,7 +117,6 @@ class Simulation:
         pager = Pager()
         self._narrowing = NarrowingCheck(lambda: self.system)
         is_crowded = any(FAMILIES[fault.family] in crowds.FAMILIES for fault in casts)
-        values = nest_chart_values(trial.preset) if trial.preset else {}
         self.system: RehearsedSystem = RehearsedSystem(
             site.world,
             policies=policies,
@@ -126,7 +124,7 @@ class Simulation:
             destinations={"pager": pager},
             gitops=site.gitops,
             reverts_objects=trial.reverts_objects,
-            fix_proposals=bool(trial.proposed_fixes or dig(values, "fixProposals", "enabled")),
+            fix_proposals=bool(trial.proposed_fixes or (trial.preset and trial.preset.can_write)),
             wrap_agent=self._narrowing.wrap,
             retention=FORCED if is_crowded else DEFAULT_RETENTION,
             custom_fields=list_custom_fields(FAMILIES[fault.family] for fault in casts),

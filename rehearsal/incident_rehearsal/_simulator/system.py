@@ -46,7 +46,6 @@ from incident_commander._processes.runtime.predicates import (
     executor_interest,
     source_interest,
 )
-from incident_commander._processes.scanner.detection.hindsight import find_detectable_release
 from incident_commander.api.agent import Agent, AgentSpec
 from incident_commander.api.custom_fields import NO_CUSTOM_FIELDS, CustomFields
 from incident_commander.api.fix_proposal import FIX_PROPOSAL
@@ -264,7 +263,6 @@ class RehearsedSystem:
             ),
             failed_runbooks=lambda: self.failed_runbooks,
             heartbeats=self._list_running_components,
-            detectable_release=find_detectable_release,
         )
 
     async def _list_running_components(self) -> list[str]:

@@ -12,7 +12,7 @@ from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.house import House
 from tests.functional.operator.case import ENDED, Case
 
-URL = "INCIDENT_COMMANDER_NOTIFY_URL"
+DESTINATIONS = "INCIDENT_COMMANDER_NOTIFY_DESTINATIONS_FILE"
 
 
 class Chat(ThreadingHTTPServer):
@@ -48,11 +48,13 @@ class _Handler(BaseHTTPRequestHandler):
 @pytest.fixture
 def chat(house: House) -> Iterator[Chat]:
     chat = Chat()
-    house.settings[URL] = f"http://127.0.0.1:{chat.server_port}/hook"
+    file = house.folder / "destinations.json"
+    file.write_text(json.dumps({"webhook": {"type": "webhook", "url": f"http://127.0.0.1:{chat.server_port}/hook"}}))
+    house.settings[DESTINATIONS] = str(file)
     house.kill("coordinator")
     house.start("coordinator")
     yield chat
-    del house.settings[URL]
+    del house.settings[DESTINATIONS]
     house.kill("coordinator")
     house.start("coordinator")
     chat.shutdown()

@@ -66,7 +66,7 @@ def connect(account: Account, service: str, region: str = REGION) -> Any:
 
 def render_chart(outputs: Outputs, folder: Path, kind: str) -> dict[str, Any]:
     (folder / "values.yaml").write_text(outputs["helm_values"])
-    enabled = "scanner.enabled=true,console.enabled=true,detector.enabled=true"
+    enabled = "console.enabled=true"
     text = template("--set", enabled, values=[folder / "values.yaml"])
     return {item["metadata"]["name"]: item for item in yaml.safe_load_all(text) if item and item["kind"] == kind}
 

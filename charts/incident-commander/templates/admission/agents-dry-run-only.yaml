@@ -30,7 +30,7 @@ spec:
       expression: >-
         !(request.resource.group == 'incidentcommander.io' && request.resource.resource == 'changequeries' &&
         request.operation in ['UPDATE', 'DELETE'])
-    {{- if (.Values.fixProposals).enabled }}
+    {{- if include "incident-commander.canWrite" $ }}
     # The policy fix-proposals covers responses.
     - name: is-no-fix-preview
       expression: >-

@@ -1,4 +1,4 @@
-{{- if .Values.executor.revertObjects }}
+{{- if include "incident-commander.revertsObjects" $ }}
 # RBAC grants the permissions of executor.revertObjects in the whole cluster. This policy limits them to application objects
 # in namespaces that opted in. It also applies to the verification agent, so that its dry run predicts the executor's result.
 apiVersion: admissionregistration.k8s.io/v1

@@ -1,5 +1,5 @@
 # A FixProposal names its real author, targets only objects that the author may read, and never changes. The policy is
-# installed even while the feature is off, so that no unchecked FixProposal is waiting when it is turned on.
+# installed under the preset observe too, so that no unchecked FixProposal is waiting when the preset changes.
 # Only the MCP server may name another author. It reviews that author's permissions itself, and marks the FixProposal
 # with spec.submittedBy, so that the fix always needs approval.
 {{- $account := printf "system:serviceaccount:%s" .Release.Namespace }}
@@ -17,7 +17,7 @@ spec:
         apiVersions: ["*"]
         operations: [CREATE, UPDATE]
         resources: [fixproposals, fixproposals/status]
-  {{- if (.Values.fixProposals).enabled }}
+  {{- if include "incident-commander.canWrite" $ }}
   variables:
     - name: resources
       expression: >-
@@ -30,7 +30,7 @@ spec:
         }
   {{- end }}
   validations:
-    {{- if (.Values.fixProposals).enabled }}
+    {{- if include "incident-commander.canWrite" $ }}
     {{- $isServer := (.Values.mcp).enabled | default false | ternary (printf "request.userInfo.username == '%s:mcp'" $account) "false" }}
     - expression: >-
         request.operation != 'CREATE' ||
@@ -76,7 +76,7 @@ spec:
     {{- else }}
     - expression: request.operation != 'CREATE'
       reason: Forbidden
-      message: proposed fixes are turned off; ask an administrator to set fixProposals.enabled=true in the chart's values
+      message: proposed fixes are off; ask an administrator to set the chart's preset to approve or auto
     {{- end }}
     # An owner would let the garbage collector delete the FixProposal, and a finalizer would block its clean-up.
     - expression: >-

@@ -43,7 +43,7 @@ spec:
         request.namespace == '{{ .Release.Namespace }}' && variables.name == 'incident-commander-model-costs') ||
         {{- end }}
         {{- if (.Values.actions).RevertChange }}
-        ({{ if not .Values.executor.revertObjects }}request.operation == 'UPDATE' && {{ end }}request.namespace != '{{ .Release.Namespace }}' &&
+        ({{ if not (include "incident-commander.revertsObjects" $) }}request.operation == 'UPDATE' && {{ end }}request.namespace != '{{ .Release.Namespace }}' &&
         (variables.account == 'executor' ||
         (variables.account == 'agent-verification' && has(request.dryRun) && request.dryRun))) ||
         {{- end }} (request.operation != 'DELETE' &&

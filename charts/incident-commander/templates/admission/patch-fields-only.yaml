@@ -1,4 +1,4 @@
-{{- if (.Values.fixProposals).enabled }}
+{{- if include "incident-commander.canWrite" $ }}
 # Generated from actions/_patch/table.py by `make generate`. It limits PatchObject to the allowed fields.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

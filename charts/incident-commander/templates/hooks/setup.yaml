@@ -1,4 +1,4 @@
-# Runs before install and upgrade: updates the CRDs and creates a signing key for each agent that has none. Keys are
+# Runs before install and upgrade: checks the stored policies, updates the CRDs and creates any missing signing key. Keys are
 # generated in the cluster and never appear in values, manifests or the release. Helm deletes the hook's permissions whether
 # it succeeds or fails. The policy in admission.yaml restricts them further, and the hook first checks that this policy is
 # enforced.
@@ -54,6 +54,10 @@ rules:
     resources: [agents]
     resourceNames: [{{ join ", " (sortAlpha $roles) }}]
     verbs: [get, patch]
+  # Find the policies in mode Auto.
+  - apiGroups: [incidentcommander.io]
+    resources: [remediationpolicies]
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -91,6 +95,10 @@ rules:
     resources: [secrets]
     resourceNames: [{{ range $i, $role := sortAlpha $roles }}{{ if $i }}, {{ end }}agent-{{ $role }}-key{{ end }}]
     verbs: [get]
+  # Find out what the installed version detects.
+  - apiGroups: [apps]
+    resources: [deployments]
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -139,6 +147,11 @@ spec:
             limits: {memory: 256Mi}
           volumeMounts: &mounts
             - {name: tmp, mountPath: /tmp}
+        - name: preset
+          {{- include "incident-commander.containerSettings" . | nindent 10 }}
+          args: [preset, check, {{ .Values.preset }}, --namespace, {{ .Release.Namespace }}]
+          resources: *resources
+          volumeMounts: *mounts
         - name: crds
           {{- include "incident-commander.containerSettings" . | nindent 10 }}
           args: [crds, {{ .Values.crds.install | ternary "apply" "check" }}]

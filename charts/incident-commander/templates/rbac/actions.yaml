@@ -1,10 +1,5 @@
 # Write permissions for the enabled actions, generated from the chart's files/actions.yaml. The executor uses them to apply
 # certified plans. The admission policy agents-dry-run-only limits the verification agent to dry runs.
-{{- with .Values.actions }}
-{{- if and .DrainNode (not (and .CordonNode .UncordonNode)) }}
-{{- fail "actions.DrainNode cordons the node, and is undone by uncordoning it: set actions.CordonNode=true and actions.UncordonNode=true as well, or actions.DrainNode=false" }}
-{{- end }}
-{{- end }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -74,12 +74,10 @@ rules:
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]
     verbs: [get, list]
-  {{- if (.Values.detector).releaseAnalysis }}
   # Traefik names its request metrics after routes.
   - apiGroups: [traefik.io]
     resources: [ingressroutes]
     verbs: [list]
-  {{- end }}
 {{- range $role := splitList " " (include "incident-commander.roles" .) }}
 {{- $agent := printf "agent-%s" $role }}
 ---

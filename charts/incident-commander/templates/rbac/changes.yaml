@@ -1,4 +1,3 @@
-{{- if .Values.changes.enabled }}
 # Change journal: two agents watch for changes by users and controllers, and each keeps an independent journal.
 # Rules are sorted by API group and resource, each with its purpose.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -179,5 +178,4 @@ subjects:
   - kind: ServiceAccount
     name: agent-{{ $role }}
     namespace: {{ $.Release.Namespace }}
-{{- end }}
 {{- end }}

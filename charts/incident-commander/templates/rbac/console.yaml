@@ -48,7 +48,7 @@ rules:
   - apiGroups: [incidentcommander.io]
     resources: [changequeries]
     verbs: ["impersonate-on:user-info:create", "impersonate-on:user-info:get"]
-  {{- if ($.Values.fixProposals).enabled }}
+  {{- if include "incident-commander.canWrite" $ }}
   # Preview, submit, follow and withdraw a proposed fix.
   - apiGroups: [incidentcommander.io]
     resources: [fixproposals]

@@ -87,12 +87,10 @@ rules:
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]
     verbs: [get, list]
-  {{- if (.Values.detector).releaseAnalysis }}
   # Traefik names its request metrics after routes.
   - apiGroups: [traefik.io]
     resources: [ingressroutes]
     verbs: [list]
-  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -5,7 +5,7 @@
 {{- end }}
 {{- /* These two list the fields that a resource offers to proposals. */}}
 {{- if and (.Values.investigator).enabled (.Values.investigator).proposeFixes }}{{ $readers = append $readers "investigator" }}{{ end }}
-{{- if and (.Values.mcp).enabled (.Values.fixProposals).enabled }}{{ $readers = append $readers "mcp" }}{{ end }}
+{{- if and (.Values.mcp).enabled (include "incident-commander.canWrite" $) }}{{ $readers = append $readers "mcp" }}{{ end }}
 {{- range $verb, $accounts := dict "get" $readers "patch" (list "executor" "agent-verification") }}
 ---
 # Permissions for SetField. Admission limits patches to the listed fields, and the verification agent to dry runs.

@@ -1,4 +1,3 @@
-{{- if (.Values.detector).enabled }}
 # The detector watches workloads and reports failures to the gateway. It has no signing key and modifies no workload.
 # Rules are sorted by API group and resource, each with its purpose.
 {{ include "incident-commander.serviceAccount" (dict "root" . "component" "detector") }}
@@ -10,7 +9,6 @@ metadata:
   labels:
     {{- include "incident-commander.labels" . | nindent 4 }}
 rules:
-  {{- if (.Values.detector).releaseAnalysis }}
   # Configuration edits, and the addresses of dependencies.
   - apiGroups: [""]
     resources: [configmaps]
@@ -23,7 +21,6 @@ rules:
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [list]
-  {{- end }}
   # Failing containers, and Services without a ready pod.
   - apiGroups: [""]
     resources: [pods, services]
@@ -42,27 +39,22 @@ rules:
   - apiGroups: [argoproj.io]
     resources: [rollouts]
     verbs: [list, watch]
-  {{- if (.Values.detector).changeAnalysis }}
   # A Job is a change that the journals do not record.
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [list, watch]
-  {{- end }}
-  {{- if (.Values.detector).releaseAnalysis }}
   # Gateways name their request metrics after routes.
   - apiGroups: [gateway.networking.k8s.io]
     resources: [httproutes]
     verbs: [list]
-  {{- end }}
   # The gateway requires create of every sender. After a restart, list finds the alerts that are still firing.
   - apiGroups: [incidentcommander.io]
     resources: [incidents]
     verbs: [create, list]
-  # Policies enable detection.
+  # A policy can turn detection off.
   - apiGroups: [incidentcommander.io]
     resources: [remediationpolicies]
     verbs: [list, watch]
-  {{- if (.Values.detector).releaseAnalysis }}
   # A team's own request metrics.
   - apiGroups: [incidentcommander.io]
     resources: [serviceprofiles]
@@ -79,7 +71,6 @@ rules:
   - apiGroups: [traefik.io]
     resources: [ingressroutes]
     verbs: [list]
-  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -95,7 +86,6 @@ subjects:
   - kind: ServiceAccount
     name: detector
     namespace: {{ .Release.Namespace }}
-{{- if .Values.detector.changeAnalysis }}
 ---
 # The journals show the changes of all other kinds, so the detector needs no access to those objects.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -129,5 +119,3 @@ subjects:
   - kind: ServiceAccount
     name: detector
     namespace: {{ .Release.Namespace }}
-{{- end }}
-{{- end }}

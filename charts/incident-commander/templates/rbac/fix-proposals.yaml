@@ -1,7 +1,4 @@
-{{- if (.Values.fixProposals).enabled }}
-{{- if and (.Values.actions).PatchObject (not (.Values.actions).RevertChange) }}
-{{- fail "proposed patches need the access to ConfigMaps that comes with actions.RevertChange: set actions.RevertChange=true as well, or actions.PatchObject=false" }}
-{{- end }}
+{{- if include "incident-commander.canWrite" $ }}
 # For users, pipelines and AI assistants. The chart neither binds nor aggregates this role.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

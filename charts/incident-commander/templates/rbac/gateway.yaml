@@ -9,12 +9,10 @@ metadata:
   labels:
     {{- include "incident-commander.labels" . | nindent 4 }}
 rules:
-  {{- if .Values.gateway.readConfigMaps }}
   # Find the consumer of a queue that is named only in a ConfigMap.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [list]
-  {{- end }}
   # Look up the pod, PVC, node or Service named in an alert, and its controller.
   - apiGroups: [""]
     resources: [namespaces, nodes, persistentvolumeclaims, pods, services]

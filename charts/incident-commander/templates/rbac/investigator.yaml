@@ -77,6 +77,10 @@ rules:
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]
     verbs: [get, list]
+  # Traefik names its request metrics after routes.
+  - apiGroups: [traefik.io]
+    resources: [ingressroutes]
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -123,7 +127,6 @@ subjects:
   - kind: ServiceAccount
     name: investigator
     namespace: {{ $.Release.Namespace }}
-{{- if .Values.changes.enabled }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -140,7 +143,6 @@ subjects:
   - kind: ServiceAccount
     name: investigator
     namespace: {{ $.Release.Namespace }}
-{{- end }}
 {{- if (.Values.console).enabled }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,5 +1,3 @@
-{{- /* The value is absent after an upgrade with --reuse-values. */ -}}
-{{- if ne (toString .Values.agents.crossCheckLogs) "false" -}}
 # Log access for two more agents, so that one faulty log reader can neither invent nor hide a log line.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -30,4 +28,3 @@ subjects:
   - kind: ServiceAccount
     name: agent-verification
     namespace: {{ .Release.Namespace }}
-{{- end }}

@@ -44,7 +44,7 @@ rules:
   - apiGroups: [incidentcommander.io]
     resources: [changequeries]
     verbs: [create, get]
-  {{- if (.Values.fixProposals).enabled }}
+  {{- if include "incident-commander.canWrite" $ }}
   # Preview, submit and follow a caller's fix. Admission limits patch to the withdrawal of a fix that the server submitted.
   - apiGroups: [incidentcommander.io]
     resources: [fixproposals]
@@ -59,7 +59,7 @@ rules:
     resources: [storageclasses]
     verbs: [get, list]
 {{- $roles := dict "mcp" "ClusterRole" "agent-diagnosis" "ClusterRole" "records-reader" "Role" }}
-{{- if .Values.changes.enabled }}{{ $_ := set $roles "changes-reader" "Role" }}{{ end }}
+{{- $_ := set $roles "changes-reader" "Role" }}
 {{- range $role, $kind := $roles }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -10,12 +10,10 @@ rules:
   - apiGroups: [incidentcommander.io]
     resources: [agents, notificationpolicies, remediationpolicies, runbooks]
     verbs: [get, list, watch]
-  {{- if (.Values.fixProposals).enabled }}
   # Read proposed fixes. Proposing needs incident-proposer.
   - apiGroups: [incidentcommander.io]
     resources: [fixproposals]
     verbs: [get, list, watch]
-  {{- end }}
   # Decisions are patches to spec. Admission checks the user's name and denies other changes (people-decide-only) unless the
   # user may `update` Incidents, so never add that verb here. Use a RoleBinding to limit this to one namespace.
   - apiGroups: [incidentcommander.io]
@@ -57,12 +55,10 @@ metadata:
     # Aggregated into the view role.
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
-  {{- if (.Values.fixProposals).enabled }}
   # Read proposed fixes. Proposing needs incident-proposer.
   - apiGroups: [incidentcommander.io]
     resources: [fixproposals]
     verbs: [get, list, watch]
-  {{- end }}
   # Read-only access.
   - apiGroups: [incidentcommander.io]
     resources: [diagnosisrules, incidents, serviceprofiles]

@@ -1,7 +1,4 @@
-{{- if .Values.executor.revertObjects }}
-{{- if not (and (.Values.actions).RevertChange .Values.changes.enabled) }}
-{{- fail "executor.revertObjects restores objects from the change journals: set actions.RevertChange=true and changes.enabled=true as well, or executor.revertObjects=false" }}
-{{- end }}
+{{- if include "incident-commander.revertsObjects" $ }}
 # The extra permissions of executor.revertObjects. The admission policy executor-revert-objects limits them, and
 # agents-dry-run-only limits the verification agent to dry runs.
 apiVersion: rbac.authorization.k8s.io/v1

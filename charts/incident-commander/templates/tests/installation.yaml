@@ -20,7 +20,7 @@ spec:
       env:
         - {name: GATEWAY, value: "{{ include "incident-commander.gatewayScheme" . | lower }}://gateway:{{ .Values.gateway.service.port }}"}
         {{- $pods := add .Values.coordinator.replicas .Values.executor.replicas (mul 6 .Values.agents.replicas) }}
-        - {name: PODS_WITH_METRICS, value: {{ .Values.allInOne.enabled | ternary 1 $pods | add (empty (.Values.scanner).enabled | ternary 0 1) (empty (.Values.detector).enabled | ternary 0 1) (empty (.Values.investigator).enabled | ternary 0 1) | quote }}}
+        - {name: PODS_WITH_METRICS, value: {{ .Values.allInOne.enabled | ternary 1 $pods | add 1 (empty .Values.prometheus.url | ternary 0 1) (empty (.Values.investigator).enabled | ternary 0 1) | quote }}}
       resources:
         requests: {cpu: 25m, memory: 32Mi}
         limits: {memory: 128Mi}

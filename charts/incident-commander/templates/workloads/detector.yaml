@@ -1,22 +1,11 @@
-{{- if and (.Values.detector).releaseAnalysis (not (and .Values.detector.enabled .Values.prometheus.url)) }}
-{{- fail "detector.releaseAnalysis requires detector.enabled and prometheus.url" }}
-{{- end }}
-{{- if and (.Values.detector).changeAnalysis (not (and .Values.detector.releaseAnalysis .Values.changes.enabled)) }}
-{{- fail "detector.changeAnalysis requires detector.releaseAnalysis and changes.enabled" }}
-{{- end }}
-{{- if (.Values.detector).enabled }}
 {{- $url := printf "%s://gateway.%s:%v" (include "incident-commander.gatewayScheme" . | lower) .Release.Namespace .Values.gateway.service.port }}
 {{- $env := list
   (dict "name" "INCIDENT_COMMANDER_SCANNER_GATEWAY_URL" "value" $url)
   (dict "name" "INCIDENT_COMMANDER_SCANNER_TOKEN_FILE" "value" "/var/run/secrets/kubernetes.io/serviceaccount/token")
   (dict "name" "INCIDENT_COMMANDER_DETECTOR_HELM_TIMEOUT_SECONDS" "value" (.Values.detector.helmTimeoutSeconds | int | toString))
   (dict "name" "INCIDENT_COMMANDER_DETECTOR_HELM_RELEASES" "value" (toString .Values.detector.readHelmReleases)) }}
-{{- if not .Values.detector.ignoreSilences }}
-{{- $alertmanager := required "detector.enabled requires notifications.alertmanagerUrl to honour silences; without Alertmanager, set detector.ignoreSilences" .Values.notifications.alertmanagerUrl }}
-{{- $env = append $env (dict "name" "INCIDENT_COMMANDER_ALERTMANAGER_URL" "value" $alertmanager) }}
-{{- with and (not .Values.detector.releaseAnalysis) (.Values.prometheus.sigv4).region }}
-{{- $env = append $env (dict "name" "INCIDENT_COMMANDER_PROMETHEUS_SIGV4_REGION" "value" .) }}
-{{- end }}
+{{- with include "incident-commander.detectorSilences" . }}
+{{- $env = append $env (dict "name" "INCIDENT_COMMANDER_ALERTMANAGER_URL" "value" .) }}
 {{- end }}
 {{- $volumes := list }}
 {{- $mounts := list }}
@@ -30,4 +19,3 @@
   "root" . "component" "detector" "settings" .Values.detector "args" (list "detector")
   "ports" (dict "metrics" 8081) "port" 8081 "scheme" "HTTP" "env" $env "volumes" $volumes "mounts" $mounts
 ) }}
-{{- end }}

@@ -1,11 +1,11 @@
-{{- if and (.Values.investigator).proposeFixes (not (and .Values.investigator.enabled (dig "automatic" true .Values.investigator) (.Values.fixProposals).enabled)) }}
-{{- fail "investigator.proposeFixes requires investigator.enabled, investigator.automatic and fixProposals.enabled" }}
+{{- if and (.Values.investigator).proposeFixes (not (and .Values.investigator.enabled (dig "automatic" true .Values.investigator) (include "incident-commander.canWrite" $))) }}
+{{- fail "investigator.proposeFixes requires investigator.enabled, investigator.automatic and the preset approve or auto" }}
 {{- end }}
 {{- if and (.Values.investigator).secondOpinion (not (and .Values.investigator.enabled (dig "automatic" true .Values.investigator))) }}
 {{- fail "investigator.secondOpinion requires investigator.enabled and investigator.automatic" }}
 {{- end }}
-{{- if and (.Values.investigator).readSharedObjects (not (and .Values.investigator.enabled .Values.changes.enabled)) }}
-{{- fail "investigator.readSharedObjects requires investigator.enabled and changes.enabled" }}
+{{- if and (.Values.investigator).readSharedObjects (not .Values.investigator.enabled) }}
+{{- fail "investigator.readSharedObjects requires investigator.enabled" }}
 {{- end }}
 {{- if (.Values.investigator).enabled }}
 {{- if not .Values.languageModels.models }}{{ fail "investigator.enabled requires languageModels.models" }}{{ end }}

@@ -10,7 +10,7 @@
 {{- $folder := "/var/run/incident-commander" }}
 {{- $args := list "mcp-server" "--host=0.0.0.0" "--port=8443" (printf "--url=%s" $url | quote) }}
 {{- $args = concat $args (list (printf "--tls-cert-file=%s/tls/tls.crt" $folder) (printf "--tls-key-file=%s/tls/tls.key" $folder)) }}
-{{- if (.Values.fixProposals).enabled }}{{ $args = append $args "--propose-fixes" }}{{ end }}
+{{- if include "incident-commander.canWrite" $ }}{{ $args = append $args "--propose-fixes" }}{{ end }}
 {{- if $mcp.coreTools }}{{ $args = append $args "--core-tools" }}{{ end }}
 {{- $volumes := list (dict "name" "tls" "secret" (dict "secretName" ($mcp.tls.secretName | default "mcp-tls") "defaultMode" 0440)) }}
 {{- $mounts := list (dict "name" "tls" "mountPath" (printf "%s/tls" $folder) "readOnly" true) }}

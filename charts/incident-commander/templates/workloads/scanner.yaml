@@ -1,5 +1,4 @@
-{{- if (.Values.scanner).enabled }}
-{{- $_ := required "scanner.enabled requires prometheus.url" .Values.prometheus.url }}
+{{- if .Values.prometheus.url }}
 {{- $config := pick .Values.scanner "namespaces" "exclude" "series" "horizonSeconds" "queriesPerMinute" | toJson }}
 {{- $folder := "/var/run/incident-commander/scanner" }}
 {{- $url := printf "%s://gateway.%s:%v" (include "incident-commander.gatewayScheme" . | lower) .Release.Namespace .Values.gateway.service.port }}

@@ -10,7 +10,6 @@ from incident_commander._adapters.destinations import (
     opsgenie,
     pagerduty,
     ses,
-    slack,
     slack_app,
     slack_webhook,
     sns,
@@ -18,9 +17,6 @@ from incident_commander._adapters.destinations import (
     webhook,
 )
 from incident_commander._core.ports import Destination, Driver
-
-BY_FORMAT: Mapping[str, Driver[Destination]] = {"JSON": webhook.DRIVER, "Slack": slack.DRIVER}
-"""Drivers by the value of ``NOTIFY_FORMAT``."""
 
 _ALL: tuple[Driver[Destination], ...] = (
     slack_app.DRIVER,

@@ -50,7 +50,7 @@ def check(options: Options) -> None:
     try:
         _load_url(options)
     except (OSError, ValueError) as error:
-        raise ConfigurationError(f"INCIDENT_COMMANDER_NOTIFY_URL_FILE: {error}") from error
+        raise ConfigurationError(f"urlFile: {error}") from error
 
 
 def json_body(notice: Notice) -> dict[str, Any]:
@@ -80,5 +80,5 @@ def _build_headers(options: Options, key: str) -> dict[str, str]:
 def _load_url(options: Options) -> URL:
     """Load the webhook URL. A ``ConfigurationError`` never includes the URL, which may be secret."""
     text = read_secret_file(Path(options["urlFile"])) if "urlFile" in options else options.get("url", "")
-    names = "the webhook's address (url or urlFile; INCIDENT_COMMANDER_NOTIFY_URL or …_URL_FILE)"
+    names = "the webhook's address (url or urlFile)"
     return parse_address(text.strip(), names)

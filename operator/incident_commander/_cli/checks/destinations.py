@@ -4,59 +4,33 @@ from collections.abc import Iterator, Mapping, Sequence
 from datetime import timedelta
 from fnmatch import fnmatchcase
 
-from incident_commander._adapters.destinations import BY_FORMAT
 from incident_commander._cli.checks.facts import Facts, Unread
 from incident_commander._cli.checks.finding import Finding, fail, ok, skipped, warn
-from incident_commander._cli.checks.inputs import find_env_value, iter_env_values
-from incident_commander._cli.checks.login import read_mounted_secret
-from incident_commander._core.ports import Cluster, Object
+from incident_commander._cli.checks.inputs import find_env_value
+from incident_commander._core.ports import Cluster
 from incident_commander._facts.kube import fields
 from incident_commander._fixes.planning.policy import parse_stored_policy
 from incident_commander._processes.notifier.policies import build_default_policy, find_policy_errors, parse_policies
 from incident_commander._processes.notifier.preview import build_example, preview, replay_last_event
 from incident_commander._processes.notifier.schedule import Rules
-from incident_commander._processes.runtime.destinations import CONFIG_MAP, FILE, WEBHOOK, parse_destinations
+from incident_commander._processes.runtime.destinations import CONFIG_MAP, FILE, parse_destinations
 from incident_commander.api import kinds
 from incident_commander.api.notification_policy import NotificationEvent
 from incident_commander.api.policy import Mode
 from incident_commander.api.statement import Severity
-from incident_commander.errors import ConfigurationError
 from incident_commander.settings import PREFIX, Settings
 
 DESTINATION_ADVICE = "set the chart value notifications.destinations (docs/notifications.md)"
 _ENV_PREFIX = "INCIDENT_COMMANDER_NOTIFY_"
 
 
-async def validate_webhook(
-    cluster: Cluster, deployments: Sequence[Object] | Unread, namespace: str
-) -> str | Unread | None:
-    """Validate the webhook URL. Return the error, an empty string if it is valid, or None if it is not set."""
-    address = find_env_value(deployments, f"{_ENV_PREFIX}URL")
-    for pod, path in iter_env_values(deployments, f"{_ENV_PREFIX}URL_FILE"):
-        address = await read_mounted_secret(cluster, pod, path, namespace)
-        if not address:
-            return Unread("cannot read the Secret with the webhook URL")
-    if address is None:
-        return None
-    try:
-        BY_FORMAT[find_env_value(deployments, f"{_ENV_PREFIX}FORMAT") or "JSON"].check({"url": address})
-    except KeyError as error:
-        return f"{_ENV_PREFIX}FORMAT is {error}; it must be one of {', '.join(BY_FORMAT)}"
-    except ConfigurationError as error:
-        return str(error)
-    return ""
-
-
 async def read_destination_names(cluster: Cluster, namespace: str) -> list[str]:
     """Return the names of the configured destinations. Raises ``ClusterError`` or ``ConfigurationError``."""
     deployments = await cluster.list(kinds.DEPLOYMENT, namespace)
-    names: list[str] = []
-    if find_env_value(deployments, f"{_ENV_PREFIX}DESTINATIONS_FILE"):
-        stored = await cluster.get(kinds.CONFIG_MAP, namespace, CONFIG_MAP)
-        names += parse_destinations(fields.text(stored, "data", FILE))
-    if find_env_value(deployments, f"{_ENV_PREFIX}URL") or find_env_value(deployments, f"{_ENV_PREFIX}URL_FILE"):
-        names.append(WEBHOOK)
-    return names
+    if not find_env_value(deployments, f"{_ENV_PREFIX}DESTINATIONS_FILE"):
+        return []
+    stored = await cluster.get(kinds.CONFIG_MAP, namespace, CONFIG_MAP)
+    return list(parse_destinations(fields.text(stored, "data", FILE)))
 
 
 async def read_link_templates(cluster: Cluster, namespace: str) -> Mapping[str, str]:
@@ -68,19 +42,12 @@ async def read_link_templates(cluster: Cluster, namespace: str) -> Mapping[str, 
 
 def check_notifications(facts: Facts) -> Iterator[Finding]:
     """Check the configuration of the notification destinations."""
-    webhook_error, names = facts.notifications, facts.destinations
+    names = facts.destinations
     if isinstance(names, Unread):
         yield skipped("Notifications", names.message, f"request `get` permission on configmaps in {facts.namespace}")
-        names = ()
-    if isinstance(webhook_error, Unread):
-        yield skipped(
-            "Notifications", webhook_error.message, f"request `get` permission on secrets in {facts.namespace}"
-        )
-    elif webhook_error:
-        yield fail("Notifications", webhook_error, "fix the URL in the webhook's Secret (docs/notifications.md)")
     elif names:
         yield ok("Notifications", f"destinations: {', '.join(names)}")
-    elif webhook_error is None and not isinstance(facts.destinations, Unread):
+    else:
         yield ok("Notifications", "no destination is configured, so approval requests are not sent")
 
 
@@ -111,7 +78,7 @@ def check_approval_requests(facts: Facts) -> Iterator[Finding]:
     if isinstance(stored, Unread) or isinstance(names, Unread):
         return
     asking = [policy for policy in map(parse_stored_policy, stored) if policy.spec.mode is not Mode.OBSERVE]
-    if asking and not names and facts.notifications is None:
+    if asking and not names:
         shown = _abridge([policy.metadata.name for policy in asking])
         problem = f"requests for approval under {shown} reach no destination, because none is configured"
         yield warn("Notifications", problem, DESTINATION_ADVICE)

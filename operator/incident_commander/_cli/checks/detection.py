@@ -1,49 +1,49 @@
-"""Check that the detector and the policies that need it agree."""
+"""Check that the detector is ready, and report what it cannot do without Prometheus or Alertmanager."""
 
 from collections.abc import Iterator
 
 from incident_commander._cli.checks.facts import Facts, Unread
 from incident_commander._cli.checks.finding import Finding, ok, warn
 from incident_commander._cli.checks.inputs import find_env_value
+from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander.api import kinds
-from incident_commander.api.policy import Detection
 from incident_commander.settings import PREFIX
+
+_CHECK = "Detector"
 
 
 def check_detector(facts: Facts) -> Iterator[Finding]:
-    """Warn if detection is enabled only in the chart or only in a policy, or if the detector is not ready."""
-    deployments, policies = facts.list_objects(kinds.DEPLOYMENT), facts.list_objects(kinds.REMEDIATION_POLICY)
-    if isinstance(deployments, Unread) or isinstance(policies, Unread):
+    """Warn if the detector is missing or not ready, or lacks a server. Silent if no component is installed."""
+    deployments = facts.list_objects(kinds.DEPLOYMENT)
+    if isinstance(deployments, Unread) or not deployments:
         return
     detector = next((obj for obj in deployments if fields.name(obj) == "detector"), None)
-    judging = [p for p in policies if fields.text(p, "spec", "detection") != Detection.ALERTS]
-    names = ", ".join(map(fields.name, judging))
-    if judging and not may_judge_releases(facts):
-        problem = f"release analysis is not installed, but needed by {', '.join(map(fields.name, judging))}"
-        yield warn("Detector", problem, "set the chart values detector.enabled and detector.releaseAnalysis")
-    elif detector is None:
-        if names:
-            yield warn("Detector", f"not installed, but needed by {names}", "set the chart value detector.enabled")
-    elif not fields.integer(detector, "status", "readyReplicas"):
-        advice = (
-            f"check its access to Alertmanager{', Prometheus' if judging else ''} and the gateway: "
-            f"kubectl logs deployment/detector -n {facts.namespace}"
-        )
-        yield warn("Detector", "not ready, so Incidents may wait for alert rules", advice)
-    elif not names:
-        yield warn(
-            "Detector",
-            "no policy enables it",
-            "set spec.detection to Watch in a RemediationPolicy",
-        )
+    if detector is None:
+        yield warn(_CHECK, "not installed, so every Incident waits for an alert rule", "upgrade the chart")
     else:
-        yield ok("Detector", f"enabled by {names}")
+        yield from list(_find_problems(detector, facts.namespace)) or [ok(_CHECK, "watches pods, releases and changes")]
+
+
+def _find_problems(detector: Object, namespace: str) -> Iterator[Finding]:
+    if not fields.integer(detector, "status", "readyReplicas"):
+        advice = (
+            "check its access to Alertmanager, Prometheus and the gateway: "
+            f"kubectl logs deployment/detector -n {namespace}"
+        )
+        yield warn(_CHECK, "not ready, so Incidents may wait for alert rules", advice)
+    if not find_env_value([detector], f"{PREFIX}PROMETHEUS_URL"):
+        problem = "only failing pods are detected: release analysis, change analysis and forecasts need Prometheus"
+        yield warn(_CHECK, problem, "set the chart value prometheus.url")
+    if not find_env_value([detector], f"{PREFIX}ALERTMANAGER_URL"):
+        problem = "silences stop neither the detector nor its fixes"
+        yield warn(_CHECK, problem, "if you run Alertmanager, set the chart value notifications.alertmanagerUrl")
 
 
 def may_judge_releases(facts: Facts) -> bool:
-    """Return False if release analysis is known not to be installed."""
+    """Return False if no detector with a Prometheus is installed."""
     deployments = facts.list_objects(kinds.DEPLOYMENT)
-    return (
-        isinstance(deployments, Unread) or find_env_value(deployments, f"{PREFIX}DETECTOR_RELEASE_ANALYSIS") == "true"
-    )
+    if isinstance(deployments, Unread):
+        return True
+    detectors = [obj for obj in deployments if fields.name(obj) == "detector"]
+    return find_env_value(detectors, f"{PREFIX}PROMETHEUS_URL") is not None

@@ -1,4 +1,4 @@
-"""Infer a pod's destinations from its settings, for older charts and NetworkPolicies that users wrote."""
+"""Infer a pod's destinations from its settings, for NetworkPolicies that users wrote."""
 
 import re
 from functools import partial

@@ -136,8 +136,6 @@ class Facts:
     """Alertmanager's URL and how it was discovered, for messages."""
     alertmanager_pods: Sequence[Object] = ()
     """The pods with the standard Alertmanager label; there may be others."""
-    notifications: str | Unread | None = None
-    """The webhook's configuration error; None if no webhook is set."""
     destinations: Sequence[str] | Unread = ()
     """The names of the notification destinations."""
     language_models: Mapping[str, Finding] | Unread = field(default_factory=dict)

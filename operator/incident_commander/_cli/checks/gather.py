@@ -98,9 +98,6 @@ async def gather_cluster_facts(
             facts,
             gateway=await read(lambda: web.get(f"{gateway.rstrip('/')}/readyz")),
             polling_metrics=await read_polling_metrics(web, facts, gateway),
-            notifications=await destinations.validate_webhook(
-                cluster, facts.list_objects(kinds.DEPLOYMENT), wanted.namespace
-            ),
             destinations=await read(lambda: destinations.read_destination_names(cluster, wanted.namespace)),
             language_models=await models.check_models(cluster, web, facts.list_objects(kinds.DEPLOYMENT), facts),
             sinks=await read(lambda: audit.read_sinks(cluster, wanted.namespace, facts.now)),

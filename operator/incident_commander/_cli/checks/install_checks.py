@@ -30,6 +30,8 @@ from incident_commander.api import kinds
 from incident_commander.api.agent import Agent
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import ANNOTATION_KEY_ID, ROLES
+from incident_commander.api.presets import Preset
+from incident_commander.settings import PREFIX
 
 _EXPIRES_SOON = timedelta(days=30)
 _LEASE_GRACE = timedelta(seconds=30)
@@ -197,7 +199,8 @@ def check_admission(facts: Facts) -> Iterator[Finding]:
         for binding in bindings
         if "Deny" in ((binding.get("spec") or {}).get("validationActions") or [])
     }
-    missing = [name for name in ADMISSION_POLICIES if name not in enforced]
+    expected = (*ADMISSION_POLICIES, *_list_preset_policies(facts))
+    missing = [name for name in expected if name not in enforced]
     if missing:
         yield fail(
             "Admission",
@@ -205,7 +208,19 @@ def check_admission(facts: Facts) -> Iterator[Finding]:
             "apply the ValidatingAdmissionPolicies and their bindings again (upgrade the release)",
         )
     else:
-        yield ok("Admission", f"all {len(ADMISSION_POLICIES)} policies are enforced")
+        yield ok("Admission", f"all {len(expected)} policies are enforced")
+
+
+def _list_preset_policies(facts: Facts) -> list[str]:
+    """Return the admission policies that only some presets and values install."""
+    deployments = facts.list_objects(kinds.DEPLOYMENT)
+    preset = find_env_value(deployments, f"{PREFIX}PRESET")
+    is_needed = {
+        "approval-required": preset == Preset.APPROVE,
+        "executor-revert-objects": find_env_value(deployments, f"{PREFIX}REVERT_OBJECTS") == "true",
+        "patch-fields-only": preset in (Preset.APPROVE, Preset.AUTO),
+    }
+    return [name for name, needed in is_needed.items() if needed]
 
 
 def check_breaker(facts: Facts) -> Iterator[Finding]:

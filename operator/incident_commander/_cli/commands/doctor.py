@@ -71,14 +71,13 @@ def examine_cluster(
     ] = "",
     preset: Annotated[
         Preset | None,
-        typer.Option(help="Add the recommended chart values for this level of autonomy.", show_default=False),
+        typer.Option(help="Write this preset into the chart values; the chart's default is auto.", show_default=False),
     ] = None,
 ) -> None:
     """Check a cluster before or after installation.
 
     Before installation, finds Prometheus, Alertmanager, Grafana and Argo CD or Flux, and prints chart values and the
-    helm install command. INCIDENT_COMMANDER_PROMETHEUS_URL is then the default for --prometheus-url. --preset adds
-    detection and forecasts. With observe, the values grant no permission to write to workloads.
+    helm install command. INCIDENT_COMMANDER_PROMETHEUS_URL is then the default for --prometheus-url.
 
     With -n and an application's namespace, shows each workload's policy, its alerts and what would block a fix. With
     git write-back, also shows the last check of the token and push rules, and what can be edited and paused.

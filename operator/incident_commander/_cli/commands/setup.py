@@ -7,12 +7,14 @@ import typer
 from incident_commander._cli.cluster_command import Work, on_cluster
 from incident_commander._cli.options import command, group
 from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.api.presets import Preset
 lazy from incident_commander._cli.work import crds as crds_work
 lazy from incident_commander._cli.work import guarded as guarded_work
-lazy from incident_commander._cli.work import keyring, rotate_key
+lazy from incident_commander._cli.work import keyring, preset_check, rotate_key
 
 keys = group("Manage the agents' signing keys.\n\nEach private key is in a Secret, and its public key in the Agent.")
 crds = group("Install or check this version's CRDs.")
+presets = group("Check a chart preset against the cluster.")
 
 NamespaceOption = Annotated[str, typer.Option("--namespace", "-n", help="Namespace of the operator.")]
 DaysOption = Annotated[int, typer.Option(help="Validity of a new key, in days.", min=1, max=3650)]
@@ -78,3 +80,17 @@ def apply() -> Work:
 def check() -> Work:
     """Check that the installed CRDs match this version. Exits with 1 if they differ."""
     return crds_work.check
+
+
+@command(presets, "incident-commander preset check approve", name="check")
+@on_cluster
+def check_preset(
+    preset: Annotated[Preset, typer.Argument(help="The chart value preset.")],
+    namespace: NamespaceOption = OPERATOR_NAMESPACE,
+) -> Work:
+    """Check that the stored policies allow this preset.
+
+    The chart runs this before every install and upgrade. It exits with 1 if a policy is in mode Auto and the preset is
+    approve, or if the upgrade would turn on detection under such a policy.
+    """
+    return lambda ctx: preset_check.check(ctx, preset)

@@ -14,7 +14,7 @@ DEFAULT_VALUES_FILE = "values.yaml"
 
 def format_values(setup: Setup) -> str:
     """Return the values file, in ASCII."""
-    return format_yaml(setup.values, setup.comments)
+    return format_yaml(setup.values, {})
 
 
 def write_values(setup: Setup | None, path: Path) -> None:

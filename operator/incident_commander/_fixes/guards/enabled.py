@@ -38,6 +38,4 @@ def explain_disabled_action(step: Step, disabled: Collection[ActionName], revert
 def how_to_enable(action: ActionName) -> str:
     """Return instructions for enabling an action."""
     switch = f"actions.{action}=true in the chart's values"
-    if action is ActionName.PATCH_OBJECT:
-        switch = f"fixProposals.enabled=true and {switch}"
     return f"{action} is not enabled in this installation: ask an administrator to set {switch}"

@@ -25,7 +25,6 @@ from incident_commander._processes.coordinator.fix_proposals.transitions import 
     yield_to_claim,
 )
 from incident_commander._processes.coordinator.investigation_due import add_investigation_deadline
-from incident_commander._processes.coordinator.late_detection import add_late_detection
 from incident_commander._processes.coordinator.paging.unconfirmed import close_if_unconfirmed
 from incident_commander._processes.coordinator.phases import (
     again,
@@ -103,7 +102,7 @@ def decide(view: View) -> Transition:
     step = await_lingering_alerts(view, replace(step, lacks=step.lacks or _find_missing_read(view, step)))
     step = add_baseline(view, add_final_check(view, add_interruption(view, step)))
     step = add_investigation_deadline(view, step)
-    return check_namespace(view, add_attention(view, add_severe_harm(view, add_late_detection(view, step))))
+    return check_namespace(view, add_attention(view, add_severe_harm(view, step)))
 
 
 def _choose_step(view: View) -> Transition:

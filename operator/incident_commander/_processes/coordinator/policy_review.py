@@ -198,7 +198,7 @@ def _check_enabled_actions(policy: RemediationPolicy, disabled: Collection[Actio
 
 def _check_read_only(policy: RemediationPolicy, verdict: Verdict) -> Verdict:
     """Adjust the verdict for an executor that has no write permissions, and so can only open pull requests."""
-    message = "the executor cannot write to workloads; set the chart value executor.readOnly=false"
+    message = "the executor cannot write to workloads; set the chart value preset to approve or auto"
     if policy.spec.git_ops is GitOps.PULL_REQUEST:
         return verdict[0], verdict[1], f"{verdict[2]}; {message}"
     return False, PolicyReason.ACTIONS_DISABLED, message

@@ -4,18 +4,17 @@ from collections import OrderedDict
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import AsyncExitStack
 from dataclasses import dataclass, replace
-from datetime import datetime, timedelta
+from datetime import timedelta
 from typing import Any
 
 import structlog
 from pydantic import ValidationError
 
-from incident_commander._core.ports import ChangeHistory, Clock, Cluster, Metrics, NullTelemetry, Object, Telemetry
+from incident_commander._core.ports import ChangeHistory, Clock, Cluster, Metrics, NullTelemetry, Telemetry
 from incident_commander._core.ports.cache import TTLCache
 from incident_commander._core.ports.freshness import require_fresh_reads
 from incident_commander._core.ports.status import write_incident_status, write_status
 from incident_commander._facts.intake.restored import has_lost_status, is_restored_record
-from incident_commander._facts.kube.owners import Objects
 from incident_commander._fixes.journal.memory import Memory
 from incident_commander._processes.coordinator.archiving import Change, apply_label_change
 from incident_commander._processes.coordinator.attention.lingering import has_failure_ended, is_namespace_deleted
@@ -87,11 +86,8 @@ class Coordinator:
         failed_runbooks: Callable[[], Sequence[str]] = list,
         audience: Audience = lambda incident: frozenset(),
         heartbeats: Heartbeats | None = None,
-        detectable_release: Callable[[Object, Objects, datetime], datetime | None] = lambda *_: None,
         history: ChangeHistory | None = None,
     ) -> None:
-        self._detectable_release = detectable_release
-        """Returns the time of a workload's release if the detector's rules report it as failed."""
         self._doubts = failed_runbooks
         """Returns the Runbooks that failed before, with their causes."""
         self._destinations = destinations
@@ -213,9 +209,7 @@ class Coordinator:
             case Read.PODS:
                 target = view.target_object or {}
                 related = await read_related(context.cluster, target)
-                is_new = incident.status.started_at is None
-                released_at = self._detectable_release(target, related, view.now) if is_new else None
-                return replace(view, target_pods=related, detectable_release=released_at)
+                return replace(view, target_pods=related)
         return replace(view, outage=await self._outages.read(view, decided))
 
     def _build_bookkeeping_patch(self, incident: Incident, after: IncidentStatus) -> dict[str, Any]:

@@ -20,7 +20,6 @@ from incident_commander._processes.coordinator.failure.identity import Symptoms
 from incident_commander._processes.coordinator.relations.hold import Hold
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Incident
-from incident_commander.api.late_detection import DetectorValue
 from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, Proposal, Statement
@@ -62,7 +61,6 @@ class CoordinatorSettings:
     fix_proposals: bool = False
     investigation_seconds: int = 0
     """How long a triggered Incident with a healthy target waits for its investigation; 0 if there is none."""
-    detector_off: frozenset[DetectorValue] = frozenset()
     investigator_proposes: bool = False
 
 
@@ -131,8 +129,6 @@ class View:
     """Read only once the page deadline has passed."""
     severe_harm: str = ""
     """The harm that makes the Incident Critical."""
-    detectable_release: datetime | None = None
-    """The time of a failing release that the detector's rules report; read only before the first diagnosis."""
     readiness: Readiness = Readiness.UNREAD
     """Read only while the Incident waits for a component of the operator."""
     overtaken_by: str = ""

@@ -89,12 +89,9 @@ class Policies:
         return True
 
 
-def build_default_policy(destinations: Collection[str], without_follow_up: Collection[str] = ()) -> NotificationPolicy:
-    """Build the default policy, which sends events that need action to every destination.
-
-    Destinations in ``without_follow_up`` get no follow-up when the Incident ends.
-    """
-    notify = [Notify(destination=name, follow_up=name not in without_follow_up) for name in destinations]
+def build_default_policy(destinations: Collection[str]) -> NotificationPolicy:
+    """Build the default policy, which sends events that need action to every destination."""
+    notify = [Notify(destination=name) for name in destinations]
     return NotificationPolicy(metadata=ObjectMeta(), spec=NotificationPolicySpec(notify=notify))
 
 

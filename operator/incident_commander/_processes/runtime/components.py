@@ -64,8 +64,6 @@ lazy from incident_commander._processes.runtime.memory_store import add_memory_s
 lazy from incident_commander._processes.runtime.monitors import list_running_components, watch_agents, watch_breaker
 lazy from incident_commander._processes.runtime.notifying import Notifying
 lazy from incident_commander._processes.runtime.recording import add_recording
-lazy from incident_commander._processes.scanner.detection.hindsight import find_detectable_release
-lazy from incident_commander.api.late_detection import DetectorValue
 
 _PREDICTION_REVIEW_SECONDS = 120.0
 _EVIDENCE_SECONDS = 60
@@ -78,28 +76,21 @@ def add_coordinator(process: Process) -> None:
     notifying = Notifying(process, cluster)
     experience = Experience(cluster, process.clock, process.settings.namespace)
     history = Memory(cluster, process.clock.now, process.settings.namespace)
-    detector = {
-        DetectorValue.ENABLED: process.settings.detector_enabled,
-        DetectorValue.RELEASE_ANALYSIS: process.settings.detector_release_analysis,
-        DetectorValue.CHANGE_ANALYSIS: process.settings.detector_change_analysis,
-    }
     coordinator = Coordinator(
         cluster=cluster,
         metrics=process.metrics,
         clock=process.clock,
         settings=CoordinatorSettings(
             operator_namespace=process.settings.namespace,
-            fix_proposals=process.settings.fix_proposals,
+            fix_proposals=process.settings.preset.can_write,
             investigation_seconds=_compute_investigation_wait(process.settings),
-            investigator_proposes=process.settings.investigator_proposes and process.settings.fix_proposals,
-            detector_off=frozenset(value for value, is_on in detector.items() if not is_on),
+            investigator_proposes=process.settings.investigator_proposes and process.settings.preset.can_write,
         ),
         telemetry=process.telemetry,
         destinations=notifying.destinations,
         settled=notifying.settled,
         audience=notifying.get_audience,
         failed_runbooks=experience.list_failed_runbooks,
-        detectable_release=find_detectable_release,
         heartbeats=partial(list_running_components, cluster, process.clock, process.settings.namespace),
         history=history,
     )
@@ -114,7 +105,7 @@ def add_coordinator(process: Process) -> None:
     process.repeat("experience", experience.count, lease)
     _add_prediction_review(process, cluster, lease)
     add_decisions(process, cluster, lease)
-    if process.settings.fix_proposals:
+    if process.settings.preset.can_write:
         add_fix_proposals(process, cluster, coordinator, lease)
     accounts = ImpactRecorder(
         cluster, process.metrics, process.clock, process.settings.namespace, process.telemetry, history
@@ -132,7 +123,7 @@ def add_coordinator(process: Process) -> None:
         process.clock,
         process.settings.disabled_actions,
         process.metrics,
-        is_read_only=process.settings.executor_read_only,
+        is_read_only=not process.settings.preset.can_write,
     )
     process.repeat("policies", reviewer.review_all, lease)
     rule = Rule(process.settings.keep_days, process.settings.keep_count)
@@ -170,7 +161,7 @@ def add_executor(process: Process) -> None:
             disabled_actions=process.settings.disabled_actions,
             custom_fields=process.settings.custom_fields,
             reverts_objects=process.settings.revert_objects,
-            fix_proposals=process.settings.fix_proposals,
+            fix_proposals=process.settings.preset.can_write,
             gitops=build_gitops_settings(process),
         ),
         telemetry=process.telemetry,
@@ -210,7 +201,7 @@ def add_agent(
         disabled_actions=process.settings.disabled_actions,
         custom_fields=process.settings.custom_fields,
         reverts_objects=process.settings.revert_objects,
-        fix_proposals=process.settings.fix_proposals,
+        fix_proposals=process.settings.preset.can_write,
         history=_build_history(process, cluster),
         recorded_runs=records,
     )
@@ -227,9 +218,9 @@ def add_agent(
     interest = agent_interest(name, role.value, agent.speaks_in)
     # A finished Incident asks for a diagnosis of new symptoms without reopening.
     process.add(component, runner.reconcile, interest, lease, use_snapshot=True, only_open=role is not Role.DIAGNOSIS)
-    if role is Role.VERIFICATION and process.settings.fix_proposals:
+    if role is Role.VERIFICATION and process.settings.preset.can_write:
         _add_previews(process, process.cluster(component), lease)
-    if role in WRITERS and process.settings.changes:
+    if role in WRITERS:
         journaling = Journaling(
             role,
             process.cluster(component),
@@ -259,10 +250,8 @@ def _add_previews(process: Process, cluster: KubernetesCluster, lease: LeaseHold
     add_fix_reconciler(process, "fix-previews", cluster, responder.reconcile, lease)
 
 
-def _build_history(process: Process, cluster: Cluster) -> ChangeHistory | None:
-    """Return a change history reader that uses ``cluster``, or None if change journals are disabled."""
-    if not process.settings.changes:
-        return None
+def _build_history(process: Process, cluster: Cluster) -> ChangeHistory:
+    """Return a change history reader that uses ``cluster``."""
     return Memory(cluster, process.clock.now, process.settings.namespace, limit=DEFAULT_LIMITS.versions)
 
 

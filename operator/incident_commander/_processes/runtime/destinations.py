@@ -1,16 +1,14 @@
-"""Notification destinations from ``NOTIFY_DESTINATIONS_FILE`` and ``NOTIFY_URL``."""
+"""Notification destinations from ``NOTIFY_DESTINATIONS_FILE``."""
 
 from collections.abc import Mapping
 
-from incident_commander._adapters.destinations import BY_FORMAT, DRIVERS
+from incident_commander._adapters.destinations import DRIVERS
 from incident_commander._adapters.text_files import read_text_file
 from incident_commander._core.ports import Destination
 from incident_commander._processes.runtime.drivers import Configured, parse_entries, read_yaml
 from incident_commander.errors import ConfigurationError
 from incident_commander.settings import PREFIX, Settings
 
-WEBHOOK = "webhook"
-"""The name of the ``NOTIFY_URL`` destination, regardless of its format."""
 CONFIG_MAP, FILE = "notification-destinations", "destinations.yaml"
 """The chart's ConfigMap and key for the file."""
 MAX_DESTINATIONS = 16
@@ -38,15 +36,6 @@ def read_destinations(settings: Settings) -> tuple[dict[str, Configured[Destinat
             problems[""] = f"{where} cannot be read: {error}"
         except ConfigurationError as error:
             problems[""] = f"{where}: {error}"
-    legacy = {"url": settings.notify_url, "urlFile": settings.notify_url_file, "tokenFile": settings.notify_token_file}
-    options = {name: str(value) for name, value in legacy.items() if value is not None}
-    if options.keys() & {"url", "urlFile"}:
-        if WEBHOOK in destinations:
-            problems[""] = (
-                f"{PREFIX}NOTIFY_DESTINATIONS_FILE: {WEBHOOK} is the destination that {PREFIX}NOTIFY_URL or "
-                f"{PREFIX}NOTIFY_URL_FILE names; choose another name, or leave that setting out"
-            )
-        destinations[WEBHOOK] = Configured(BY_FORMAT[settings.notify_format], options)
     if len(destinations) > MAX_DESTINATIONS:
         problems[""] = (
             f"there are {len(destinations)} notification destinations; at most {MAX_DESTINATIONS} are supported"

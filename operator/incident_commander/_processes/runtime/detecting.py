@@ -39,12 +39,6 @@ def add_detector(process: Process) -> None:
     """Add the detector. It needs no Lease, because the gateway deduplicates alerts."""
     if not process.settings.scanner_gateway_url:
         raise ConfigurationError(f"the detector needs {PREFIX}SCANNER_GATEWAY_URL; set it to the gateway's URL")
-    if process.settings.detector_release_analysis and process.metrics is None:
-        raise ConfigurationError(f"release analysis needs {PREFIX}PROMETHEUS_URL; set it to Prometheus' URL")
-    if process.settings.detector_change_analysis and not process.settings.detector_release_analysis:
-        raise ConfigurationError(
-            f"change analysis extends release analysis; set {PREFIX}DETECTOR_RELEASE_ANALYSIS=true"
-        )
     process.serve(_DetectorService(process).run)
 
 
@@ -63,8 +57,7 @@ class _DetectorService:
             self._store, self._cluster, self._clock, self._submit, silences, timeout, settings.cluster_labels
         )
         self._unlisted = {*WATCHED_KINDS, *([kinds.SECRET] if settings.detector_helm_releases else [])}
-        self._unlisted |= {kinds.CONFIG_MAP} if settings.detector_release_analysis else set()
-        self._unlisted |= {kinds.JOB} if settings.detector_change_analysis else set()
+        self._unlisted |= {kinds.CONFIG_MAP, kinds.JOB} if process.metrics else set()
         self._due: dict[str, datetime] = {}
         self._problems: dict[str, str] = {}
 
@@ -77,9 +70,8 @@ class _DetectorService:
             async with asyncio.TaskGroup() as group:
                 loops = (*map(self._watch, self._unlisted), self._evaluate(), self._check_silences())
                 tasks = [group.create_task(loop) for loop in loops]
-                if process.settings.detector_release_analysis and process.metrics:
-                    tasks.append(group.create_task(self._watch_releases(process.metrics)))
                 if process.metrics:
+                    tasks.append(group.create_task(self._watch_releases(process.metrics)))
                     tasks.append(group.create_task(self._watch_queues(process.metrics)))
                 await process.stop.wait()
                 for task in tasks:
@@ -162,12 +154,12 @@ class _DetectorService:
                 if not self._unlisted:
                     await self._attempt(f"releases in {namespace}", watch.reconcile(namespace))
                 await asyncio.sleep(0)
-            if settings.detector_change_analysis and not self._unlisted:
+            if not self._unlisted:
                 await self._attempt("changes", changes.reconcile())
             await self._clock.sleep(get_seconds_to_next_look(self._clock.now()))
 
     async def _watch_queues(self, metrics: Metrics) -> None:
-        """Look at the workers whose policy opts in. Without such a policy, this sends no query."""
+        """Look at the queues of workers, in a loop of their own."""
         watch = QueueWatch(self._detector, metrics)
         while not await self._attempt("backlogs", watch.restore()):
             await self._clock.sleep(_RETRY_SECONDS)

@@ -36,7 +36,7 @@ def add_explanations(process: Process, cluster: Cluster, lease: LeaseHold) -> No
     if process.settings.investigator_url and process.settings.investigate_automatically:
         settings = process.settings
         connect = partial(RemoteInvestigator, settings, ledger, config.limits)
-        proposer = connect(may_propose=True) if settings.investigator_proposes and settings.fix_proposals else None
+        proposer = connect(may_propose=True) if settings.investigator_proposes and settings.preset.can_write else None
         reviewer = connect(is_second_opinion=True) if settings.investigator_second_opinion else None
         investigations = Investigations(cluster, process.clock, connect(), proposer, settings.namespace, reviewer)
         queue = process.add("investigations", investigations.reconcile, investigations.interest, lease)

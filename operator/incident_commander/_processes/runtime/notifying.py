@@ -4,7 +4,7 @@ from functools import partial
 
 from incident_commander._adapters.options import parse_address
 from incident_commander._adapters.prometheus.alertmanager import fetch_alert_states, fetch_silences
-from incident_commander._core.ports import Cluster, Destination, TakesFiles
+from incident_commander._core.ports import Cluster, TakesFiles
 from incident_commander._fixes.guards.undone_changes import AttributedHistory
 from incident_commander._processes.coordinator.problem import problem_interest
 from incident_commander._processes.coordinator.problem_monitor import ProblemMonitor
@@ -16,26 +16,14 @@ from incident_commander._processes.notifier.links import PLACEHOLDERS, find_unkn
 from incident_commander._processes.notifier.policies import Policies, build_default_policy
 from incident_commander._processes.notifier.reporting import Reporting, report_interest
 from incident_commander._processes.notifier.schedule import Rules, build_watch_filter, find_idle_cursors
-from incident_commander._processes.runtime.destinations import CONFIG_MAP, WEBHOOK, load_destinations
+from incident_commander._processes.runtime.destinations import CONFIG_MAP
 from incident_commander._processes.runtime.lease import LeaseHold
 from incident_commander._processes.runtime.process import Process
 from incident_commander._processes.runtime.report_file import ReportFiles
 from incident_commander._processes.runtime.senders import build_senders, is_chat, is_pager
 from incident_commander.api.incident import Incident
 from incident_commander.api.reasons import Reason
-from incident_commander.errors import ConfigurationError
-from incident_commander.settings import PREFIX, Settings
-
-
-def build_destinations(settings: Settings) -> dict[str, Destination]:
-    """Build all destinations by name. Raises ``ConfigurationError`` naming the first invalid one."""
-    adapters = {}
-    for name, entry in load_destinations(settings).items():
-        try:
-            adapters[name] = entry.make()
-        except ConfigurationError as error:
-            raise error if name == WEBHOOK else ConfigurationError(f"destination {name}: {error}") from error
-    return adapters
+from incident_commander.settings import PREFIX
 
 
 class Notifying:
@@ -55,7 +43,6 @@ class Notifying:
             InvalidSettingsReporter(cluster, process.clock, config_map, Reason.NOT_DELIVERED, f"At startup: {error}")
             for error in errors
         ]
-        legacy = {WEBHOOK} if settings.notify_url or settings.notify_url_file else set()
         self._process = process
         alert_states = silences = None
         if settings.alertmanager_url:
@@ -65,8 +52,8 @@ class Notifying:
         self._monitor = ProblemMonitor(
             cluster, process.metrics, process.clock, alert_states, process.settings.namespace, silences
         )
-        self._policies = Policies(cluster, process.clock, build_default_policy(senders, legacy), self._get_problems)
-        history = AttributedHistory(cluster, process.clock.now, settings.namespace) if settings.changes else None
+        self._policies = Policies(cluster, process.clock, build_default_policy(senders), self._get_problems)
+        history = AttributedHistory(cluster, process.clock.now, settings.namespace)
         outages = Outages(cluster, process.clock)
         self._deliveries = {
             name: Delivery(
@@ -131,8 +118,7 @@ class Notifying:
         if self._deliveries:
             self._process.add("problem-monitor", self._monitor.reconcile, problem_interest, lease)
         for name, delivery in self._deliveries.items():
-            component = "notifier" if name == WEBHOOK else f"notifier-{name}"
-            self._process.add(component, delivery.reconcile, build_watch_filter(name, self._get_rules), lease)
+            self._process.add(f"notifier-{name}", delivery.reconcile, build_watch_filter(name, self._get_rules), lease)
         for name, insights in self._insights.items():
             self._process.add(f"insights-{name}", insights.reconcile, insights.interest, lease)
         for name, reporting in self._reports.items():

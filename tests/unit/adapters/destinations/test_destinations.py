@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander._adapters.destinations import BY_FORMAT, DRIVERS, http
+from incident_commander._adapters.destinations import DRIVERS, http
 from incident_commander._core.ports import Destination, File, Notice, TakesFiles
 from incident_commander.errors import ConfigurationError, NotDelivered
 from tests.unit.adapters.destinations.products import PRODUCTS, webhooks
@@ -207,10 +207,10 @@ async def test_whatever_is_missing_is_said_before_anything_is_sent(product: Prod
     assert product.read == []
 
 
-async def test_slack_format_uses_a_proxy_given_without_a_scheme(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_slack_uses_a_proxy_given_without_a_scheme(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("no_proxy", "")
     with nobody() as url:
         async with serving() as (proxy, requests):
             monkeypatch.setenv("http_proxy", proxy.removeprefix("http://"))
-            await BY_FORMAT["Slack"].make({"url": f"{url}/hook"}).send(NOTICE, KEY)
+            await DRIVERS["slack"].make({"url": f"{url}/hook"}).send(NOTICE, KEY)
     assert requests == [f"{url}/hook"]

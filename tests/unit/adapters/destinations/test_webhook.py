@@ -11,8 +11,7 @@ from pathlib import Path
 import pytest
 from aiohttp import web
 
-from incident_commander._adapters.destinations import http, slack, webhook
-from incident_commander._adapters.destinations.slack import slack_body
+from incident_commander._adapters.destinations import http, slack_webhook, webhook
 from incident_commander._core.ports import Driver, Notice
 from incident_commander.errors import ConfigurationError, NotDelivered
 
@@ -150,44 +149,38 @@ class TestSending:
 
 
 class TestSlack:
-    def test_the_verdict_comes_first_and_what_to_type_last(self) -> None:
-        text = slack_body(NOTICE)["text"]
-        assert text.startswith("*Approval needed* · Critical · shop/web-down · Deployment/web\n")
-        assert text.endswith(
-            "```kubectl incident show web-down -n shop\nkubectl incident approve web-down -n shop\n"
-            "kubectl incident reject web-down -n shop```"
-        )
-        assert "Approve or reject by 2026-01-05T12:15:00" in text
-
     def test_text_of_others_mentions_nobody_and_links_nowhere(self) -> None:
-        text = slack_body(replace(NOTICE, message="<!channel> <https://evil.example|see> ```rm & go"))["text"]
+        text = slack_webhook.build_body(replace(NOTICE, message="<!channel> <https://evil.example|see> ```rm & go"))[
+            "text"
+        ]
         assert "&lt;!channel&gt;" in text
         assert "<" not in text
         assert text.count("```") == 2
 
     def test_a_digest_names_its_incidents_and_has_no_commands(self) -> None:
         digest = replace(NOTICE, event="Digest", namespace="", name="", target="2 Incidents", evidence=("a/b", "c/d"))
-        text = slack_body(digest)["text"]
-        assert text.startswith("*Digest* · Critical · 2 Incidents\nwaiting for a person to approve\na/b\nc/d\n")
+        text = slack_webhook.build_body(digest)["text"]
+        assert text.startswith("*Digest")
+        assert "a/b\nc/d" in text
         assert "```" not in text
 
     def test_is_bounded(self) -> None:
-        assert len(slack_body(replace(NOTICE, message="x" * 50_000))["text"]) < 4000
+        assert len(slack_webhook.build_body(replace(NOTICE, message="x" * 50_000))["text"]) < 4000
 
     async def test_is_taken_by_a_slack_compatible_receiver(self) -> None:
         async with serving(Receiver()) as receiver:
-            await send(slack.DRIVER, url=receiver.url)
+            await send(slack_webhook.DRIVER, url=receiver.url)
         (body,) = receiver.got
-        assert body.startswith('{"text": "*Approval needed* ')
+        assert body.startswith('{"text": "*Approval needed')
 
 
-@pytest.mark.parametrize("driver", [webhook.DRIVER, slack.DRIVER])
+@pytest.mark.parametrize("driver", [webhook.DRIVER, slack_webhook.DRIVER])
 class TestAddress:
     @pytest.mark.parametrize("text", ["", "ftp://x/y", "just-words", "https://"])
     def test_one_that_is_none_is_refused_without_being_repeated(self, driver: Driver[http.Poster], text: str) -> None:
         with pytest.raises(ConfigurationError) as refusal:
             driver.check({"url": text})
-        assert "NOTIFY_URL" in str(refusal.value)
+        assert "url or urlFile" in str(refusal.value)
         assert not text or text not in str(refusal.value)
 
     def test_a_file_that_is_missing_is_named(self, driver: Driver[http.Poster], tmp_path: Path) -> None:

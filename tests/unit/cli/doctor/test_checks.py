@@ -356,7 +356,22 @@ class TestTheInstallation:
             for document in yaml.safe_load_all(file.read_text())
             if document and document["kind"] == "ValidatingAdmissionPolicy"
         }
-        assert shipped == set(ADMISSION_POLICIES)
+        assert shipped == {*ADMISSION_POLICIES, "executor-revert-objects", "patch-fields-only"}
+
+    @pytest.mark.parametrize(
+        ("setting", "value", "missing"),
+        [
+            ("PRESET", "approve", "approval-required, patch-fields-only"),
+            ("PRESET", "auto", ": patch-fields-only"),
+            ("REVERT_OBJECTS", "true", ": executor-revert-objects"),
+        ],
+    )
+    def test_the_admission_policies_of_the_preset_are_required(self, setting: str, value: str, missing: str) -> None:
+        pod = {"containers": [{"env": [{"name": f"INCIDENT_COMMANDER_{setting}", "value": value}]}]}
+        facts = installation()
+        objects = {**facts.objects, kinds.DEPLOYMENT.resource: [{"spec": {"template": {"spec": pod}}}]}
+        finding = the("Admission", install_checks.check_admission(replace(facts, objects=objects)))
+        assert (finding.verdict, finding.message.endswith(missing)) == (Verdict.FAIL, True)
 
 
 class TestAlertmanager:

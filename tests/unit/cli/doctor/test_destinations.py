@@ -1,52 +1,17 @@
 """The doctor says whether anybody gets messages, and sends none."""
 
-import base64
 from collections.abc import Sequence
 from datetime import UTC, datetime
 from typing import Any
 
 import pytest
 
-from incident_commander._cli.checks.destinations import check_approval_requests, check_routing, validate_webhook
+from incident_commander._cli.checks.destinations import check_approval_requests, check_routing
 from incident_commander._cli.checks.facts import Facts, Unread
 from incident_commander._cli.checks.finding import Verdict
 from incident_commander.api import kinds
-from incident_rehearsal._simulator.world import World
 
 NAMESPACE = "incident-commander"
-
-
-def deployment(**settings: str) -> dict[str, Any]:
-    """As the chart writes it."""
-    env = [{"name": f"INCIDENT_COMMANDER_NOTIFY_{name}", "value": value} for name, value in settings.items()]
-    mount = {"name": "notify-url", "mountPath": "/run/notify-url"}
-    secret = {"secretName": "chat", "items": [{"key": "url", "path": "value"}]}
-    pod = {
-        "containers": [{"env": env, "volumeMounts": [mount]}],
-        "volumes": [{"name": "notify-url", "secret": secret}],
-    }
-    return {"spec": {"template": {"spec": pod}}}
-
-
-@pytest.mark.parametrize(("address", "wrong"), [("https://chat.example/hooks/abc\n", ""), ("chat.example", "not an")])
-@pytest.mark.parametrize("style", ["JSON", "Slack"])
-async def test_an_address_in_a_secret_is_read_and_judged(address: str, wrong: str, style: str) -> None:
-    world = World(1)
-    data = {"url": base64.b64encode(address.encode()).decode()}
-    world.apply(kinds.SECRET, NAMESPACE, {"metadata": {"name": "chat"}, "data": data})
-    told = [deployment(URL_FILE="/run/notify-url/value", FORMAT=style)]
-    found = await validate_webhook(world.cluster(), told, NAMESPACE)
-    assert isinstance(found, str)
-    assert (wrong in found) if wrong else found == ""
-    assert "chat.example" not in found, "it is a secret"
-
-
-async def test_one_that_cannot_be_read_is_no_trouble_and_none_is_none() -> None:
-    cluster = World(1).cluster()
-    assert isinstance(
-        await validate_webhook(cluster, [deployment(URL_FILE="/run/notify-url/value")], NAMESPACE), Unread
-    )
-    assert await validate_webhook(cluster, [deployment()], NAMESPACE) is None
 
 
 def told_of(policies: list[dict[str, Any]], names: Sequence[str] = ("chat",)) -> str:

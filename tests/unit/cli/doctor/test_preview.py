@@ -172,7 +172,7 @@ def test_a_preset_is_written_only_before_installation(monkeypatch, tmp_path, ins
     writing = [] if installed else ["--write-values", str(values)]
     output = CliRunner().invoke(app, ["--preset", "observe", *writing], catch_exceptions=False).output
     assert ("already installed" in output, "policy --preset observe" in output) == (installed, not installed)
-    assert installed or "  readOnly: true\n" in values.read_text()
+    assert installed or "preset: observe\n" in values.read_text()
 
 
 async def test_each_dependency_is_shown_with_its_sources():

@@ -69,7 +69,7 @@ class TestDisabledActions:
         found = find_condition(review(one, [one], AGENTS, NOW, is_read_only=True), PolicyConditionType.EFFECTIVE)
         assert found is not None
         assert found.status == expected
-        assert "executor.readOnly=false" in found.message
+        assert "preset to approve or auto" in found.message
 
 
 class TestTheQuorum:

@@ -49,7 +49,7 @@ def test_without_a_policy_every_destination_hears_what_is_for_people_and_when_th
     story = incident((NOON, OPENED), (NOON, ASKED), (NOON, ACTING), (NOON, RESOLVED))
     assert heard(of=story) == [(0, "ApprovalRequired"), (0, "Ended")]
     assert heard(of=incident((NOON, OPENED), (NOON, ACTING), (NOON, RESOLVED))) == []
-    quiet = Rules((), build_default_policy(["chat"], ["chat"]))
+    quiet = Rules((policy(notify=[{"destination": "chat", "followUp": False}]),), build_default_policy([]))
     assert [call.event for call in list_pending_notifications(quiet, story, "chat", NOON)] == ["ApprovalRequired"]
 
 

@@ -7,6 +7,7 @@ from unittest.mock import MagicMock, Mock
 import pytest
 
 from incident_commander._processes.runtime.components import add_agent
+from incident_commander.api.presets import Preset
 from incident_commander.api.role import Role
 from incident_commander.settings import Settings
 
@@ -28,6 +29,7 @@ def test_no_process_pays_for_what_others_run() -> None:
 @pytest.mark.parametrize("role", Role)
 def test_only_the_diagnosis_agent_watches_finished_incidents(role: Role, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("incident_commander._processes.runtime.components.build_agent", Mock())
-    process = MagicMock(settings=Settings(changes=False, fix_proposals=False))
+    monkeypatch.setattr("incident_commander._processes.runtime.components.Journaling", Mock())
+    process = MagicMock(settings=Settings(preset=Preset.OBSERVE))
     add_agent(process, role, role.value, Mock(), [], Mock())
     assert process.add.call_args.kwargs["only_open"] is (role is not Role.DIAGNOSIS)

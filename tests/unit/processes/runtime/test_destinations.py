@@ -5,29 +5,26 @@ from pathlib import Path
 import pytest
 
 from incident_commander._processes.runtime.destinations import load_destinations, parse_destinations
-from incident_commander._processes.runtime.notifying import build_destinations
+from incident_commander._processes.runtime.senders import build_senders
 from incident_commander.errors import ConfigurationError
 from incident_commander.settings import PREFIX, Settings
 
 
-def settings(path: Path, text: str, **more: str) -> Settings:
+def settings(path: Path, text: str) -> Settings:
     file = path / "destinations.yaml"
     file.write_text(text)
-    return Settings.from_environment(
-        {f"{PREFIX}NOTIFY_DESTINATIONS_FILE": str(file)} | {PREFIX + name: value for name, value in more.items()}
-    )
+    return Settings.from_environment({f"{PREFIX}NOTIFY_DESTINATIONS_FILE": str(file)})
 
 
-def test_the_file_and_the_webhook_of_old_are_destinations_side_by_side(tmp_path: Path) -> None:
+def test_each_entry_of_the_file_is_a_destination(tmp_path: Path) -> None:
     text = "chat: {type: slack, url: 'https://chat.example/x'}\naudit: {type: webhook, url: 'https://log.example/x'}"
-    found = settings(tmp_path, text, NOTIFY_URL="https://old.example/x", NOTIFY_FORMAT="Slack")
+    found = settings(tmp_path, text)
     assert {name: one.driver.name for name, one in load_destinations(found).items()} == {
         "chat": "slack",
         "audit": "webhook",
-        "webhook": "slack",
     }
-    assert build_destinations(found).keys() == {"chat", "audit", "webhook"}
-    assert build_destinations(Settings()) == {}
+    assert build_senders(found)[0].keys() == {"chat", "audit"}
+    assert build_senders(Settings()) == ({}, {})
 
 
 def test_what_is_set_is_text_whatever_it_looks_like() -> None:
@@ -47,14 +44,12 @@ def test_what_is_set_is_text_whatever_it_looks_like() -> None:
         ("chat: {type: slack, url: [x]}", "url must be a string"),
         ("chat: {type: slack", "invalid YAML"),
         ("chat: {type: slack, url: chat.example}", "destination chat: "),
-        ("webhook: {type: slack, url: 'https://x.example'}", "choose another name"),
-        ("\n".join(f"c{n}: {{type: slack}}" for n in range(17)), "there are 18 notification destinations"),
+        ("\n".join(f"c{n}: {{type: slack}}" for n in range(17)), "there are 17 notification destinations"),
     ],
 )
 def test_a_mistake_is_told_with_the_name_of_the_destination(tmp_path: Path, text: str, said: str) -> None:
-    with pytest.raises(ConfigurationError) as refused:
-        build_destinations(settings(tmp_path, text, NOTIFY_URL="https://old.example/x"))
-    assert said in str(refused.value)
+    _, problems = build_senders(settings(tmp_path, text))
+    assert any(said in problem for problem in problems.values())
 
 
 def test_a_file_that_is_not_there_is_named() -> None:

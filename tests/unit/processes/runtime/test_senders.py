@@ -44,7 +44,7 @@ async def test_coordinator_starts_and_posts_an_event(
     destinations: object, links: dict[str, str], names: set[str], tmp_path: Path
 ) -> None:
     world, jobs = World(1), {}
-    settings = settings_with(tmp_path, destinations, notify_url="http://localhost/hook", notify_links=links)
+    settings = settings_with(tmp_path, destinations, notify_links=links)
     process: Any = SimpleNamespace(
         settings=settings,
         clock=world.clock,
@@ -59,7 +59,7 @@ async def test_coordinator_starts_and_posts_an_event(
     notifying.begin(lease)
     add_decisions(process, cluster, lease)
     await jobs["notification-settings-0"]()
-    assert set(notifying.destinations) == {"webhook", *names}
+    assert set(notifying.destinations) == names
     assert [event["reason"] for event in world.api.store.scan(kinds.EVENT, settings.namespace)] == [
         "MessageNotDelivered"
     ]

@@ -106,3 +106,18 @@ def test_an_address_that_is_taken_is_named_by_its_setting() -> None:
         port = first.getsockname()[1]
         with pytest.raises(ConfigurationError, match=f"GATEWAY_BIND: cannot listen on 127.0.0.1:{port}"):
             listen(Address("127.0.0.1", port))
+
+
+@pytest.mark.parametrize(
+    ("name", "step"),
+    [
+        ("NOTIFY_URL", "NOTIFY_DESTINATIONS_FILE"),
+        ("NOTIFY_URL_FILE", "with urlFile"),
+        ("EXECUTOR_READ_ONLY", "PRESET=observe"),
+        ("DETECTOR_RELEASE_ANALYSIS", "detection: Alerts"),
+    ],
+)
+def test_a_removed_setting_stops_the_process_with_its_step(name: str, step: str) -> None:
+    with pytest.raises(ConfigurationError, match=f"{name} .*{step}") as refusal:
+        Settings.from_environment({f"INCIDENT_COMMANDER_{name}": "https://chat.example/secret"})
+    assert "secret" not in str(refusal.value)

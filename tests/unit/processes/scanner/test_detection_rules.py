@@ -5,8 +5,6 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from incident_commander._cli.checks.detection import check_detector
-from incident_commander._cli.checks.facts import Facts
 from incident_commander._processes.scanner.detection.endpoints import Serving, find_endpoint_loss
 from incident_commander._processes.scanner.detection.rollbacks import is_canary_running, is_helm_upgrading
 from incident_commander._processes.scanner.detection.store import HELM_RELEASE, ObjectStore
@@ -93,24 +91,6 @@ def test_a_relist_drops_objects_whose_deletion_was_missed():
     store.retain(kinds.DEPLOYMENT, {("shop", "web")})
     store.retain(kinds.REPLICA_SET, ())
     assert [obj["kind"] for listed in store.read("shop").values() for obj in listed] == ["Deployment"]
-
-
-@pytest.mark.parametrize(
-    ("ready", "detection", "expected"),
-    [
-        ([], "Watch", "not installed"),
-        ([0], "Watch", "not ready"),
-        ([1], "Alerts", "no policy"),
-        ([1], "Watch", "by shop"),
-    ],
-)
-def test_doctor_compares_the_detector_with_the_policies(ready, detection, expected):
-    objects = {
-        kinds.DEPLOYMENT.resource: [{"metadata": {"name": "detector"}, "status": {"readyReplicas": n}} for n in ready],
-        kinds.REMEDIATION_POLICY.resource: [{"metadata": {"name": "shop"}, "spec": {"detection": detection}}],
-    }
-    (finding,) = check_detector(Facts(START, "incident-commander", "admin", objects=objects))
-    assert expected in str(finding)
 
 
 def at(seconds):

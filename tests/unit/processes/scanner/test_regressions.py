@@ -6,8 +6,6 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from incident_commander._cli.checks.detection import check_detector
-from incident_commander._cli.checks.facts import Facts
 from incident_commander._cli.checks.preview import gather
 from incident_commander._cli.checks.preview.request_metrics import RequestCoverage, SourceSummary
 from incident_commander._facts.metrics.requests.counts import Interval
@@ -27,8 +25,8 @@ from tests.unit.cli.doctor.test_preview import deploy, preview, workload
 NOW = datetime.fromtimestamp(600, UTC)
 
 
-def build_detector(value="true"):
-    pod = {"containers": [{"env": [{"name": "INCIDENT_COMMANDER_DETECTOR_RELEASE_ANALYSIS", "value": value}]}]}
+def build_detector():
+    pod = {"containers": [{"env": [{"name": "INCIDENT_COMMANDER_PROMETHEUS_URL", "value": "http://prometheus"}]}]}
     return {"metadata": {"name": "detector"}, "spec": {"template": {"spec": pod}}, "status": {"readyReplicas": 1}}
 
 
@@ -72,14 +70,6 @@ def test_the_strictest_policy_applies(setting):
     critical = build_policy(Mode.AUTO, name="critical", release_analysis=setting, match={"severities": ["Critical"]})
     assert select_release_analysis(target, [build_policy(Mode.AUTO, release_analysis="Enabled"), critical]) == setting
     assert select_release_analysis(target, [critical]) == "Disabled"
-
-
-@pytest.mark.parametrize(("value", "expected"), [("true", "enabled by shop"), ("false", "detector.releaseAnalysis")])
-def test_doctor_compares_the_chart_with_the_policies(value, expected):
-    policy = {"metadata": {"name": "shop"}, "spec": {"releaseAnalysis": "Report"}}
-    objects = {kinds.DEPLOYMENT.resource: [build_detector(value)], kinds.REMEDIATION_POLICY.resource: [policy]}
-    (finding,) = check_detector(Facts(NOW, "incident-commander", "admin", objects=objects))
-    assert expected in str(finding)
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from incident_commander._adapters.destinations import slack, slack_app, slack_webhook, teams, webhook
+from incident_commander._adapters.destinations import slack_app, slack_webhook, teams, webhook
 from incident_commander._core.consensus.digest import plan_digest
 from incident_commander._fixes.actions.withheld import build_digest_reference, refer_to_shared_lines
 from incident_commander._processes.notifier.messages import build_notice
@@ -17,7 +17,6 @@ from tests.unit.cli.stage import HOSTILE, NOW, PLAN, Stage, applied, incident, w
 from tests.unit.processes.console.rest.harness import Identity, connect, fetch
 
 RENDERERS = [
-    slack.slack_body,
     slack_webhook.build_body,
     lambda notice: slack_app._build_message(notice, True),
     teams._build_card,

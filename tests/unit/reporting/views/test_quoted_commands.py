@@ -6,7 +6,6 @@ from incident_agents._diagnosis.complaints.lead import quote_message
 from incident_agents._diagnosis.engine import run_diagnosis
 from incident_agents._diagnosis.markup import Advice
 from incident_agents._diagnosis.symptoms.known_errors import ALL, match_known_error
-from incident_commander._adapters.destinations.slack import slack_body
 from incident_commander._adapters.destinations.slack_webhook import build_body
 from incident_commander._fixes.planning.template import expand_for_display
 from incident_commander._fixes.verification.cause import ONGOING_ERRORS, check_service_restored
@@ -26,9 +25,9 @@ TEXTS = pytest.mark.parametrize("text", [f"try `{COMMAND}` now", f"fix: {COMMAND
 
 
 def list_code(incident: Incident) -> list[str]:
-    """Return the code spans of the next step and of both Slack layouts."""
+    """Return the code spans of the next step and of the Slack message."""
     notice = build_notice(incident, 1, "Escalated", NOW)
-    texts = (summarise(incident).advice, build_body(notice)["text"], slack_body(notice)["text"])
+    texts = (summarise(incident).advice, build_body(notice)["text"])
     return [code for text in texts for code in text.partition("```")[0].split("`")[1::2]]
 
 
@@ -77,7 +76,7 @@ def test_a_line_that_imitates_a_confirming_command() -> None:
 def test_slack_does_not_encode_the_operator_between_two_commands() -> None:
     first, second = (f"kubectl incident revert {digit * 12} -n shop" for digit in "01")
     incident = vary(facts={"remedy": f"Revert it: {first}", "revertCommand": first, "revertCommand2": second})
-    assert list_code(incident).count(f"{first} && {second}") == 3
+    assert list_code(incident).count(f"{first} && {second}") == 2
 
 
 def test_no_advised_command_runs_into_its_sentence() -> None:

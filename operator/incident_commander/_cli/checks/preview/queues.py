@@ -5,11 +5,10 @@ from dataclasses import dataclass, replace
 
 from incident_commander._cli.checks.prometheus import PrometheusReader
 from incident_commander._core.ports import Object
-from incident_commander._facts.metrics.queues.bindings import Bindings, Origin, list_bindings
+from incident_commander._facts.metrics.queues.bindings import Bindings, Origin
 from incident_commander._facts.metrics.queues.discovery import survey_queues
 from incident_commander._facts.metrics.queues.sources import QueueSource
 from incident_commander._facts.promql.queue_catalogue import FAMILIES
-from incident_commander.api import kinds
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,13 +46,6 @@ async def read_queue_coverage(
         problems = [*survey.gaps, *(problem for source in survey.sources for problem in _iter_problems(source))]
         if survey.gaps:
             problems += await _find_label_conflicts(prometheus, workload, bindings, namespaces, survey.sources)
-        visible = list_bindings(workload, (obj for obj in objects if obj.get("kind") != kinds.CONFIG_MAP.kind))
-        problems += (
-            f"only a ConfigMap names {source.queue}, so its alerts reach this workload only with gateway.readConfigMaps"
-            for source in survey.sources
-            if source.binding.origin is Origin.SETTINGS
-            and not any(b.matches(source.queue, source.group) for b in visible)
-        )
         coverage.append(QueueCoverage(queues, problems) if queues or problems else None)
     return coverage
 

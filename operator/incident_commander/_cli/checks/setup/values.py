@@ -17,8 +17,7 @@ from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.image_tags import split_image
 from incident_commander._facts.kube.selectors import matches_expression, matches_selector
 from incident_commander.api import kinds
-from incident_commander.api.plan import ActionName
-from incident_commander.api.presets import Preset, list_chart_settings, set_path
+from incident_commander.api.presets import Preset, set_path
 
 _NAME_LABEL = "app.kubernetes.io/name"
 _PLATFORM_LABELS = ("kubernetes.io/os", "kubernetes.io/arch")
@@ -38,8 +37,6 @@ class Setup:
     components: dict[str, str] = field(default_factory=dict)
     findings: list[Finding] = field(default_factory=list)
     preset: Preset | None = None
-    comments: dict[str, str] = field(default_factory=dict)
-    """The comments for the values file, by dotted path."""
 
     def set_value(self, path: str, value: object) -> None:
         """Set a chart value by its dotted path."""
@@ -68,13 +65,17 @@ def build_setup(stack: Stack, namespace: Object, image: str = "", preset: Preset
         setup.set_value("prometheus.url", stack.prometheus.url)
         _add_server(setup, stack, stack.prometheus, "prometheus", namespace)
         _add_monitors(setup, stack, namespace)
+    else:
+        message = "found no Prometheus, so only failing pods are detected: no release analysis and no forecasts"
+        setup.findings.append(warn("Discovery", message, "pass --prometheus-url with a URL that pods can reach"))
     if stack.alertmanager is not None:
         setup.set_value("alertPolling.url", stack.alertmanager.url)
         setup.set_value("notifications.alertmanagerUrl", stack.alertmanager.url)
         _add_server(setup, stack, stack.alertmanager, "alertmanager", namespace)
     else:
         advice = "pass --alertmanager-url with a URL that pods can reach, or use the webhook (docs/alertmanager.md)"
-        setup.findings.append(warn("Discovery", "found no Alertmanager, so these values receive no alerts", advice))
+        message = "found no Alertmanager, so these values receive no alerts and honour no silences"
+        setup.findings.append(warn("Discovery", message, advice))
     _restrict_egress(setup, stack)
     _add_grafana(setup, stack)
     _add_gitops(setup, stack)
@@ -85,19 +86,9 @@ def build_setup(stack: Stack, namespace: Object, image: str = "", preset: Preset
 
 
 def _add_preset(setup: Setup, preset: Preset) -> None:
-    """Add the preset's values. A switch stays off if the cluster lacks a server that it needs."""
-    unsupported = []
-    for setting in list_chart_settings(preset, ActionName):
-        missing = [path for path in setting.requires if not fields.text(setup.values, *path.split("."))]
-        setup.set_value(setting.path, False if missing else setting.value)
-        setup.comments[setting.path] = setting.comment
-        if missing:
-            setup.comments[setting.path] += f" Off, because it needs {' and '.join(missing)}."
-            unsupported.append(setting.path)
-    if unsupported:
-        message = f"the values leave {', '.join(unsupported)} off, because a server was not found"
-        setup.findings.append(warn("Preset", message, "pass --prometheus-url and --alertmanager-url"))
-    if preset is not Preset.OBSERVE:
+    """Add the preset, and warn about what it needs."""
+    setup.set_value("preset", preset.value)
+    if preset.can_write:
         message = "the values have no notification destination, so requests for approval would expire unseen"
         setup.findings.append(warn("Preset", message, DESTINATION_ADVICE))
     if preset is Preset.AUTO and "alertPolling" in setup.values:

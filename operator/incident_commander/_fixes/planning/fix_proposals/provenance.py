@@ -23,7 +23,7 @@ from incident_commander.errors import Refusal
 def require_enabled(is_enabled: bool) -> None:
     """Raise ``Refusal`` unless this installation accepts FixProposals."""
     if not is_enabled:
-        message = "proposed fixes are off: ask an administrator to set fixProposals.enabled=true in the chart's values"
+        message = "proposed fixes are off: ask an administrator to set the chart's preset to approve or auto"
         raise Refusal("FixProposalsDisabled", message)
 
 

@@ -37,7 +37,7 @@ _PREVIEW_POLL_SECONDS = (0.125,) * 24 + (0.5,) * 94
 """The sum stays below the 60 s after which many proxies and MCP clients abandon a call."""
 _MAX_PREVIEW_RETRIES = 2
 _POLL_SECONDS = 1.0
-_ENABLE = "check that the chart is installed with fixProposals.enabled=true"
+_ENABLE = "check that the chart is installed with the preset approve or auto"
 
 
 class FixProposalsUnavailable(DecisionRefused):
@@ -252,7 +252,7 @@ def _explain_errors(namespace: str) -> Iterator[None]:
             raise
         raise FixProposalsUnavailable("this cluster has no FixProposal resource", _ENABLE, "") from error
     except Forbidden as error:
-        if "fixProposals.enabled" in str(error):  # An admission policy's denial has no code of its own.
+        if "proposed fixes are off" in str(error):  # An admission policy's denial has no code of its own.
             raise FixProposalsUnavailable("proposed fixes are turned off", _ENABLE, "") from error
         if f'resource "{FIX_PROPOSAL.plural}"' not in str(error):
             raise
