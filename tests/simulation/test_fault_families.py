@@ -23,7 +23,7 @@ from incident_rehearsal._simulator.objects import dig, kube_time
 from incident_rehearsal._simulator.system import build_policy
 
 GENERATED = Inputs()
-REVERTED = [name for name, family in FAMILIES.items() if family.is_restore or family.needs_revert_objects]
+REVERTED = [name for name, family in FAMILIES.items() if family.is_ordinary_edit or family.needs_revert_objects]
 EXERCISED = (
     [name for name, family in FAMILIES.items() if family.runbook]
     if os.environ.get("ALL_FAMILIES")
