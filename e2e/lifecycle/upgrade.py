@@ -81,6 +81,7 @@ async def check_upgrade(context: Context) -> None:
     keys = await context.read_keys()
     await _write_values(context, {})
     async with _require_approval(context):
+        await context.docs.paste("chart-preset")
         await context.docs.paste("chart-upgrade")
     await _wait_for_pods(context, chart.IMAGE)
     for outage, phase in phases.items():

@@ -67,8 +67,11 @@ async def check(policy_values, *, crds=(), annotation="incidentcommander.io/egre
 
 
 async def test_policies_without_a_destination_list_are_still_checked():
-    advice = {finding.advice.rpartition(".")[2] for finding in await check({}, annotation="other")}
-    assert advice == {"prometheusPorts", "auditPorts", "extraEgress"}
+    verdicts = {finding.advice: finding.verdict for finding in await check({}, annotation="other")}
+    assert verdicts == {
+        f"allow egress to port {port} in your NetworkPolicies in incident-commander": verdict
+        for port, verdict in {8080: Verdict.FAIL, 6432: Verdict.WARN, 9093: Verdict.WARN, 14318: Verdict.WARN}.items()
+    }
 
 
 @pytest.mark.parametrize(

@@ -1,7 +1,5 @@
 {{- if (.Values.mcp).enabled }}
-{{- /* An upgrade with --reuse-values has no defaults for the MCP server. */}}
-{{- $resources := dict "requests" (dict "cpu" "25m" "memory" "256Mi") "limits" (dict "memory" "1Gi") }}
-{{- $mcp := merge (deepCopy .Values.mcp) (dict "resources" $resources) }}
+{{- $mcp := .Values.mcp }}
 {{- $host := printf "mcp.%s.svc" .Release.Namespace }}
 {{- $url := $mcp.url | default (printf "https://%s/mcp" $host) }}
 {{- if not (or ($mcp.tls).secretName (($mcp.tls).certManager).enabled) }}

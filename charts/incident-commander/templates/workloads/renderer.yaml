@@ -49,8 +49,7 @@ spec:
           startupProbe: {httpGet: {path: /healthz, port: 8082}, timeoutSeconds: 5, periodSeconds: 2, failureThreshold: 300}
           livenessProbe: {httpGet: {path: /healthz, port: 8082}, timeoutSeconds: 5, periodSeconds: 15, failureThreshold: 8}
           readinessProbe: {httpGet: {path: /readyz, port: 8082}, timeoutSeconds: 5, periodSeconds: 5}
-          {{- /* An upgrade with --reuse-values has no defaults for the renderer. */}}
-          resources: {{ $settings.resources | default (dict "requests" (dict "cpu" "50m" "memory" "192Mi") "limits" (dict "memory" "1536Mi")) | toJson }}
+          resources: {{ toJson $settings.resources }}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
             {{- if $settings.caConfigMap }}

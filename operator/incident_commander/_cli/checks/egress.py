@@ -5,10 +5,11 @@ A policy matches the pod's port, but the chart knows only the URL's. The two dif
 
 import re
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
-from incident_commander._cli.checks.egress_fallback import infer_services
 from incident_commander._cli.checks.egress_peers import list_destinations
-from incident_commander._cli.checks.facts import BlockedPort, Facts, Queries, Unread
+from incident_commander._cli.checks.egress_urls import infer_services
+from incident_commander._cli.checks.facts import BlockedPort, Endpoint, Facts, Queries, Unread
 from incident_commander._cli.checks.finding import Finding, fail, skipped, warn
 from incident_commander._core.ports import Cluster, Object
 from incident_commander._facts.kube import fields
@@ -16,7 +17,6 @@ from incident_commander._facts.kube.selectors import matches_selector
 from incident_commander.api import kinds
 from incident_commander.errors import NotFound
 
-_PROMETHEUS_PORTS, _EXTRA_EGRESS = "prometheusPorts", "extraEgress"
 _SERVICE_HOST = re.compile(r"([-a-z0-9]+)(?:\.([-a-z0-9]+)(?:\.svc[-a-z0-9.]*)?)?")
 
 
@@ -26,28 +26,29 @@ async def find_blocked_ports(cluster: Cluster, facts: Facts) -> list[BlockedPort
     policies = await cluster.list(kinds.NETWORK_POLICY, facts.namespace)
     if isinstance(deployments, Unread) or not policies:
         return []
-    callers: dict[tuple[str, str, int, str], list[Object]] = {}
+    callers: dict[Endpoint, list[Object]] = {}
     for deployment in deployments:
         template = fields.mapping(deployment, "spec", "template")
         if destinations := list_destinations(policies, template):
             services = _list_services(destinations)
         else:
             services = await infer_services(cluster, facts.namespace, template)
-        for name, namespace, port, value in services:
-            callers.setdefault((namespace or facts.namespace, name, port, value), []).append(template)
+        for endpoint in services:
+            callers.setdefault(replace(endpoint, namespace=endpoint.namespace or facts.namespace), []).append(template)
     return [
-        BlockedPort(f"{namespace}/{name}", port, pod_port, value)
-        for (namespace, name, port, value), templates in callers.items()
-        for pod_port in await _read_pod_ports(cluster, namespace, name, port)
+        BlockedPort(endpoint, pod_port)
+        for endpoint, templates in callers.items()
+        for pod_port in await _read_pod_ports(cluster, endpoint.namespace, endpoint.name, endpoint.port)
         if not all(_is_open(policies, template, pod_port) for template in templates)
     ]
 
 
-def _list_services(destinations: Sequence[Object]) -> list[tuple[str, str, int, str]]:
-    """Return the name, namespace, port and chart value of each endpoint that may be a Service."""
+def _list_services(destinations: Sequence[Object]) -> list[Endpoint]:
+    """Return each endpoint of the chart's destinations that may be a Service."""
     return [
-        (host[1], host[2], fields.integer(endpoint, "port") or 0, fields.text(destination, "portsValue"))
+        Endpoint(host[1], host[2], fields.integer(endpoint, "port") or 0, value == "prometheusPorts", value)
         for destination in destinations
+        if (value := fields.text(destination, "portsValue"))
         for endpoint in fields.items(destination, "endpoints")
         if (host := _SERVICE_HOST.fullmatch(fields.text(endpoint, "host").lower()))
     ]
@@ -98,10 +99,12 @@ def check_egress(facts: Facts) -> Iterator[Finding]:
         return
     is_failing = isinstance(facts.queries, Queries) and facts.queries.failed and not facts.queries.succeeded
     for blocked in facts.blocked_ports:
-        entry = f"{{ports: [{{port: {blocked.pod_port}}}]}}" if blocked.value == _EXTRA_EGRESS else blocked.pod_port
-        yield (fail if is_failing and blocked.value == _PROMETHEUS_PORTS else warn)(
+        endpoint = blocked.endpoint
+        yield (fail if is_failing and endpoint.is_prometheus else warn)(
             "Egress",
-            f"Service {blocked.service} forwards port {blocked.port} to pod port {blocked.pod_port}, "
-            "which the operator's NetworkPolicies block",
-            f"add {entry} to the chart value networkPolicies.{blocked.value}",
+            f"Service {endpoint.namespace}/{endpoint.name} forwards port {endpoint.port} to pod port "
+            f"{blocked.pod_port}, which the operator's NetworkPolicies block",
+            f"add {blocked.pod_port} to the chart value networkPolicies.{endpoint.value}"
+            if endpoint.value
+            else f"allow egress to port {blocked.pod_port} in your NetworkPolicies in {facts.namespace}",
         )

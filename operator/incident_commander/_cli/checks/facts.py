@@ -77,13 +77,23 @@ class PrometheusNetwork:
 
 
 @dataclass(frozen=True, slots=True)
-class BlockedPort:
-    """A Service port whose pod port is closed to the operator. ``value`` is the chart value that opens it."""
+class Endpoint:
+    """A host and port that a component calls, and that may be a Service. An empty namespace is the operator's."""
 
-    service: str
+    name: str
+    namespace: str
     port: int
+    is_prometheus: bool
+    value: str = ""
+    """The chart value below ``networkPolicies`` that opens a port for it; empty under the user's own policies."""
+
+
+@dataclass(frozen=True, slots=True)
+class BlockedPort:
+    """A Service port whose pod port is closed to the operator."""
+
+    endpoint: Endpoint
     pod_port: int
-    value: str
 
 
 @dataclass(slots=True)
