@@ -91,7 +91,7 @@ class Desk:
 
     async def operates(self) -> None:
         """Run the operations, doctor and upgrade commands."""
-        await self.paste("operations", "doctor", "chart-values", "chart-upgrade", "chart-check")
+        await self.paste("operations", "doctor", "chart-values", "chart-preset", "chart-upgrade", "chart-check")
 
     async def run_failing_upgrade(self) -> str:
         """Run the upgrade with a shorter timeout, expect it to fail, and return its output."""

@@ -6862,7 +6862,8 @@ spec:
                       maxLength: 1024
                 lateDetection:
                   description: >-
-                    A harmful change that the detector would have reported minutes before the first alert, had it been on.
+                    Only in Incidents of earlier releases: a harmful change that waited for an alert while the detector was
+                    off.
                   type: object
                   x-kubernetes-map-type: atomic
                   required: [changedAt]
@@ -6876,13 +6877,11 @@ spec:
                       type: array
                       maxItems: 3
                       x-kubernetes-list-type: atomic
-                      items:
-                        type: string
-                        enum: [detector.enabled, detector.releaseAnalysis, detector.changeAnalysis]
+                      items: {type: string, maxLength: 256}
                     policySetting:
                       description: The setting that the policy lacked.
                       type: string
-                      enum: ['detection: Watch', 'releaseAnalysis: Enabled']
+                      maxLength: 256
                 delivered:
                   description: Per notification destination, the timeline serial number up to which delivery is complete.
                   type: object
