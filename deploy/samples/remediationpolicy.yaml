@@ -20,10 +20,7 @@ spec:
   mode: Auto
   match:
     namespaces: ["dev-*"]
-  actions: [RestartRollout, RollbackRollout, SetResources, DeletePod]
   limits:
-    maxAttempts: 2
-    cooldownSeconds: 300
     maxMemory: 2Gi
     maxCPU: "2"
 ---

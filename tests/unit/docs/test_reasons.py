@@ -21,7 +21,6 @@ GOES_ON = {
         "QuorumReached",
         "ApprovedByPerson",
         "ApprovedByPolicy",
-        "ApprovedAfterWait",
     ),
     *("ServiceRecovered", "RecoveryWithdrawn"),
     *("PlanApplied", "VerificationPassed", "UndoStarted", "UndoRequested", "Remediated", "HandedBack"),
