@@ -1,6 +1,7 @@
 """State that an earlier release stored in the middle of an Incident.
 
-The JSON files were written by commit 0f2a8725, certified.json by 1f252bb5, and those in PAGED by 0944a7e2.
+The JSON files were written by commit 0f2a8725, certified.json by 1f252bb5, those in PAGED by 0944a7e2, and those in
+UNAPPROVED by 0b8e08a5.
 To record others, run this file with that release installed, and with the cases' names as arguments.
 """
 
@@ -8,6 +9,7 @@ import asyncio
 import copy
 import json
 import sys
+from dataclasses import replace
 from pathlib import Path
 
 from incident_commander.api import kinds
@@ -17,15 +19,19 @@ from incident_rehearsal._simulator.behaviour import Behaviour
 from incident_rehearsal._simulator.gitops import SimulatedGitOps
 from incident_rehearsal._simulator.objects import kube_time
 from incident_rehearsal._simulator.scenarios.scenario import Service
-from incident_rehearsal._simulator.system import EXECUTOR, RehearsedSystem, build_policy
+from incident_rehearsal._simulator.system import COORDINATOR, EXECUTOR, RehearsedSystem, build_policy
 from incident_rehearsal._simulator.world import World
 
 PHASES = {"approval": "AwaitingApproval", "verifying": "Verifying", "paused": "Verifying"}
 PAGED = {"recommended": "Closed", "overdue": "AwaitingApproval"}
+UNAPPROVED = {"automatic": "Executing", "due": "AwaitingApproval", "unanswered": "Executing"}
+"""Plans that their release was about to write without an approval."""
+UNANSWERED = ("due", "unanswered")
+"""Restarts that were to follow a page without a response."""
 
 
-class BadRelease:
-    """A Deployment whose new image does not exist. No alert rule is evaluated."""
+class Outage:
+    """A Deployment whose new image does not exist, or whose pods hang in the UNANSWERED cases. No alert rule runs."""
 
     def __init__(self, name):
         self.path = Path(__file__).with_name(f"{name}.json")
@@ -54,14 +60,25 @@ class BadRelease:
         if self.git:
             self.git.adopt([api.change(kinds.DEPLOYMENT, "shop", "web", self.git.mark, manager=self.git.manager)])
         await self.run(seconds=120)
-        if self.git:
+        if self.path.stem in UNANSWERED:
+            self.store_policy(safeFixes={"enabled": True})
+            await self.run(seconds=3900)
+            for _, container in self.world.kubelet.running():
+                container.behaviour = replace(container.behaviour, accepts_probes=lambda: False)
+        elif self.git:
             manifest = self.git.read(stored)
             manifest["spec"]["template"]["spec"]["containers"][0]["image"] = f"{web.repository}:missing"
             self.git.release(manifest)
         else:
-            web.roll_out(tag="missing")
+            web.roll_out(tag="missing", change="do not revert" if self.path.stem == "automatic" else "")
         await self.run(seconds=240)
         self.alerted_at = kube_time(self.world.clock.now())
+
+    def store_policy(self, **settings):
+        """Add settings to the stored policy, with the default that every earlier release stored."""
+        (policy,) = self.world.api.store.scan(kinds.REMEDIATION_POLICY)
+        spec = policy["spec"] | {"consensus": {"maxRounds": 3}} | settings
+        self.world.edit(kinds.REMEDIATION_POLICY, None, policy["metadata"]["name"], spec=spec)
 
     async def send_alert(self, status):
         labels = {"alertname": "RolloutStuck", "namespace": "shop", "deployment": "web", "severity": "warning"}
@@ -78,8 +95,14 @@ class BadRelease:
 
     async def record(self, phase):
         await self.start()
+        if self.path.stem in UNAPPROVED:
+            self.system.engine.stop(EXECUTOR)
         await self.send_alert("firing")
-        assert await self.run(seconds=120, until=lambda: self.system.incidents()[0].status.phase == phase)
+        assert await self.run(seconds=600, until=lambda: self.system.incidents()[0].status.phase == phase)
+        if self.path.stem == "due":
+            await self.run(seconds=30)
+            self.system.engine.stop(COORDINATOR)
+            await self.run(seconds=300)
         if self.path.stem == "overdue":
             self.system.engine.stop(EXECUTOR)
             self.approve()
@@ -98,4 +121,4 @@ class BadRelease:
 
 if __name__ == "__main__":
     for case in sys.argv[1:]:
-        asyncio.run(BadRelease(case).record((PHASES | PAGED)[case]))
+        asyncio.run(Outage(case).record((PHASES | PAGED | UNAPPROVED)[case]))
