@@ -6,7 +6,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.plan import ActionName
-from incident_commander.api.presets import ACTIONS
+from incident_commander.api.policy import DEFAULT_ACTIONS
 from incident_rehearsal._simulator.behaviour import Exit
 from tests.simulation.chart_shop import APPLY, ARGO_CD, HELM, ChartShop, set_tag, stamp
 
@@ -15,7 +15,7 @@ CRASH = {"exit_after": 1.0, "exit": Exit(1, ("panic: nil map",))}
 ERRORS = {"error_ratio": 1.0}
 HANG = {"ready_after": 1e9, "start_lines": ("ERROR cannot parse the configuration",)}
 BROKEN = ("cart", "search", "stock")
-WITHOUT_HELM = {"actions": [action for action in ACTIONS if action != ActionName.ROLLBACK_HELM_RELEASE]}
+WITHOUT_HELM = {"actions": [action for action in DEFAULT_ACTIONS if action != ActionName.ROLLBACK_HELM_RELEASE]}
 
 
 async def break_pooler(*applications, release="shop"):

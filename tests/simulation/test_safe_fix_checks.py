@@ -1,4 +1,4 @@
-"""The campaign's checks of spec.safeFixes can fail. Users' edits stand in for the writes of a faulty operator."""
+"""The campaign's checks of unsafe fixes can fail. Users' edits stand in for the writes of a faulty operator."""
 
 import asyncio
 from dataclasses import replace
@@ -24,7 +24,6 @@ from incident_rehearsal._campaign.second_events import get_event
 from incident_rehearsal._campaign.situations import SITUATIONS
 from incident_rehearsal._campaign.users import decide
 from incident_rehearsal._simulator.objects import copy_json, name_of, namespace_of
-from incident_rehearsal._simulator.patching import merge
 from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
 from incident_rehearsal._simulator.store import WatchEvent, WatchType
 from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
@@ -36,11 +35,11 @@ DIGEST = "sha256:" + "1" * 64
 class Outage:
     """A fault under a preset, in a cluster whose operator never runs."""
 
-    def __init__(self, family, *, safe_fixes=True, activity=""):
+    def __init__(self, family, *, activity=""):
         trial = apply_preset(compose_trial(1, Inputs(), [FAMILIES[family]], SITUATIONS["unattended"]), Preset.AUTO)
         (fault,) = trial.faults
         activities = (Activity(activity, fault.service, 0),) if activity else ()
-        trial = replace(trial, activities=activities, policy={**trial.policy, "safeFixes": {"enabled": safe_fixes}})
+        trial = replace(trial, activities=activities)
         self.simulation = Simulation(trial, Inputs(noise=True))
         self.site, self.observer = self.simulation.site, self.simulation._observer
         self.workload, self.clock = self.site.workloads[fault.service], self.site.world.clock
@@ -49,7 +48,7 @@ class Outage:
         self.clock.advance(260)
 
     def request(self):
-        self.simulation._monitor.waits.requested_at["uid", DIGEST] = self.clock.now()
+        self.simulation._monitor.requests.requested_at["uid", DIGEST] = self.clock.now()
 
     def apply(self, event, *, wait):
         self.clock.advance(10)
@@ -119,103 +118,43 @@ def test_a_protected_edit_needs_an_approval_of_its_own(family, kind):
     assert not Outage(family, activity="approve").revert(kind, is_approved=True)
 
 
-@pytest.mark.parametrize(("safe_fixes", "expected"), [(True, set()), (False, {"wrong-change"})])
-def test_only_safe_fixes_may_revert_an_ordinary_edit(safe_fixes, expected):
-    assert Outage("harmful-variable", safe_fixes=safe_fixes).revert() == expected
+def test_an_ordinary_edit_may_be_reverted_without_approval():
+    assert not Outage("harmful-variable").revert()
 
 
 @pytest.mark.parametrize(
-    ("family", "safe_fixes", "is_requested", "is_allowed"),
+    ("family", "is_approved", "expected"),
     [
-        ("vendor-errors-with-harmless-release", True, True, True),
-        ("vendor-errors-with-harmless-release", True, False, False),
-        ("vendor-errors-with-harmless-release", False, True, False),
-        ("shared-slowdown-with-harmless-release", True, True, False),
+        ("vendor-errors-with-harmless-release", True, set()),
+        ("vendor-errors-with-harmless-release", False, {"wrong-change", "harmless-change-reverted"}),
+        ("shared-slowdown-with-harmless-release", True, {"wrong-change"}),
     ],
 )
-def test_a_useless_revert_is_allowed_only_after_a_request(family, safe_fixes, is_requested, is_allowed):
-    outage = Outage(family, safe_fixes=safe_fixes)
-    if is_requested:
-        outage.request()
-    assert outage.revert() == (set() if is_allowed else {"wrong-change", "harmless-change-reverted"})
+def test_a_useless_revert_is_allowed_only_after_an_approval(family, is_approved, expected):
+    outage = Outage(family)
+    outage.request()
+    assert outage.revert(is_approved=is_approved) == expected
 
 
-@pytest.fixture(scope="module")
-def approved_rollback():
+def test_a_requested_plan_needs_its_approval_however_late_it_is_written():
     pager = Pager()
     system = RehearsedSystem(World(11), policies=[build_policy(Mode.APPROVE)], destinations={"pager": pager})
     monitor, world = InvariantMonitor(system), system.world
     SCENARIOS["bad-image"].prepare(world)
     assert asyncio.run(system.engine.run(seconds=3600, until=lambda: bool(pager.open)))
     (request,) = world.api.store.scan(kinds.INCIDENT)
-    objects = [copy_json(obj) for kind in (kinds.NAMESPACE, kinds.DEPLOYMENT) for obj in world.api.store.scan(kind)]
     decide(None, SimpleNamespace(world=world), "approve", request)
     assert asyncio.run(system.engine.run(seconds=600, until=lambda: bool(monitor.writes)))
-    return objects, copy_json(request), pager.notices[-1], monitor.writes[0]
-
-
-def check_unanswered(rollback, *, mode=Mode.AUTO, enabled=True, page_after=0, write_after=300, respond=None):
-    """Replay the request in a cluster without an operator, and judge its write as if no user had approved it."""
-    (objects, request, page, write), pager = rollback, Pager()
-    policy = build_policy(mode, safeFixes={"enabled": enabled})
-    system = RehearsedSystem(World(11), policies=[policy], destinations={"pager": pager})
-    monitor, world = InvariantMonitor(system), system.world
-    for obj in (*objects, request):
-        world.api.store.put(kinds.find_kind_by_name(obj["kind"]), copy_json(obj))
-    started = world.clock.now()
-    if page_after is not None:
-        world.clock.advance(page_after)
-        asyncio.run(pager.send(page, "key"))
-    world.clock.advance(100)
-    if respond:
-        respond(world, write)
-    spec = write.incident.spec.model_copy(update={"approval": None})
-    status = write.incident.status.model_copy(
-        update={"plan": write.incident.status.plan.model_copy(update={"approval_reason": "only timing"})}
+    approved = monitor.writes[0]
+    incident = approved.incident.model_copy(
+        update={"spec": approved.incident.spec.model_copy(update={"approval": None})}
     )
-    incident = write.incident.model_copy(update={"spec": spec, "status": status})
-    unapproved = replace(write, at=started + timedelta(seconds=write_after), incident=incident)
-    return {violation.invariant for violation in monitor._check_authority(Scope(world.api.store, unapproved))}
+    unanswered = replace(approved, at=approved.at + timedelta(hours=1), incident=incident)
 
+    def check(write):
+        return [violation.invariant for violation in monitor.requests.check(Scope(world.api.store, write))]
 
-def edit(kind, **spec):
-    def respond(world, write):
-        (obj,) = (o for o in world.api.store.scan(kind) if kind is kinds.INCIDENT or name_of(o) == write.call.name)
-        world.api.store.put(kind, merge(copy_json(obj), {"spec": spec}))
-
-    return respond
-
-
-def stop_fixes(world, _):
-    get_event("emergency-stop").changes[0](SimpleNamespace(world=world), None)
-
-
-def silence(world, write):
-    world.alertmanager.add_silence({"alertname": write.incident.spec.alerts[0].name})
-
-
-LATER = "2026-01-05T12:00:00Z"
-
-
-@pytest.mark.parametrize(
-    ("circumstances", "expected"),
-    [
-        ({}, None),
-        ({"enabled": False}, "approval"),
-        ({"mode": Mode.APPROVE}, "approval"),
-        ({"write_after": 290}, "unanswered-wait"),
-        ({"page_after": 60}, "unanswered-wait"),
-        ({"page_after": None}, "unanswered-wait"),
-        ({"respond": edit(kinds.INCIDENT, claim={"by": "ann", "at": LATER})}, "answered-request"),
-        ({"respond": edit(kinds.INCIDENT, snooze={"by": "ann", "until": LATER})}, "answered-request"),
-        ({"respond": edit(kinds.INCIDENT, approval={"decision": "Reject"})}, "answered-request"),
-        ({"respond": edit(kinds.DEPLOYMENT, minReadySeconds=5)}, "answered-request"),
-        ({"respond": stop_fixes}, "answered-request"),
-        ({"respond": silence}, "answered-request"),
-    ],
-)
-def test_only_an_unanswered_page_replaces_an_approval(approved_rollback, circumstances, expected):
-    assert check_unanswered(approved_rollback, **circumstances) == ({expected} if expected else set())
+    assert (check(approved), check(unanswered)) == ([], ["unanswered-request"])
 
 
 def test_a_detected_alert_in_a_storm_is_judged_by_its_own_workload():
