@@ -19,6 +19,7 @@ from incident_commander._facts.redaction.named import (
     PROSE_SECRETS,
 )
 from incident_commander._facts.redaction.sentences import SENTENCES
+from incident_commander._lazy import compile_lazily
 
 HIDDEN = re.compile("\ue000(\\d+)\ue001")
 """The sentinel that replaces a redacted span while the remaining patterns run."""
@@ -38,25 +39,14 @@ class Pattern:
     outline: re.Pattern[str] | None = None
 
 
-class _DeferredPattern(Pattern):
-    """Compiles ``regex`` and ``outline`` when they are first read."""
-
-    def __getattr__(self, name: str) -> re.Pattern[str] | None:
-        if name not in ("regex", "outline"):
-            raise AttributeError(name)
-        source, flags = vars(self)["sources"][name]
-        compiled = re.compile(source, flags) if source else None
-        object.__setattr__(self, name, compiled)
-        return compiled
-
-
 def _pattern(kind: str, regex: str, hints: str = "", flags: int = 0, outline: str = "") -> Pattern:
     """Define a pattern for one kind of secret. ``hints`` holds pipe-separated substrings for prefiltering."""
-    pattern = object.__new__(_DeferredPattern)
-    object.__setattr__(pattern, "kind", kind)
-    object.__setattr__(pattern, "hints", tuple(hints.split("|")) if hints else ())
-    vars(pattern)["sources"] = {"regex": (regex, flags), "outline": (outline, 0)}
-    return pattern
+    return Pattern(
+        kind,
+        compile_lazily(regex, flags),
+        tuple(hints.split("|")) if hints else (),
+        compile_lazily(outline) if outline else None,
+    )
 
 
 _SCHEMES = "bearer|basic|token|digest|negotiate|api-?key|sharedkey|key"
