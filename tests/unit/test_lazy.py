@@ -11,7 +11,7 @@ import pytest
 
 from incident_commander._facts.redaction.patterns import PATTERNS
 from incident_commander._facts.rules.toml_cache import load_packaged_toml
-from incident_commander._lazy import _LazyPattern, compile_lazily
+from incident_commander._lazy_regex import _LazyPattern, compile_lazily
 
 ROOT = Path(__file__).parents[2]
 

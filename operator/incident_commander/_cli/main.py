@@ -11,10 +11,10 @@ import os
 import sys
 
 lazy from incident_commander._cli import apps, plain
-lazy from incident_commander._lazy import postpone_collection
 
 _SIGINT_EXIT_CODE = 130
 """The conventional exit code for SIGINT."""
+_MAX_START_UP_OBJECTS = 500_000
 
 
 def main() -> None:
@@ -38,11 +38,25 @@ def _run(name: str, *, full: bool) -> None:
 
 def _tune_interpreter() -> None:
     """Avoid the start-up and exit costs that only an entry point can control."""
-    postpone_collection()
+    _postpone_collection()
     atexit.register(gc.freeze)  # Skip the final collections.
     # Importing NumPy starts a spinning thread per core of the node, and no array here is large enough to use them.
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
     _import_kubernetes_lazily()
+
+
+def _postpone_collection() -> None:
+    """Postpone the first garbage collection, since imports create many objects and little garbage."""
+    thresholds = gc.get_threshold()
+    if thresholds[0] == _MAX_START_UP_OBJECTS:
+        return
+
+    def restore(phase: str, info: object) -> None:
+        gc.set_threshold(*thresholds)
+        gc.callbacks.remove(restore)
+
+    gc.set_threshold(_MAX_START_UP_OBJECTS)
+    gc.callbacks.append(restore)
 
 
 def _import_kubernetes_lazily() -> None:

@@ -5,8 +5,8 @@ from collections.abc import Sequence
 from typing import Any
 
 from incident_commander.api.names import API_VERSION
-from incident_commander.api.plan import ActionName
-from incident_commander.api.policy import DEFAULT_ACTIONS
+lazy from incident_commander.api.plan import ActionName
+lazy from incident_commander.api.policy import DEFAULT_ACTIONS
 
 
 class Preset(enum.StrEnum):

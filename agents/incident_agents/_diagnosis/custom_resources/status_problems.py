@@ -14,7 +14,7 @@ from incident_agents._diagnosis.symptoms.known_errors import advise_on_message
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.redaction.lines import clean_line
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _POSITIVE_CONDITION = compile_lazily(
     r"\w*(Ready|Available|Healthy|Synced|Succeeded|Success|Valid|Accepted|Programmed|Reconciled|Established|Installed|"

@@ -22,7 +22,7 @@ from incident_commander._facts.redaction.lines import clean_line
 from incident_commander._facts.redaction.trim import event_time
 from incident_commander._facts.snapshot import citing
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef

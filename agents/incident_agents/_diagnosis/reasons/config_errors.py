@@ -7,7 +7,7 @@ from dataclasses import replace
 from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.finding import Finding
 from incident_commander._facts.logs.gist import extract_message
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 from incident_commander.api.causes import Cause
 
 _REJECTION = re.compile(

@@ -15,7 +15,7 @@ from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.authors import Edit, get_tool_name, last_alteration
 from incident_commander._facts.kube.mounts import read_by
 from incident_commander._facts.snapshot import citing
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind
 

@@ -16,7 +16,7 @@ from incident_commander._facts.snapshot import citing
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.text.placeholders import to_env_name as variable_of
 from incident_commander._facts.workloads.calls import ALLOWED_CLIENT_SETTINGS
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
 

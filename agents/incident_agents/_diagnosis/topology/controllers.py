@@ -11,7 +11,7 @@ from incident_agents._diagnosis.case import Case, cached_per_case
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 CLOUD, AUTOSCALER, METRICS, BALANCER = "cloud controller", "autoscaler of nodes", "metrics", "load balancer"
 """Controller roles whose names vary by vendor."""

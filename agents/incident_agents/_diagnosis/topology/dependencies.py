@@ -13,7 +13,7 @@ from incident_commander._facts.workloads.graph.build import build_dependency_gra
 from incident_commander._facts.workloads.graph.edges import Edge, EdgeKind, EdgeSource, Selection
 from incident_commander._facts.workloads.graph.graph import DependencyGraph, Finder
 from incident_commander._facts.workloads.graph.inventory import Inventory
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _SERVICE = compile_lazily(r"^\[?Service\]?: *(?P<name>[a-z0-9][-a-z0-9.]{0,252})", re.IGNORECASE)
 _CALLERS = compile_lazily(r"called by[^:]*: *(?P<names>[a-z0-9][-a-z0-9., ]{0,1000})", re.IGNORECASE)

@@ -11,7 +11,7 @@ from incident_commander._facts.logs.addresses import is_ip, parse_hosts
 from incident_commander._facts.logs.lexicon import get_phrases
 from incident_commander._facts.logs.transcript import RECENCY_RECENT
 from incident_commander._facts.snapshot.evidence import Log
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 from incident_commander.api import kinds
 
 _PUBLIC_TLDS = frozenset({"com", "net", "org", "io", "dev", "ai", "app", "co", "cloud", "eu", "example", "gov", "edu"})

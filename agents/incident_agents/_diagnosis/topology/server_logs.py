@@ -5,7 +5,7 @@ Clients repeat a server's messages, but not the prefix that the server writes be
 
 from collections.abc import Sequence
 
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _TIME = r"\d{4}-\d\d-\d\d[ T][ \d]\d:\d\d:\d\d"
 _FORMATS = {

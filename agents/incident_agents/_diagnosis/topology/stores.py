@@ -12,7 +12,7 @@ from incident_commander._facts.kube.owners import selects
 from incident_commander._facts.logs.addresses import Address, LoggedConnectionError
 from incident_commander._facts.logs.matcher import Phrases
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 from incident_commander.api import kinds
 
 _KINDS: tuple[tuple[str, re.Pattern[str], frozenset[int]], ...] = (

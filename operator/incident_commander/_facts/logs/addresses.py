@@ -6,7 +6,7 @@ from functools import cached_property, lru_cache
 
 from incident_commander._facts.logs.lexicon import get_phrases
 from incident_commander._facts.snapshot.evidence import Log
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 CONNECTION_FAILURES = get_phrases(
     "ConnectionRefused",

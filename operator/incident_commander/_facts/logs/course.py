@@ -13,7 +13,7 @@ from incident_commander._facts.logs.levels import Level
 from incident_commander._facts.logs.rates import exceeds_ratio, find_contiguous_start
 from incident_commander._facts.logs.times import has_time_zone
 from incident_commander._facts.logs.transcript import RECENCY_CURRENT, STALE, IndexedLog, LineGroup
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _ALL_CLEAR = compile_lazily(
     r"\b(?:no longer (?:exceeded|full|blocked|failing)|cleared|disarmed|restored|re-?established|back to normal)\b"

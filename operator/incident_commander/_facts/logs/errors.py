@@ -7,7 +7,7 @@ from incident_commander._facts.logs.failures import match_failure
 from incident_commander._facts.logs.heads import get_level, parse_head
 from incident_commander._facts.logs.levels import Level, parse_level_prefix
 from incident_commander._facts.logs.system_errors import parse_system_error
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _REQUEST = compile_lazily(
     r"\b(?:GET|POST|PUT|PATCH|DELETE|HEAD)\b(?> +/[^\s\"|,]*|).{0,300}?(?:[\s=|\"]|(?<!\d):)"

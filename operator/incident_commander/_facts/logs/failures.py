@@ -7,7 +7,7 @@ from functools import cache
 from incident_commander._facts.logs import lexicon
 from incident_commander._facts.logs.matcher import Phrase
 from incident_commander._facts.logs.phrase_index import PhraseIndex
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 
 class FailureKind(enum.StrEnum):

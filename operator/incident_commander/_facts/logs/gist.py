@@ -5,7 +5,7 @@ import re
 from incident_commander._facts.logs.heads import STAMP
 from incident_commander._facts.redaction.redactor import Redactor
 from incident_commander._facts.redaction.structured import get_message, list_message_lines, truncate_middle
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _PREFIX = compile_lazily(
     r"(?:[A-Z]\d{4,6} [\d:.]+ +\d+ \S+:\d+\] "  # klog, glog

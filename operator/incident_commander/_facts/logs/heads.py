@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 from incident_commander._facts.logs import levels
 from incident_commander._facts.logs.levels import Level
 from incident_commander._facts.redaction.structured import unwrap_record
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 
 class Kind(enum.IntEnum):

@@ -4,7 +4,7 @@ import enum
 import re
 from collections.abc import Mapping
 
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 
 class Level(enum.IntEnum):

@@ -6,7 +6,7 @@ With ``honorLabels``, a series keeps its own values, so one alert can mix both.
 
 from collections.abc import Mapping
 
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 OBJECT_LABELS = (
     *("deployment", "statefulset", "daemonset", "replicaset", "job_name", "cronjob", "horizontalpodautoscaler"),

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from incident_commander._facts.redaction.named import INNER, MARK, OPENING
 from incident_commander._facts.redaction.names import PROXY_VARIABLE
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _UP_TO = r"(?=[\w-]{0,20}\s)[^|;\r\n]{0,200}?\s"
 _OPTION_VALUE = (

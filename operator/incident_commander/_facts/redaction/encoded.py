@@ -5,7 +5,7 @@ from base64 import b64decode
 from collections import deque
 from collections.abc import Callable
 
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _DIGIT = "[A-Za-z0-9+/_-]"
 _FULL_LINE = rf"{_DIGIT}{{40,}}+"

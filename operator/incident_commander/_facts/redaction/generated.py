@@ -11,7 +11,7 @@ from functools import lru_cache
 
 from incident_commander._facts.redaction.encoded import WRAPPED_RUN, decode_text
 from incident_commander._facts.redaction.names import holds_secret, split_name
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _MIN_NAMED_LENGTH = 12
 """For a token whose name suggests key material."""

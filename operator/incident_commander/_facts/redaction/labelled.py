@@ -7,7 +7,7 @@ from functools import lru_cache
 
 from incident_commander._facts.redaction.names import holds_secret, split_name
 from incident_commander._facts.redaction.records import list_records
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _TYPES = frozenset({"type", "kind", "category", "purpose", "usage", "format", "scheme"})
 _NAMES = frozenset({"name", "key", "id", "field", "label"})

@@ -4,7 +4,7 @@ import re
 
 from incident_commander._facts.redaction.named import NO_VALUE
 from incident_commander._facts.redaction.names import holds_secret, looks_random
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _NAME = compile_lazily(
     r"(?P<before> {0,200}+(?>(?:- {1,8}+){0,3}))[\"']?(?:name[\"']?: {0,3}[\"']?(?P<variable>[\w.-]{1,128}+)[\"']?,?"

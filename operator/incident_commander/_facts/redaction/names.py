@@ -4,7 +4,7 @@ import re
 from base64 import b64decode
 from functools import lru_cache
 
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _WORDS_BEFORE_PASS = (
     "by", "com", "encom", "sur", "over", "under", "tres", "low", "high", "band", "all", "multi", "single", "one",

@@ -19,7 +19,7 @@ from incident_commander._facts.redaction.named import (
     PROSE_SECRETS,
 )
 from incident_commander._facts.redaction.sentences import SENTENCES
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 HIDDEN = re.compile("\ue000(\\d+)\ue001")
 """The sentinel that replaces a redacted span while the remaining patterns run."""

@@ -13,7 +13,7 @@ from incident_commander._facts.kube.mounts import iter_env_references, iter_volu
 from incident_commander._facts.promql.queue_catalogue import System
 from incident_commander._facts.text.addressing import is_host_key
 from incident_commander._facts.text.documents import iter_values, parse_document
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 from incident_commander.api import kinds
 
 _MAX_SETTINGS, _MAX_VALUE_LENGTH, _MAX_FILE_LENGTH, _MAX_NAMES = 200, 1024, 65536, 16

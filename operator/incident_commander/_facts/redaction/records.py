@@ -8,7 +8,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 Span = tuple[int, int]
 

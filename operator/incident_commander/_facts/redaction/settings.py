@@ -11,7 +11,7 @@ from incident_commander._facts.redaction.named import NO_VALUE
 from incident_commander._facts.redaction.names import holds_secret
 from incident_commander._facts.redaction.objects import redact_value
 from incident_commander._facts.redaction.redactor import Redactor, redact_document
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 from incident_commander.api.names import GROUP
 
 HIDDEN_VALUE = "[REDACTED:value]"

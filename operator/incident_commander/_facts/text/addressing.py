@@ -5,7 +5,7 @@ from collections.abc import Collection
 
 from incident_commander._facts.text.documents import iter_values, parse_document
 from incident_commander._facts.text.placeholders import expand_placeholders, list_placeholder_variables
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _HOST = r"[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?"
 _PLAIN = compile_lazily(rf"(?:[a-z][a-z0-9+.-]{{0,15}}://)?(?P<host>{_HOST})(?::[0-9]{{1,5}})?/?")

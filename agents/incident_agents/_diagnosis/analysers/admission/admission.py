@@ -19,7 +19,7 @@ from incident_commander._facts.kube import fields
 from incident_commander._facts.logs.webhooks import failed_call
 from incident_commander._facts.redaction.lines import clean_line
 from incident_commander._facts.snapshot import citing
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation

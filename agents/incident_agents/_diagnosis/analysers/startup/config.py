@@ -13,7 +13,7 @@ from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.mounts import Use, iter_env_references, iter_volume_references
 from incident_commander._facts.snapshot import citing
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.kinds import Kind

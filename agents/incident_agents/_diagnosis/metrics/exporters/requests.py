@@ -26,7 +26,7 @@ from incident_commander._facts.metrics.requests.catalogue import (
     GRPC_FAILURE_NUMBERS,
     Status,
 )
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _REQUEST_METRIC = compile_lazily(r"http|rpc|request|response|_rq(?:_|$)|handling|latency", re.IGNORECASE)
 _EXCLUDED_METRIC = compile_lazily(

@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 from typing import Any
 
 from incident_commander._facts.redaction.redactor import Redactor
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 from incident_commander.api.pattern import MAX_PATTERN_NAMES
 
 _SHORT, _LONG = 256, 1024

@@ -19,7 +19,7 @@ from incident_commander._adapters.memory.imports.entry import (
     to_short_line,
 )
 from incident_commander._facts.kube.manifests.loader import TYPED_FILE, DocumentError, load_document
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 from incident_commander.api.causes import Cause
 from incident_commander.api.pattern import MAX_LINKS, MAX_PATTERN_NAMES, Pattern, Trial
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from itertools import takewhile
 
 from incident_commander._facts.bundles.pasted.plain import normalise_punctuation
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _ARROWS = "\u276f\u279c\u03bb\u2717"
 """Prompt terminators other than ``$``, ``#``, ``%`` and ``>``."""

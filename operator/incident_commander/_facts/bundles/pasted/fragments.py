@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from incident_commander._core.ports.recording import UNNAMED
 from incident_commander._facts.bundles.pasted.commands import Command
 from incident_commander._facts.bundles.pasted.resources import resolve_kind
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 

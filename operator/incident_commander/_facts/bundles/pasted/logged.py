@@ -11,7 +11,7 @@ from datetime import datetime
 from incident_commander._core.ports import Object
 from incident_commander._facts.bundles.pasted.events import build_event
 from incident_commander._facts.logs.times import find_time
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 from incident_commander.api import kinds
 
 _EVENT_MARKERS = "ObjectReference{", '"Event occurred"', "nodes are available: "

@@ -12,7 +12,7 @@ from incident_commander._facts.bundles.pasted.plain import normalise_punctuation
 from incident_commander._facts.bundles.pasted.quoted import is_event_message
 from incident_commander._facts.bundles.pasted.selected import is_selected
 from incident_commander._facts.logs.errors import reports_failure
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _FENCE = compile_lazily(r"^\s*(?:```|~~~)[\w-]*$")
 _OMISSION = compile_lazily(r"\s*[\[(<]?(?:\.{3,}|\u2026|snip)[\])>]?")

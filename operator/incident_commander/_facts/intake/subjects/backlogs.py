@@ -22,7 +22,7 @@ from incident_commander._facts.promql.alert_expression import get_expression, li
 from incident_commander._facts.promql.queue_catalogue import FAMILIES, Family, find_families
 from incident_commander._facts.promql.syntax import PromQLError
 from incident_commander._facts.redaction.queue_settings import split_words
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 from incident_commander.api.incident import Alert
 from incident_commander.api.kinds import find_kind_by_name
 

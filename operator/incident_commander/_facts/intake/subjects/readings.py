@@ -15,7 +15,7 @@ from incident_commander._facts.intake.subjects.hosts import is_ip_address
 from incident_commander._facts.promql.alert_expression import list_selectors
 from incident_commander._facts.promql.exporter_labels import find_exporter_labels
 from incident_commander._facts.promql.selectors import Selector
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 from incident_commander.api.incident import Alert
 
 

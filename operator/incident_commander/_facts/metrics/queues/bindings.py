@@ -29,7 +29,7 @@ from incident_commander._facts.redaction.queue_settings import (
     split_words,
 )
 from incident_commander._facts.workloads.calls import parse_service_host
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.service_profile import Queue, ServiceProfile, select_profile

@@ -20,7 +20,7 @@ from incident_commander._facts.promql.syntax import (
     Selector,
     Subquery,
 )
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _COMPARISONS = frozenset({">", ">=", "<", "<=", "==", "!="})
 _ARITHMETIC: dict[str, Callable[[float, float], float]] = {

@@ -2,7 +2,7 @@
 
 import re
 
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _UPSTREAM = compile_lazily(r"(?m)^\s*upstream\s+(?P<name>[\w.-]{1,100})\s*\{(?P<within>[^}]{0,4000})\}")
 _SERVER = compile_lazily(r"(?m)^\s*server\s+(?P<address>[a-z0-9][a-z0-9.-]{0,252}(?::\d{2,5})?)[\s;]")

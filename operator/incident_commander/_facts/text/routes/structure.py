@@ -10,7 +10,7 @@ from typing import Any
 
 from incident_commander._facts.text.documents import parse_document
 from incident_commander._facts.text.placeholders import expand_placeholders, list_placeholder_variables, to_env_name
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _MAX_DEPTH, _MAX_ENTRIES = 40, 300
 _HINTS = ("route", "Route", "paths", "predicates", "endpoint")

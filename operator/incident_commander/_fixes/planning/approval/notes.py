@@ -7,7 +7,7 @@ from incident_commander._facts.kube import fields
 from incident_commander._facts.logs.lexicon import get_phrases
 from incident_commander._facts.redaction.trim import iter_annotations
 from incident_commander._fixes.planning.approval.writes import Source, Write, find_source
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _ROLLBACK_BAN = get_phrases("NoWayBack")
 _INTENT = compile_lazily(

@@ -14,7 +14,7 @@ from incident_commander._facts.kube.owners import selects
 from incident_commander._facts.kube.storage import has_claims
 from incident_commander._facts.redaction.names import holds_secret
 from incident_commander._fixes.planning.config_values import ValueChange
-from incident_commander._lazy import compile_lazily
+from incident_commander._lazy_regex import compile_lazily
 
 _WORD = compile_lazily(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])|\d+")
 _CATEGORIES = {
