@@ -123,13 +123,13 @@ class Finding:
     """The summary without its error detail. ``shorten`` copies it from a ``Summary``."""
     explanation: str = ""
     """The cause alone, if the summary opens with the measured symptom."""
-    check_command: str = field(default="", kw_only=True)
+    check_command: str = ""
     """The command that tells the possible causes of an ambiguous error apart."""
-    sentences: tuple[str, ...] = field(default=(), kw_only=True)
+    sentences: tuple[str, ...] = ()
     """The ``explanation``, or else the summary, as separate sentences for a page. Empty if it is only one."""
-    damaged: TargetRef | None = field(default=None, kw_only=True)
+    damaged: TargetRef | None = None
     """Another object that the cause may have damaged, which is inspected before the cause is fixed."""
-    shared_change: SharedChange | None = field(default=None, kw_only=True, compare=False)
+    shared_change: SharedChange | None = field(default=None, compare=False)
     """The suspected change, if it is in another namespace of the group. The finding's object is then its caller."""
 
     comparison: CauseFacts | None = field(default=None, compare=False)

@@ -1,14 +1,12 @@
 """The overall verdict: cause found, healthy, unhealthy for an unknown reason, or inconclusive."""
 
 import enum
-from collections.abc import Sequence
 
 from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.complaints.lead import find_lead
 from incident_agents._diagnosis.failure.failure import find_failure
 from incident_agents._diagnosis.failure.usual import describe_usual_failures
 from incident_agents._diagnosis.failure.visible import find_visible_failure
-from incident_agents._diagnosis.finding import Finding
 from incident_agents._diagnosis.localise.ranking import localise
 from incident_agents._diagnosis.symptoms import appearances
 from incident_agents._diagnosis.symptoms.alerts import find_workload_alerts, is_status_alert
@@ -49,11 +47,8 @@ CONFIDENCE = {Verdict.HEALTHY: 10, Verdict.UNKNOWN: 45, Verdict.INCONCLUSIVE: 20
 """The confidence of the ``Unknown`` hypothesis for each verdict."""
 
 
-def decide_fallback_verdict(
-    case: Case, state: WorkloadHealth | None, findings: Sequence[Finding] = ()
-) -> tuple[Verdict, str]:
+def decide_fallback_verdict(case: Case, state: WorkloadHealth | None) -> tuple[Verdict, str]:
     """Return the verdict and its summary when no hypothesis is confident. ``state`` is the assessed health."""
-    del findings  # the verdict depends on the failure alone
     is_unassessed = case.evidence.pasted and (state is None or state.healthy is None) and not find_deleted(case)
     if is_unassessed and (failure := find_visible_failure(case)):
         known = next(iter(find_failure(case).conclusive), failure)

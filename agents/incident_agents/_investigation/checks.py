@@ -22,8 +22,6 @@ from incident_commander.api.investigation import MAX_CLAIMS, CheckedClaim, Propo
 from incident_commander.api.statement import Citation, CitationKind
 
 SYMPTOMS_ID = "R0"
-WITHHELD = "(withheld: resembles a command)"
-"""Stands for a command in investigations that earlier releases stored."""
 _INSTRUCTS = "gives an instruction"
 _WITHHELD_SENTENCE = "(The model's sentence is withheld because it gives an instruction.)"
 _UNLINKED = "has no known connection to the symptom"

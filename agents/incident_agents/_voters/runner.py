@@ -83,7 +83,6 @@ class AgentRunner:
         cluster: Cluster,
         clock: Clock,
         *,
-        roster: Roster | None = None,
         telemetry: Telemetry | None = None,
         is_leader: Callable[[], bool] = lambda: True,
         regain_lease: Callable[[], Awaitable[bool]] | None = None,
@@ -92,7 +91,7 @@ class AgentRunner:
         self._identity = identity
         self._cluster = cluster
         self._clock = clock
-        self._roster = roster or Roster(cluster, clock)
+        self._roster = Roster(cluster, clock)
         self._telemetry = telemetry or NullTelemetry()
         self._is_leader = is_leader
         self._regain_lease = regain_lease

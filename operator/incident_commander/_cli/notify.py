@@ -14,6 +14,7 @@ from incident_commander._cli.work.files import read_objects
 from incident_commander._cli.work.session import CommandContext, read_as
 from incident_commander._core.ports import Notice
 from incident_commander._processes.notifier.messages import build_notice
+from incident_commander._processes.notifier.pages import REMINDER
 from incident_commander._processes.notifier.policies import (
     build_default_policy,
     find_policy_errors,
@@ -22,7 +23,7 @@ from incident_commander._processes.notifier.policies import (
 )
 from incident_commander._processes.notifier.preview import build_example, preview, replay_last_event
 from incident_commander._processes.notifier.sample import build_sample
-from incident_commander._processes.notifier.schedule import REMINDER, Rules
+from incident_commander._processes.notifier.schedule import Rules
 from incident_commander._processes.runtime.destinations import load_destinations
 from incident_commander._processes.runtime.senders import build_senders
 from incident_commander.api import kinds

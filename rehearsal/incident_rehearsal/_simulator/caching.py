@@ -42,9 +42,15 @@ class _CachingCluster:
         return await self._recent.get((kind, namespace, labels, fields), request)
 
     async def pages(
-        self, kind: Kind, namespace: str | None = None, *, labels: str | None = None, size: int
+        self,
+        kind: Kind,
+        namespace: str | None = None,
+        *,
+        labels: str | None = None,
+        fields: str | None = None,
+        size: int,
     ) -> AsyncIterator[Sequence[Object]]:
-        """Yield the whole list as one uncached page. The simulated API server does not paginate."""
+        """Yield the whole list as one uncached page, without the optional prefilter ``fields``."""
         yield await self._cluster.list(kind, namespace, labels=labels)
 
     async def patch(self, kind: Kind, namespace: str | None, name: str, body: Any, **options: Any) -> Object:

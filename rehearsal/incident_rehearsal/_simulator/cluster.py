@@ -78,10 +78,6 @@ class RehearsedCluster:
         self._rng = rng
         self.user = user
 
-    def as_(self, user: str) -> RehearsedCluster:
-        """Return a client for another user."""
-        return RehearsedCluster(self._api, self._logs, self._audit, self._faults, self._rng, user)
-
     async def get(self, kind: Kind, namespace: str | None, name: str) -> Object:
         """See ``ports.Cluster``."""
         call = Call(self.user, "get", kind.resource, namespace, name)
@@ -198,7 +194,7 @@ class RehearsedCluster:
         timestamps: bool = False,
         since: datetime | None = None,
     ) -> str:
-        """See ``ports.TimedLogs``. In a world without noise, lines have no times, so ``since`` selects nothing.
+        """See ``ports.Cluster``. In a world without noise, lines have no times, so ``since`` selects nothing.
 
         The exception is ``LOG_START``, which selects the first lines.
         """

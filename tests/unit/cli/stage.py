@@ -251,6 +251,8 @@ class FakeCluster:
         previous: bool = False,
         tail_lines: int = 200,
         limit_bytes: int = 262_144,
+        timestamps: bool = False,
+        since: datetime | None = None,
     ) -> str:
         raise AssertionError("the command line reads no logs")
 

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander._cli.work.advice import get_advice
+from incident_commander._reporting.summary import summarise
 from incident_commander.api import kinds
 from incident_commander.api.incident import (
     Check,
@@ -28,7 +28,7 @@ UNTIL = {"deadline": NOW + timedelta(minutes=10)}
 
 
 def said(phase: Phase, **status: Any) -> str:
-    return get_advice(incident(phase, **status), "ic", NOW)
+    return summarise(incident(phase, **status), "ic").advice
 
 
 @pytest.mark.parametrize("phase", Phase)
@@ -89,10 +89,10 @@ def test_who_turned_a_plan_down_can_ask_for_another() -> None:
 def test_after_an_undo_by_a_person_it_says_how_changes_are_allowed_again() -> None:
     undone = incident(Phase.CLOSED, outcome=Outcome.ROLLED_BACK, execution=applied(StepOutcome.UNDONE))
     allowed = "kubectl incident allow deployment/web -n shop"
-    assert allowed not in get_advice(undone, "ic", NOW)
+    assert allowed not in summarise(undone, "ic").advice
     undo = UndoRequest(plan_digest=PLAN.digest, requester="ann")
     by_ann = undone.model_copy(update={"spec": undone.spec.model_copy(update={"undo": undo})})
-    assert allowed in get_advice(by_ann, "ic", NOW)
+    assert allowed in summarise(by_ann, "ic").advice
 
 
 @pytest.mark.parametrize(

@@ -15,26 +15,6 @@ def test_a_page_is_found_by_name_path_or_link(page: str) -> None:
     assert Stage().run("docs", page).out.startswith("# Installation")
 
 
-@pytest.mark.parametrize(
-    ("old", "new"),
-    [
-        ("operations", "deciding"),
-        ("docs/api.md", "reference/api"),
-        ("api#no-such-heading", "reference/api"),
-        ("operations.md#retention", "reference/retention"),
-        ("troubleshooting#guards", "reference/reasons"),
-    ],
-)
-def test_an_old_address_prints_the_new_page(old: str, new: str) -> None:
-    ran = Stage().run("docs", old)
-    assert (ran.code, ran.out) == (0, find_pages()[new].read_text())
-
-
-def test_only_a_removed_page_names_its_successors() -> None:
-    assert "upgrade" in Stage().run("docs", "operations").err
-    assert not Stage().run("docs", "troubleshooting").err
-
-
 def test_an_unknown_page_is_an_error_with_a_suggestion() -> None:
     assert "did you mean install?" in Stage().run("docs", "instal").err
     assert Stage().run("docs", "../README").code == 3

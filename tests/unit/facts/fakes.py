@@ -107,7 +107,11 @@ class FakeCluster:
         previous: bool = False,
         tail_lines: int = 200,
         limit_bytes: int = 262_144,
+        timestamps: bool = False,
+        since: datetime | None = None,
     ) -> str:
+        if since is not None:
+            return ""
         self.calls.append(f"log {pod} {container}{' previous' if previous else ''}")
         found = self.log_texts.get((pod, container, previous), "")
         if isinstance(found, Exception):

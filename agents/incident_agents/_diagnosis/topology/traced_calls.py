@@ -56,11 +56,6 @@ def iter_traced_edges(case: Case) -> Iterator[Edge]:
         yield Edge(caller, callee, EdgeKind.CALLS, EdgeSource.TRACES, cite)
 
 
-def list_traced_calls(case: Case) -> set[tuple[str, str]]:
-    """Return (caller, callee) pairs. An unknown end is empty."""
-    return {*_map_span_calls(case), *(edge[:2] for edge in iter_graph_edges(case))}
-
-
 def _map_span_calls(case: Case) -> dict[tuple[str, str], Span]:
     nodes = build_span_trees(case) if case.evidence.spans else ()
     calls = {(node.subject, node.peer): node.span for node in nodes}

@@ -8,7 +8,7 @@ from typing import Any
 
 from incident_commander._adapters.kubernetes.identity import whoami
 from incident_commander._adapters.kubernetes.service_proxy import ServiceClient
-from incident_commander._cli.checks import audit, console, destinations, egress, log_store, models, monitoring, needs
+from incident_commander._cli.checks import audit, console, destinations, egress, log_store, models, needs
 from incident_commander._cli.checks.egress_peers import probe_egress_peers
 from incident_commander._cli.checks.facts import Facts, Permission, Token, Unread
 from incident_commander._cli.checks.inputs import DoctorOptions, find_env_value, read
@@ -44,12 +44,6 @@ _KINDS_TO_LIST = (
     (kinds.NOTIFICATION_POLICY, False),
 )
 """The kinds to list, and whether to list only in the operator's namespace."""
-
-
-async def gather(cluster: Cluster, web: ServiceClient, now: Callable[[], datetime], wanted: DoctorOptions) -> Facts:
-    """Collect the input of all checks. Raises ``ClusterError`` only if the API server is unavailable."""
-    facts = await gather_cluster_facts(cluster, web, now, wanted)
-    return await monitoring.add_monitoring_facts(facts, cluster, web, wanted)
 
 
 async def gather_cluster_facts(

@@ -19,14 +19,8 @@ app = group()
 def docs(page: Annotated[str, typer.Argument(help="Name or path of the page.")] = "index") -> None:
     """Print a page of the manual, such as docs/install.md."""
     pages = find_pages()
-    path, _, anchor = page.partition("#")
-    requested = path.removeprefix("docs/").removesuffix(".md")
-    moves = read_moves().get(requested, {})
-    name, _ = moves.get(anchor) or moves.get("") or (requested, anchor)
+    name = page.partition("#")[0].removeprefix("docs/").removesuffix(".md")
     if name in pages:
-        if requested not in pages and not anchor:
-            successors = dict.fromkeys(successor for successor, _ in moves.values())
-            typer.echo(f"The topics of {requested} are now in: {', '.join(successors)}.", err=True)
         typer.echo(pages[name].read_text(encoding="utf-8"), nl=False)
         return
     matches = get_close_matches(name, pages, n=1)
@@ -42,15 +36,3 @@ def find_pages() -> dict[str, Path]:
     shipped = _PACKAGE / "data" / "docs"
     folder = shipped if shipped.is_dir() else _PACKAGE.parents[1] / "docs"
     return {path.relative_to(folder).with_suffix("").as_posix(): path for path in folder.rglob("*.md")}
-
-
-def read_moves() -> dict[str, dict[str, tuple[str, str]]]:
-    """Return the new page and anchor, by old page and anchor. The empty anchor stands for a whole page."""
-    moves: dict[str, dict[str, tuple[str, str]]] = {}
-    for line in (_PACKAGE / "moved_pages.txt").read_text(encoding="utf-8").splitlines():
-        if line and not line.startswith("#"):
-            old, new, *anchors = line.split()
-            for anchor in anchors or [""]:
-                names = anchor.split("=")
-                moves.setdefault(old, {})[names[0]] = (new, names[-1])
-    return moves

@@ -96,7 +96,6 @@ def render_incident_page(
     incident: Incident,
     *,
     now: datetime,
-    advice: str = "",
     effects: Sequence[Incident] = (),
     changed: Sequence[ObjectChange] = (),
     past: Sequence[Similar] = (),
@@ -107,9 +106,8 @@ def render_incident_page(
 ) -> RenderableType:
     """Render an Incident for ``show``.
 
-    ``advice`` replaces the next step of ``summary``. ``effects`` are dependent Incidents, ``changed`` lists preceding
-    changes (newest first) and ``past`` lists similar finished Incidents. ``live`` has the plan's targets that the user
-    has read.
+    ``effects`` are dependent Incidents, ``changed`` lists preceding changes (newest first) and ``past`` lists similar
+    finished Incidents. ``live`` has the plan's targets that the user has read.
     """
     status = incident.status
     severity = incident.severity
@@ -119,7 +117,7 @@ def render_incident_page(
     parts: list[RenderableType] = [
         Text("  ").join([*heading, *([styled("manual action required", "red")] if is_escalated else [])]),
         *(Statement(label, text) for label, text in summary.rows),
-        NextStep(advice or summary.next),
+        NextStep(summary.next),
         *(Statement("" if index else "Also", option) for index, option in enumerate(summary.options)),
         "",
     ]
@@ -163,8 +161,8 @@ def _build_investigation_rows(investigation: Investigation | None, wide: bool) -
     return [*short, ("", _UNREVIEWED)]
 
 
-def cause_rows(hypotheses: Sequence[Hypothesis], message: str = "", plan: Plan | None = None) -> Iterator[Row]:
-    """Yield the top cause, and the parts of its explanation that neither its summary nor ``message`` has."""
+def cause_rows(hypotheses: Sequence[Hypothesis], plan: Plan | None = None) -> Iterator[Row]:
+    """Yield the top cause, and the parts of its explanation that its summary lacks."""
     if plan is not None and plan.fix_proposal and all(top.cause is Cause.UNKNOWN for top in hypotheses[:1]):
         return
     if not hypotheses:
@@ -174,7 +172,7 @@ def cause_rows(hypotheses: Sequence[Hypothesis], message: str = "", plan: Plan |
     shown_with_plan = plan is not None and any(first.summary in text for _, text in plan_rows(plan))
     summary = "" if shown_with_plan else read_summary(first)
     yield "Cause", f"{summary} ({first.cause}, {describe_certainty(first)})".strip()
-    yield from list_explanation_rows(first, f"{first.summary} {message}")
+    yield from list_explanation_rows(first, first.summary)
 
 
 def _build_model_rows(explanation: Explanation | None, program: str) -> Iterator[Row]:

@@ -1,13 +1,10 @@
 """Read the cluster state with which ``show`` completes an Incident's summary."""
 
-from datetime import datetime
-
 from incident_commander._cli.work.failure import CommandError
 from incident_commander._cli.work.session import CommandContext
 from incident_commander._core.consensus.certificate import explain_invalid_certificate
 from incident_commander._core.consensus.membership import MIN_MEMBERS, list_members
 from incident_commander._fixes.guards.stored.policies import read_policy
-from incident_commander._reporting.summary import summarise
 from incident_commander._reporting.summary.options import suggest_trigger
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Outcome, Phase
@@ -16,11 +13,6 @@ from incident_commander.errors import ClusterError
 
 _MODE_ORDER = (Mode.OBSERVE, Mode.APPROVE, Mode.AUTO)
 """From the least to the most permissive."""
-
-
-def get_advice(incident: Incident, program: str, now: datetime) -> str:
-    """Return the next step, followed by the other options."""
-    return summarise(incident, program).advice
 
 
 async def explain_approval_obstacle(ctx: CommandContext, incident: Incident) -> str:

@@ -18,11 +18,11 @@ from incident_commander._core.ports.cluster import (
     PatchType,
     Propagation,
 )
-from incident_commander._core.ports.destination import Destination, File, Notice, Notifier, TakesFiles
+from incident_commander._core.ports.destination import Destination, File, Notice, TakesFiles
 from incident_commander._core.ports.driver import Driver, Options
 from incident_commander._core.ports.event_sink import AuditEvent, EventSink, StoredEvent
 from incident_commander._core.ports.language_model import Guardrail, LanguageModel, Price, Question, Reply
-from incident_commander._core.ports.memory import IncidentMemory, PatternStore, Recalled, Similar
+from incident_commander._core.ports.memory import PatternStore, Recalled, Similar
 from incident_commander._core.ports.metrics import Metrics, Query, Series
 from incident_commander._core.ports.recording import Recording
 from incident_commander._core.ports.telemetry import NullTelemetry, Telemetry
@@ -41,12 +41,10 @@ __all__ = [
     "File",
     "Guardrail",
     "Immediate",
-    "IncidentMemory",
     "LanguageModel",
     "LogRef",
     "Metrics",
     "Notice",
-    "Notifier",
     "NullTelemetry",
     "Object",
     "Options",

@@ -1,7 +1,6 @@
 """The port for the Kubernetes API server."""
 
 import enum
-import inspect
 from collections.abc import AsyncIterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -127,8 +126,13 @@ class Cluster(Protocol):
         previous: bool = False,
         tail_lines: int = 200,
         limit_bytes: int = 262_144,
+        timestamps: bool = False,
+        since: datetime | None = None,
     ) -> str:
-        """Return the tail of a container's log without timestamps. Raises LogsUnavailable or ClusterError."""
+        """Return the tail of a container's log or, given ``since``, the first ``limit_bytes`` from that time on.
+
+        Raises LogsUnavailable or ClusterError.
+        """
         ...
 
     async def offers(self, kind: Kind, subresource: str | None = None, *, fresh: bool = False) -> bool:
@@ -136,30 +140,17 @@ class Cluster(Protocol):
         ...
 
 
-class TimedLogs(Protocol):
-    """A ``Cluster`` whose ``logs`` also takes a start time and returns timestamps. Call it with ``read_timed_log``."""
-
-    async def logs(
-        self,
-        namespace: str,
-        pod: str,
-        container: str,
-        *,
-        previous: bool = False,
-        tail_lines: int = 200,
-        limit_bytes: int = 262_144,
-        timestamps: bool = False,
-        since: datetime | None = None,
-    ) -> str:
-        """Return the tail of a log or, given ``since``, the first ``limit_bytes`` from that time on."""
-        ...
-
-
 class Paged(Protocol):
     """A ``Cluster`` that can stream a list in pages, to limit memory use."""
 
     def pages(
-        self, kind: Kind, namespace: str | None = None, *, labels: str | None = None, size: int
+        self,
+        kind: Kind,
+        namespace: str | None = None,
+        *,
+        labels: str | None = None,
+        fields: str | None = None,
+        size: int,
     ) -> AsyncIterator[Sequence[Object]]:
         """Yield pages of about ``size`` objects. Raises Conflict (410) if the continue token expires."""
         ...
@@ -209,10 +200,9 @@ async def iter_prefiltered_pages(
 
     Kubernetes 1.30 rejects selectors on the fields of custom resources (KEP-4358).
     """
-    pages = getattr(cluster, "pages", None)
-    if pages is not None and "fields" in inspect.signature(pages).parameters:
+    if hasattr(cluster, "pages"):
         with suppress(Invalid):
-            async for page in pages(kind, namespace, labels=labels, fields=fields, size=PAGE):
+            async for page in cast(Paged, cluster).pages(kind, namespace, labels=labels, fields=fields, size=PAGE):
                 yield page
             return
     async for page in iter_pages(cluster, kind, labels, namespace):
@@ -226,12 +216,8 @@ LOG_START = datetime(1970, 1, 1, tzinfo=UTC)
 async def read_timed_log(
     cluster: Cluster, ref: LogRef, *, tail_lines: int = 200, limit_bytes: int, since: datetime | None = None
 ) -> str:
-    """Read a log with the kubelet's timestamps.
-
-    A cluster that does not implement ``TimedLogs`` returns its plain tail, and nothing for a request with ``since``.
-    """
+    """Read a log with the kubelet's timestamps."""
     where = ref.namespace, ref.pod, ref.container
-    options: dict[str, Any] = {"previous": ref.previous, "tail_lines": tail_lines, "limit_bytes": limit_bytes}
-    if {"timestamps", "since"} <= inspect.signature(cluster.logs).parameters.keys():
-        return await cast(TimedLogs, cluster).logs(*where, **options, timestamps=True, since=since)
-    return await cluster.logs(*where, **options) if since is None else ""
+    return await cluster.logs(
+        *where, previous=ref.previous, tail_lines=tail_lines, limit_bytes=limit_bytes, timestamps=True, since=since
+    )

@@ -150,11 +150,3 @@ class TakesFiles(Protocol):
         ``notice`` gives context to readers who see only this message.
         """
         ...
-
-
-class Notifier(Protocol):
-    """The notification interface of earlier releases. Use ``Destination`` instead."""
-
-    def tell(self, notice: Notice) -> None:
-        """Queue one message for sending."""
-        ...

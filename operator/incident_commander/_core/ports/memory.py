@@ -25,14 +25,6 @@ class Recalled:
     gaps: Sequence[str] = ()
 
 
-class IncidentMemory(Protocol):
-    """A searchable history of terminal Incidents, including deleted ones."""
-
-    async def similar(self, to: Pattern) -> Recalled:
-        """Return similar Incidents that started before ``to``. May raise ``ClusterError``."""
-        ...
-
-
 class PatternStore(Protocol):
     """A store of Incident patterns with text similarity search. Methods may raise ``StoreError``."""
 

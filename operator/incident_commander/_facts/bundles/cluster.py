@@ -1,6 +1,7 @@
 """A read-only cluster that serves a bundle's objects and logs."""
 
 from collections.abc import Sequence
+from datetime import datetime
 
 from incident_commander._core.ports import LogRef, Object
 from incident_commander._facts.bundles.adopting import OWNERS, infer_owners
@@ -77,8 +78,12 @@ class BundleCluster(ReadOnly):
         previous: bool = False,
         tail_lines: int = 200,
         limit_bytes: int = 262_144,
+        timestamps: bool = False,
+        since: datetime | None = None,
     ) -> str:
-        """Return the tail of a recorded log."""
+        """Return the tail of a log as it was recorded, and nothing for a request with ``since``."""
+        if since is not None:
+            return ""
         try:
             text = self._bundle.log_end(LogRef(namespace, pod, container, previous), limit_bytes)
         except BundleFileError as error:

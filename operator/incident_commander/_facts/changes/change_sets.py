@@ -13,7 +13,7 @@ from incident_commander._facts.changes.workload_changes import (
     ObjectEdit,
     Partition,
 )
-from incident_commander._facts.workloads.applications import Application, find_application, index_applications
+from incident_commander._facts.workloads.applications import Application, index_applications
 from incident_commander._facts.workloads.dependents import MAX_APPLY_GAP, WORKLOAD_KINDS
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
@@ -90,11 +90,6 @@ def list_change_sets(changes: Iterable[Change]) -> list[ChangeSet]:
     return [ChangeSet(tuple(ordered[index] for index in group)) for group in partition.list_groups()]
 
 
-def index_change_sets(changes: Iterable[Change]) -> dict[ObjectEdit, ChangeSet]:
-    """Return the change set of each edit."""
-    return {edit: each for each in list_change_sets(changes) for change in each.changes for edit in change.edits}
-
-
 class Siblings:
     """The workloads and Services of each application, whether or not a deployment changed them."""
 
@@ -105,10 +100,6 @@ class Siblings:
     def list_members(self, application: Application | None) -> Sequence[Object]:
         """Return the application's workloads and Services."""
         return self._members.get(application, ()) if application else ()
-
-    def list_for_object(self, obj: Object) -> Sequence[Object]:
-        """Return the workloads and Services of the object's application, which may include the object."""
-        return self.list_members(find_application(obj))
 
     def list_for_edits(self, edits: Iterable[ObjectEdit]) -> list[Object]:
         """Return the workloads and Services of the edited objects' applications, whichever client edited them."""

@@ -7,14 +7,12 @@ from datetime import datetime, timedelta
 from functools import cached_property
 from typing import Any
 
-from incident_commander._core.ports import Object, Version
+from incident_commander._core.ports import Version
 from incident_commander._core.ports.change_history import Unavailable
 from incident_commander._facts.changes.differences import Difference, diff_values
-from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.authors import get_tool_name
 from incident_commander._facts.kube.revisions import RESTART_ANNOTATIONS
 from incident_commander._facts.kube.versions import withhold_content
-from incident_commander._facts.redaction.markers import redact_content
 from incident_commander.api import kinds
 from incident_commander.api.kinds import SECRET
 from incident_commander.api.meta import format_time
@@ -213,16 +211,3 @@ def _find_predecessor(version: Version, earlier: Sequence[Version]) -> Version |
     if is_return and version.at - last.at > MAX_REPLACEMENT_DELAY:
         return last
     return manifest
-
-
-def explain_unrecorded(versions: Sequence[Version], live: Object | None) -> Unavailable | None:
-    """Return why an object's newest confirmed version is not its live state, or None if it is."""
-    if not versions:
-        return Unavailable.NOT_RECORDED
-    newest = versions[0]
-    if newest.missing_content is not None:
-        return newest.missing_content
-    state = (fields.text(live, "metadata", "uid"), redact_content(newest.kind, live)) if live else (newest.uid, None)
-    if state == (newest.uid, newest.content):
-        return None
-    return Unavailable.RATE_LIMIT if newest.reached_rate_limit else Unavailable.NOT_RECORDED

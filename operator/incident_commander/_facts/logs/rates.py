@@ -141,10 +141,6 @@ class MessageHistory:
                 covered_from.setdefault(log.log.pod, start)
         self._windows = [(start, end) for _, _, start, end in self._sources if start < end]
 
-    def has_baseline(self, onset: float) -> bool:
-        """Return True if a log covers the time before the onset."""
-        return _has_baseline(self._windows, onset)
-
     @cached_property
     def messages(self) -> dict[str, dict[IndexedLog, list[LineGroup]]]:
         """The lines of each message in each log, keyed by ``mask_variables``."""

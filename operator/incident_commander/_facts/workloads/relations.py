@@ -165,11 +165,6 @@ def _build_route_edges(evidence: Evidence) -> Iterator[Edge]:
                 yield Edge(reference(route), Relation.ROUTES, f"Service/{backend.namespace}/{backend.name}", citation)
 
 
-def iter_calls(evidence: Evidence, topology: Topology) -> Iterator[Edge]:
-    """Yield an edge from each workload to each Service that it calls, or to the workload if no Service is known."""
-    return _iter_selected_calls(evidence, topology, KNOWN_CALLS)
-
-
 def _iter_selected_calls(evidence: Evidence, topology: Topology, selection: Selection) -> Iterator[Edge]:
     cited: set[tuple[str, str]] = set()
     for call in build_dependency_graph(evidence, Inventory(topology)).select(selection).edges:

@@ -61,7 +61,7 @@ class Part:
     """Serialised revision records by workload UID, and the record of Jobs. Only the first ConfigMap has them."""
     unwatched: dict[str, datetime] = field(default_factory=dict)
     """Since when each resource had not been watched at the time of the last write."""
-    stored_version: tuple[str, str] | None = field(default=None, kw_only=True, compare=False)
+    stored_version: tuple[str, str] | None = field(default=None, compare=False)
     """The ConfigMap's UID and resourceVersion."""
 
     @classmethod

@@ -103,25 +103,9 @@ class Observation:
         return next((check.reason for check in self.checks if check.name == name), None)
 
     @property
-    def unhealthy_with_change(self) -> bool:
-        """Whether the workload is unhealthy while the change is still applied."""
-        return (
-            self.result(WORKLOAD_HEALTHY) is CheckResult.FAIL and self.result(CHANGE_IN_PLACE) is not CheckResult.FAIL
-        )
-
-    @property
-    def awaits_job(self) -> bool:
-        """Whether the target is a CronJob that has finished no Job since the write."""
-        return self.reason(WORKLOAD_HEALTHY) == "NoFinishedJob"
-
-    @property
     def failing(self) -> set[str]:
         """The names of the failed checks."""
         return {check.name for check in self.checks if check.result is CheckResult.FAIL}
-
-    def fails_only(self, name: str) -> bool:
-        """Return True if the workload is healthy and only the named check fails."""
-        return self.failing == {name} and self.result(WORKLOAD_HEALTHY) is CheckResult.PASS
 
 
 def was_reverted(measured: Verification | None, attempt: Attempt) -> bool:

@@ -235,8 +235,6 @@ def _build_result_schema(report_schema: Json) -> Json:
 class _StrictServer(MCPServer):
     """Rejects unknown arguments. The SDK ignores them, so a misspelt filter would return unfiltered data."""
 
-    lenient_tools: frozenset[str] = frozenset()
-    """Tools whose existing clients may send unknown arguments."""
     diagnosis_schema: Json | None = None
     is_core = False
     refusal = ""
@@ -259,7 +257,7 @@ class _StrictServer(MCPServer):
             raise ToolError(self.refusal)
         known = {tool.name: tool.input_schema["properties"] for tool in await self.list_tools()}.get(name)
         usage = f"{name} takes {', '.join(known or ())}"
-        if known is not None and name not in self.lenient_tools and arguments.keys() - known:
+        if known is not None and arguments.keys() - known:
             raise ToolError(f"unknown argument; {usage}")
         try:
             async with _report_progress(context, name):
@@ -316,7 +314,6 @@ def build_server(
     server = _StrictServer(name, instructions=instructions, version=version(name), log_level="WARNING")
     server.diagnosis_schema = _build_result_schema(diagnosis_schema) if diagnosis_schema else None
     server.is_core, server.refusal = is_core, refusal
-    server.lenient_tools = frozenset(function.__name__ for function in functions)
 
     def add_tool(tool: Callable[..., Awaitable[Json]], hints: ToolAnnotations = READ_ONLY) -> None:
         @wraps(tool)

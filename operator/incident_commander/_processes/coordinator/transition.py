@@ -58,18 +58,6 @@ class Transition:
         delay = self.requeue_seconds
         return replace(self, requeue_seconds=seconds if delay is None else min(delay, seconds))
 
-    def with_prefix(self, sentence: str) -> Transition:
-        """Return a copy with a sentence prepended to the status message, last timeline entry and last Event."""
-        *earlier, last = self.status.timeline
-        message = f"{sentence} {last.message[:1].upper()}{last.message[1:]}"[:1024]
-        timeline = [*earlier, last.model_copy(update={"message": message})]
-        status = self.status.model_copy(update={"message": message, "timeline": timeline})
-        announcements = (
-            *self.announcements[:-1],
-            *(replace(announcement, message=message) for announcement in self.announcements[-1:]),
-        )
-        return replace(self, status=status, announcements=announcements)
-
 
 @dataclass(slots=True)
 class Draft:

@@ -60,13 +60,6 @@ def select_recent_attempts(
     return RecentAttempts(last, list(filter(has_failed, last)))
 
 
-def should_trip(
-    history: Sequence[PastAttempt], *, now: datetime, reset_at: datetime | None, rule: BreakerRule
-) -> str | None:
-    """Return the reason to trip the breaker, or None."""
-    return _explain_trip(select_recent_attempts(history, now=now, reset_at=reset_at, rule=rule), rule)
-
-
 def select_attempts(
     history: Sequence[PastAttempt], state: Breaker, scope: str | None, *, now: datetime, rule: BreakerRule
 ) -> RecentAttempts:

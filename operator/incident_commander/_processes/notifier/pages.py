@@ -4,9 +4,9 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from incident_commander._facts.intake.severity import get_highest_severity, get_severity
-from incident_commander._reporting.history.attention import find_page_entry, get_phase_serial
+from incident_commander._reporting.history.attention import find_page_entry
 from incident_commander._reporting.history.request import is_report
-from incident_commander.api.attention import Attention, AttentionReason, AttentionState
+from incident_commander.api.attention import AttentionReason, AttentionState
 from incident_commander.api.incident import DestinationStatus, Incident, Outcome, Phase, TimelineEntry
 from incident_commander.api.notification_policy import ACTIONABLE_EVENTS
 from incident_commander.api.notification_policy import NotificationEvent as Event
@@ -40,7 +40,7 @@ def desired_page(incident: Incident) -> DesiredPage | None:
     entry, problem = last_phase_entry(incident), incident.status.problem or Problem()
     if entry is None:
         return None
-    attention = _get_attention(incident)
+    attention = incident.status.attention
     match attention.reason if attention else _infer_reason(incident, entry):
         case AttentionReason.FINISHED:
             return DesiredPage(PageState.RESOLVED, entry.at, Event.ENDED, entry)
@@ -55,12 +55,6 @@ def desired_page(incident: Incident) -> DesiredPage | None:
             return DesiredPage(PageState.ACKNOWLEDGED, claimed.at, Event.CLAIMED, claimed) if claimed else None
     event = paging_event(entry) if attention is None or attention.state is AttentionState.NEEDED else None
     return DesiredPage(PageState.TRIGGERED, entry.at, event, entry) if event is not None else None
-
-
-def _get_attention(incident: Incident) -> Attention | None:
-    """Return the stored decision, unless an earlier release has changed the phase since, as after a downgrade."""
-    attention = incident.status.attention
-    return attention if attention and attention.observed_serial == get_phase_serial(incident.status) else None
 
 
 def _infer_reason(incident: Incident, entry: TimelineEntry) -> AttentionReason | None:
@@ -130,7 +124,7 @@ def is_unpaged(incident: Incident, entry: TimelineEntry) -> bool:
 
 def is_failure_near(incident: Incident) -> bool:
     """Return True if the page table pages for a request to act on a forecast."""
-    attention = _get_attention(incident)
+    attention = incident.status.attention
     return attention is not None and attention.reason == AttentionReason.FAILURE_NEAR
 
 
@@ -180,7 +174,7 @@ def predates_page_tracking(incident: Incident) -> bool:
 
 def last_phase_entry(incident: Incident) -> TimelineEntry | None:
     """Return the timeline entry that set the current phase, or the one that paged for a fix that is still delayed."""
-    attention = _get_attention(incident)
+    attention = incident.status.attention
     stored = (entry for entry in incident.status.timeline if attention and attention.serial == (entry.serial or 0))
     return next(stored, None) or find_page_entry(incident)
 

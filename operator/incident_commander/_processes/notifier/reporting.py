@@ -11,7 +11,8 @@ from pydantic import ValidationError
 from incident_commander._core.ports import Clock, Cluster, File, PatchType, TakesFiles
 from incident_commander._processes.notifier.backoff import DeliveryBackoff
 from incident_commander._processes.notifier.messages import build_notice
-from incident_commander._processes.notifier.schedule import REMINDER, Rules, list_pending_notifications
+from incident_commander._processes.notifier.pages import REMINDER
+from incident_commander._processes.notifier.schedule import Rules, list_pending_notifications
 from incident_commander.api import kinds
 from incident_commander.api.incident import DestinationStatus, Incident, Phase
 from incident_commander.api.meta import format_time

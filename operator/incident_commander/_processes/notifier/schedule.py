@@ -31,7 +31,6 @@ from incident_commander.api.notification_policy import NotificationEvent as Even
 from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.reasons import Reason
 
-REMINDER = pages.REMINDER
 MAX_REMINDER_PERIOD = timedelta(days=1)
 _MIN_REMINDER_INTERVAL = timedelta(minutes=1)
 """Enforced here as well, for policies that bypassed CRD validation."""
@@ -95,14 +94,6 @@ class Rules:
                 return chosen
         ordinary = (p for p in self.policies if not p.spec.match.predicted)
         return [p for p in ordinary if _matches_subject(p.spec.match, incident)] or [self.otherwise]
-
-    def repeats(self, destination: str) -> bool:
-        """Return True if the destination receives reminders or escalation steps."""
-        return any(
-            any(n.destination == destination and n.remind_every for n in policy.spec.notify)
-            or any(destination in step.destinations for step in policy.spec.escalation)
-            for policy in self.policies
-        )
 
 
 def list_pending_notifications(
@@ -279,7 +270,7 @@ def _route_policy(
         due = next_delivery_time(spec.quiet_hours, severity, max(at, now))
         if first is None or due is None:
             continue
-        suffix = f"/{first:%Y%m%dT%H%M%SZ}" if event == REMINDER else ""
+        suffix = f"/{first:%Y%m%dT%H%M%SZ}" if event == pages.REMINDER else ""
         if index >= len(scheduled):
             suffix = _key_suffix(severity, first)
         effect = pages.page_effect(event, entry)
@@ -397,7 +388,7 @@ def _schedule_reminders(
     if first is None:
         return
     was_notified = state.at is not None and state.at >= entry.at
-    event = REMINDER if was_notified else pages.paging_event(entry) or Event.ESCALATED
+    event = pages.REMINDER if was_notified else pages.paging_event(entry) or Event.ESCALATED
     not_before = incident.current_snooze.until if incident.current_snooze is not None else first
     for step in spec.escalation:
         due = first + parse_duration(step.after)
@@ -413,7 +404,7 @@ def _schedule_reminders(
         ):
             due = (state.at or first) + max(parse_duration(notify.remind_every), _MIN_REMINDER_INTERVAL)
             if due - first <= MAX_REMINDER_PERIOD:
-                yield max(due, not_before), entry, REMINDER
+                yield max(due, not_before), entry, pages.REMINDER
 
 
 def _iter_new_events(

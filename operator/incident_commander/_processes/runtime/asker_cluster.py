@@ -1,11 +1,9 @@
 """A cluster client limited to what a user may read. Impersonation would also grant the user's write permissions."""
 
 from collections.abc import Sequence
-from datetime import datetime
 from typing import Any
 
-from incident_commander._core.ports import Cluster, Extended, LogRef, Object
-from incident_commander._core.ports.cluster import read_timed_log
+from incident_commander._core.ports import Cluster, Extended, Object
 from incident_commander._core.ports.investigator import Asker
 from incident_commander._facts.bundles.read_only import ReadOnly
 from incident_commander._facts.kube.fields import flag
@@ -30,21 +28,9 @@ class AskerCluster(ReadOnly):
         await self._require("list", kind, namespace)
         return await self._cluster.list(kind, namespace, **selectors)
 
-    async def logs(
-        self,
-        namespace: str,
-        pod: str,
-        container: str,
-        *,
-        timestamps: bool = False,
-        since: datetime | None = None,
-        **options: Any,
-    ) -> str:
-        """See ``ports.cluster.TimedLogs``."""
+    async def logs(self, namespace: str, pod: str, container: str, **options: Any) -> str:
+        """See ``ports.Cluster``."""
         await self._require("get", kinds.POD, namespace, pod, "log")
-        if timestamps:
-            ref = LogRef(namespace, pod, container, options.pop("previous", False))
-            return await read_timed_log(self._cluster, ref, since=since, **options)
         return await self._cluster.logs(namespace, pod, container, **options)
 
     async def offers(self, kind: Kind, subresource: str | None = None, *, fresh: bool = False) -> bool:

@@ -21,7 +21,7 @@ MIN_SNAPSHOT_INTERVAL = timedelta(minutes=5)
 MAX_SINK_WAIT = timedelta(days=7)
 """How long a finished Incident is retained for a sink that has not received it."""
 WAITING = "audit events wait for sink {}: "
-"""Prefix of the Event for a failing sink. Earlier versions of ``doctor`` match Events by it."""
+"""Prefix of the Event for a failing sink."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -25,7 +25,7 @@ MAX_STORE_CANDIDATES = 50
 
 
 class RecordedMemory:
-    """An ``IncidentMemory`` backed by the record ConfigMaps."""
+    """A search for similar past Incidents in the record ConfigMaps."""
 
     def __init__(
         self,

@@ -83,11 +83,6 @@ def score_agents(records: Iterable[Record]) -> list[Standing]:
     return _rank_standings(counts)
 
 
-def find_unreliable_runbooks(past: Iterable[Pattern]) -> dict[str, frozenset[str]]:
-    """Return, by cause, the Runbooks whose success rate is below 50% with 95% confidence."""
-    return select_unreliable_runbooks(Counter(trial for pattern in past for trial in iter_trials(pattern)))
-
-
 def iter_trials(pattern: Pattern) -> Iterator[tuple[str, str, bool]]:
     """Yield the cause, the Runbook and whether it helped, for each Runbook with a known result."""
     for runbook, helped in {trial.runbook: trial.helped for trial in pattern.tried}.items():
@@ -96,7 +91,7 @@ def iter_trials(pattern: Pattern) -> Iterator[tuple[str, str, bool]]:
 
 
 def select_unreliable_runbooks(trials: Counter[tuple[str, str, bool]]) -> dict[str, frozenset[str]]:
-    """Return the result of ``find_unreliable_runbooks`` from the counts of ``iter_trials``."""
+    """Return, by cause, the Runbooks whose success rate is below 50% with 95% confidence."""
     unreliable: defaultdict[str, set[str]] = defaultdict(set)
     for cause, runbook, _ in trials:
         helped, failed = trials[cause, runbook, True], trials[cause, runbook, False]

@@ -122,9 +122,9 @@ def test_siblings_include_unchanged_workloads_and_services(manager):
     service = build("web", mark("shop"), kinds.SERVICE)
     workloads = [trim(kinds.DEPLOYMENT, workload, ()) for workload in workloads]
     siblings = Siblings({kinds.DEPLOYMENT.resource: workloads, kinds.SERVICE.resource: [service]})
-    assert siblings.list_for_object(config) == [workloads[0], service]
+    assert siblings.list_members(find_application(config)) == [workloads[0], service]
     assert siblings.list_for_edits([write(config, 0, "kubectl-edit")]) == [workloads[0], service]
-    assert not siblings.list_for_object(build("unmarked"))
+    assert not siblings.list_members(find_application(build("unmarked")))
 
 
 @pytest.mark.parametrize("seed", range(40))

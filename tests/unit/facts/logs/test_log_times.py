@@ -3,7 +3,6 @@
 from datetime import UTC, datetime
 
 from incident_commander._core.ports import LogRef
-from incident_commander._core.ports.cluster import read_timed_log
 from incident_commander._facts.bundles.replay import read_evidence
 from incident_commander._facts.bundles.writer import Record, write_bundle
 from incident_commander._facts.collect.log_reader import parse_log
@@ -38,12 +37,3 @@ def test_bundle_keeps_times_and_redacts_as_without_them(tmp_path):
     plain, timed = (read_evidence(tmp_path / name).logs[0] for name in ("plain", "timed"))
     assert timed.lines == plain.lines
     assert timed.times[0] == NOON.timestamp()
-
-
-async def test_cluster_without_timed_logs_returns_its_tail_but_no_window():
-    class Plain:
-        async def logs(self, namespace, pod, container, *, previous=False, tail_lines=200, limit_bytes=1):
-            return "tail"
-
-    assert await read_timed_log(Plain(), REF, limit_bytes=9) == "tail"
-    assert await read_timed_log(Plain(), REF, limit_bytes=9, since=NOON) == ""

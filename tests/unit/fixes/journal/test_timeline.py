@@ -12,12 +12,13 @@ import pytest
 from incident_agents._diagnosis.engine import build_case
 from incident_agents._diagnosis.symptoms.config_edits import find_config_edit
 from incident_commander._core.ports.change_history import Unavailable
-from incident_commander._facts.changes.edited import explain_unrecorded, list_edits
+from incident_commander._facts.changes.edited import list_edits
 from incident_commander._facts.changes.timeline import build_timeline
 from incident_commander._facts.changes.workload_changes import list_all_changes, list_changes
 from incident_commander._facts.collect.gatherer import gather
 from incident_commander._facts.collect.scope import FULL, Scope
 from incident_commander._facts.kube.content import get_content
+from incident_commander._facts.redaction.markers import redact_content
 from incident_commander._fixes.journal import store as stores
 from incident_commander._fixes.journal.journal import Journal
 from incident_commander._fixes.journal.memory import Memory
@@ -160,15 +161,16 @@ async def test_redacted_value_blocks_nothing_and_its_change_is_known(password, c
     live = shop.put(kinds.DEPLOYMENT, "web", workload("web", MODE="fast", DB_PASSWORD=password))
     versions = await shop.read(kinds.DEPLOYMENT)
     assert versions[0].changed_redactions == ("/spec/template/spec/containers/0/env/1/value",) * changed
-    assert list_edits(versions)[0].unavailable is explain_unrecorded(versions, live) is None
+    assert list_edits(versions)[0].unavailable is None
+    assert versions[0].content == redact_content(kinds.DEPLOYMENT, live)
     assert "hunter" not in repr(versions)
 
 
 async def test_rate_limit_is_reported_during_and_after_the_hour():
     shop = Recorder()
     for size in range(30):
-        live = shop.put(kinds.CONFIG_MAP, "web", data(size=size))
-    assert explain_unrecorded(await shop.read(), live) is Unavailable.RATE_LIMIT
+        shop.put(kinds.CONFIG_MAP, "web", data(size=size))
+    assert (await shop.read())[0].reached_rate_limit
     shop.now += timedelta(hours=1)
     assert [edit.unavailable for edit in list_edits(await shop.read())] == [Unavailable.RATE_LIMIT]
 

@@ -5,10 +5,10 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from incident_commander._facts.promql.lookback import measure_alert_lookback, measure_lookback
-from incident_commander._fixes.verification.judge import decide_verdict
 from incident_commander._fixes.verification.observation import WORKLOAD_HEALTHY, Observation, alert_check
 from incident_commander.api.incident import Alert, AlertStatus, Check, CheckResult
 from incident_commander.api.plan import VerificationPlan
+from tests.unit.fixes.verification.window import decide
 
 
 @pytest.mark.parametrize(
@@ -34,4 +34,4 @@ def test_a_short_window_waits_for_the_alerts_range(
     checks = (Check(name=WORKLOAD_HEALTHY, result=health), alert_check(True, "firing"))
     observation = Observation(checks, alert_lookback=measure_alert_lookback([alert]))
     plan, now = VerificationPlan(window_seconds=60), start + timedelta(seconds=elapsed)
-    assert decide_verdict(plan, observation, started_at=start, now=now).result is result
+    assert decide(plan, observation, started_at=start, now=now) is result

@@ -120,12 +120,13 @@ def test_a_finished_incident_without_a_timeline_neither_pages_nor_is_written(pha
     assert poll(board, 3600, MEASURED) == Transition(stored)
 
 
-def test_the_notifier_follows_the_stored_decision_until_an_earlier_release_changes_the_phase():
+def test_the_notifier_follows_the_stored_decision():
     board = Board()
     declined = enter(board, Phase.ESCALATED).model_copy(update={"reason": AttentionReason.DECLINED})
     board.status = board.status.model_copy(update={"attention": declined})
     assert desired_page(board.incident).state is PageState.ACKNOWLEDGED
-    board.status = Draft(board.incident, NOW).set(phase=Phase.RESOLVED).record(Reason.REMEDIATED, "").build().status
+    step = Draft(board.incident, NOW).set(phase=Phase.RESOLVED).record(Reason.REMEDIATED, "").build()
+    board.status = add_attention(board.view(now=NOW), step).status
     assert desired_page(board.incident).state is PageState.RESOLVED
 
 

@@ -6,12 +6,11 @@ from datetime import timedelta
 import pytest
 
 from incident_commander._fixes.guards.attempt_record import compact_attempt
-from incident_commander._fixes.guards.breaker import parse_breaker
+from incident_commander._fixes.guards.breaker import Breaker, parse_breaker
 from incident_commander._processes.executor.breaker import (
     BreakerRule,
     find_trips,
     select_recent_attempts,
-    should_trip,
     simulate_undo,
 )
 from incident_commander.api.incident import StepOutcome
@@ -25,13 +24,13 @@ def test_three_of_five_within_the_hour_trip_it_and_the_reason_names_who_took_the
     failed = past(StepOutcome.FAILED, uid="b", minutes_ago=20)
     good = [past(uid=f"g{n}", minutes_ago=30 + n) for n in (1, 2)]
     history = [by_ann, failed, *good]
-    assert should_trip(history, now=NOW, reset_at=None, rule=RULE) is None
+    assert find_trips(history, Breaker(), now=NOW, rule=RULE) == {}
     history.append(past(StepOutcome.UNDONE, uid="c", minutes_ago=1))
-    why = should_trip(history, now=NOW, reset_at=None, rule=RULE)
+    why = find_trips(history, Breaker(), now=NOW, rule=RULE)["shop"]
     assert why == (
         "3 of the last 5 attempts failed or were undone: shop/a (undone by ann), shop/b (Failed), shop/c (Undone)"
     )
-    assert should_trip(history, now=NOW, reset_at=NOW - timedelta(minutes=40), rule=RULE) is None
+    assert find_trips(history, Breaker(reset_at=NOW - timedelta(minutes=40)), now=NOW, rule=RULE) == {}
 
 
 def test_what_is_about_to_be_undone_is_foreseen() -> None:

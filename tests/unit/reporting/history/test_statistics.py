@@ -1,5 +1,6 @@
 """How often Runbooks and agents were right, and how sure that is."""
 
+from collections import Counter
 from datetime import timedelta
 
 import pytest
@@ -10,9 +11,10 @@ from incident_commander._reporting.history.record import Record
 from incident_commander._reporting.history.statistics import (
     Standing,
     compute_wilson_interval,
-    find_unreliable_runbooks,
+    iter_trials,
     score_agents,
     score_runbooks,
+    select_unreliable_runbooks,
 )
 from incident_commander.api.pattern import Trial
 from tests.unit.core.consensus.council import NOW
@@ -69,6 +71,7 @@ def test_an_agent_is_right_that_was_against_what_did_not_help() -> None:
 @pytest.mark.parametrize(("good", "bad", "surely"), [(0, 4, True), (0, 3, False), (1, 7, True), (4, 4, False)])
 def test_a_runbook_is_doubted_that_surely_failed_more_often_than_it_helped(good: int, bad: int, surely: bool) -> None:
     past = [record(trial(good=True), cause="MemoryLeak")] * good + [record(trial(good=False), cause="MemoryLeak")] * bad
-    assert find_unreliable_runbooks([*past, record(trial(good=False), cause="BadCommand")]) == (
+    past.append(record(trial(good=False), cause="BadCommand"))
+    assert select_unreliable_runbooks(Counter(entry for pattern in past for entry in iter_trials(pattern))) == (
         {"MemoryLeak": frozenset({"rollback"})} if surely else {}
     )

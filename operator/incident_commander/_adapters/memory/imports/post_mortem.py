@@ -11,7 +11,6 @@ from typing import Any
 from incident_commander._adapters.memory.imports.entry import (
     Unusable,
     find_ambiguous_date,
-    find_time,
     find_times,
     link,
     list_alerts,
@@ -75,10 +74,10 @@ _MAX_DATE_SPREAD = timedelta(days=7)
 _DATE_ADVICE = "begin it with a line such as `Date: 2026-11-30`"
 
 
-def parse_post_mortem(name: str, text: str, fallback_text: str = "", source_id: str = "") -> Pattern:
+def parse_post_mortem(name: str, text: str, source_id: str = "") -> Pattern:
     """Convert a post-mortem to a Pattern. Raises ``Unusable``.
 
-    The file ``name`` and ``fallback_text`` are fallback sources for the date. ``source_id`` determines the UID, so a
+    The file ``name`` is a fallback source for the date. ``source_id`` determines the UID, so a
     reimport replaces the entry; it defaults to the document's URL.
     """
     front, body = _split_front_matter(text)
@@ -92,7 +91,7 @@ def parse_post_mortem(name: str, text: str, fallback_text: str = "", source_id: 
         title = re.split(r"(?<=[.!?])\s", sections["summary"], maxsplit=1)[0].rstrip(".") or title
     title = to_short_line(metadata.get("title") or title or PurePath(name).stem)
     file = PurePath(name).name
-    began = _find_start({"date": sections["date"], **metadata}, f"{file} {title}", narrative, fallback_text)
+    began = _find_start({"date": sections["date"], **metadata}, f"{file} {title}", narrative)
     if not body.strip():
         raise Unusable("the document is empty")
     story = " ".join(
@@ -136,7 +135,7 @@ def _split_front_matter(text: str) -> tuple[Mapping[str, Any], str]:
     return (front, text[match.end() :]) if isinstance(front, dict) else ({}, text)
 
 
-def _find_start(labels: Mapping[str, Any], names: str, narrative: str, fallback: str) -> datetime:
+def _find_start(labels: Mapping[str, Any], names: str, narrative: str) -> datetime:
     """Return the labelled date, else one in the file name or title, else one in the text.
 
     Raises ``Unusable`` instead of guessing.
@@ -163,8 +162,6 @@ def _find_start(labels: Mapping[str, Any], names: str, narrative: str, fallback:
             problem = f"the date is ambiguous: the text has dates from {min(times):%F} to {max(times):%F}"
         elif times:
             return times[0]
-    if began := find_time([fallback]):
-        return began
     raise Unusable(f"{problem or 'no date in it'}; {_DATE_ADVICE}")
 
 

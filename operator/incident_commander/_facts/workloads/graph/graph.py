@@ -63,9 +63,9 @@ class Subgraph:
         """Return what a workload depends on, directly or through others."""
         return _follow(origin, self._list_targets, is_direct)
 
-    def list_callers(self, target: str, *, is_direct: bool = False) -> list[str]:
+    def list_callers(self, target: str) -> list[str]:
         """Return what depends on a workload, queue or store, directly or through others."""
-        return _follow(target, self._list_origins, is_direct)
+        return _follow(target, self._list_origins, is_direct=False)
 
     def list_sharing(self, origin: str) -> list[str]:
         """Return the other workloads that have an edge to one of this workload's targets, such as its store."""

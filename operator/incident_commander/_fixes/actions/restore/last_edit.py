@@ -1,7 +1,4 @@
-"""Reversal of an object's last edit, for a step that names no versions.
-
-Signed plans of earlier releases hold these exact operations, so the fields and their order must not change.
-"""
+"""Reversal of an object's last edit, for a step that names no versions."""
 
 import copy
 from collections.abc import Mapping, Sequence

@@ -102,11 +102,6 @@ class OidcClient:
         self.error_cookie.clear(request, response)
         return response
 
-    async def finish_login(self, request: Request) -> tuple[str, dict[str, Any], str]:
-        """Return the ID token, its validated claims and the path to continue at. Raises ``ApiError``."""
-        tokens, next_path = await self.redeem_code(request)
-        return tokens.id_token, tokens.claims, next_path
-
     async def redeem_code(self, request: Request) -> tuple[Tokens, str]:
         """Return the callback's tokens and the path to continue at. Raises ``ApiError``."""
         query = request.query_params

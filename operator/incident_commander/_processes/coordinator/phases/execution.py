@@ -49,7 +49,6 @@ from incident_commander.api.jobs import JobResult, JobRun, JobStage
 from incident_commander.api.plan import ActionName, VerificationPlan
 from incident_commander.api.reasons import Reason
 
-STALE_REASONS = OUT_OF_DATE
 _UNDO_RECOVERY_TIME = timedelta(seconds=90)
 """How long restored pods may take to serve again before on-call is paged."""
 
@@ -160,7 +159,7 @@ def _handle_refusal(view: View, draft: Draft, attempt: Attempt) -> Transition:
         return draft.end(*end, attempt.message, resolved=False).build()
     if attempt.reason == NOT_CARRIED_OUT:
         return escalate(draft, Reason.EXECUTION_TIMED_OUT, attempt.message)
-    if attempt.reason in (*STALE_REASONS, Reason.TARGET_DELETED):
+    if attempt.reason in (*OUT_OF_DATE, Reason.TARGET_DELETED):
         return replan_or_escalate(view, draft, Reason.PLAN_STALE, message)
     return apply_hold(view, draft) or escalate(draft, Reason.GUARD_REFUSED, f"the executor refused the fix. {message}")
 

@@ -7,13 +7,15 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from incident_commander._facts.workloads.health.course import RolloutProgress
-from incident_commander._fixes.verification.judge import decide_verdict
 from incident_commander._fixes.verification.observation import WORKLOAD_HEALTHY, Observation, alert_check, check_promql
+from incident_commander._fixes.verification.outage.assess import Fix, assess
 from incident_commander.api.incident import Check, CheckResult
 from incident_commander.api.plan import PromQLCheck, VerificationPlan
+from tests.unit.fixes.verification.window import decide
 
 START = datetime(2026, 1, 1, tzinfo=UTC)
 PLAN = VerificationPlan(window_seconds=300, settle_seconds=30, poll_seconds=15)
+FIX = Fix(PLAN, START, were_pods_healthy=False, has_same_cause=True)
 results = st.sampled_from(list(CheckResult))
 
 
@@ -28,10 +30,11 @@ def at(seconds: float) -> datetime:
 
 @given(st.lists(results, max_size=5), st.floats(0, 299.9), st.booleans())
 def test_nothing_passes_before_the_end_of_the_window(found: list[CheckResult], after: float, failed: bool) -> None:
-    verdict = decide_verdict(PLAN, observed(*found, failed=failed), started_at=START, now=at(after))
-    assert verdict.result in (None, CheckResult.FAIL)
-    if verdict.result is None:
-        assert 0 < verdict.again_seconds <= PLAN.poll_seconds
+    seen = observed(*found, failed=failed)
+    result = decide(PLAN, seen, started_at=START, now=at(after))
+    assert result in (None, CheckResult.FAIL)
+    if result is None:
+        assert 0 < assess(seen, FIX, at(after)).poll_seconds <= PLAN.poll_seconds
 
 
 @given(st.lists(results, max_size=5), st.booleans())
@@ -39,8 +42,7 @@ def test_at_the_end_one_failure_fails_and_what_stays_unknown_is_inconclusive(
     found: list[CheckResult], failed: bool
 ) -> None:
     first, last = (
-        decide_verdict(PLAN, observed(*found, failed=failed), started_at=START, now=at(seconds)).result
-        for seconds in (300, 600)
+        decide(PLAN, observed(*found, failed=failed), started_at=START, now=at(seconds)) for seconds in (300, 600)
     )
     if CheckResult.FAIL in found:
         assert first is CheckResult.FAIL
@@ -53,8 +55,8 @@ def test_at_the_end_one_failure_fails_and_what_stays_unknown_is_inconclusive(
 def test_what_cannot_be_measured_holds_people_up_for_five_minutes_at_most() -> None:
     plan = PLAN.model_copy(update={"window_seconds": 1800})
     blind = observed(CheckResult.INCONCLUSIVE)
-    assert decide_verdict(plan, blind, started_at=START, now=at(1800 + 299)).result is None
-    assert decide_verdict(plan, blind, started_at=START, now=at(1800 + 300)).result is CheckResult.INCONCLUSIVE
+    assert decide(plan, blind, started_at=START, now=at(1800 + 299)) is None
+    assert decide(plan, blind, started_at=START, now=at(1800 + 300)) is CheckResult.INCONCLUSIVE
 
 
 @pytest.mark.parametrize(
@@ -71,24 +73,22 @@ def test_a_workload_that_is_on_its_way_gets_a_second_window(
     course: RolloutProgress, helped: bool, at_the_end: CheckResult | None, a_window_later: CheckResult
 ) -> None:
     seen = Observation((Check(name=WORKLOAD_HEALTHY, result=CheckResult.FAIL),), progress=course)
-    found = [
-        decide_verdict(PLAN, seen, started_at=START, now=at(seconds), helped=helped).result for seconds in (300, 600)
-    ]
+    found = [decide(PLAN, seen, started_at=START, now=at(seconds), helped=helped) for seconds in (300, 600)]
     assert found == [at_the_end, a_window_later]
 
 
 def test_a_failure_for_good_ends_the_wait_but_not_before_things_settled() -> None:
     doomed = observed(CheckResult.FAIL, failed=True)
-    assert decide_verdict(PLAN, doomed, started_at=START, now=at(29)).result is None
-    assert decide_verdict(PLAN, doomed, started_at=START, now=at(30)).result is CheckResult.FAIL
+    assert decide(PLAN, doomed, started_at=START, now=at(29)) is None
+    assert decide(PLAN, doomed, started_at=START, now=at(30)) is CheckResult.FAIL
 
 
 def test_a_symptom_that_may_still_pass_is_waited_for() -> None:
-    assert decide_verdict(PLAN, observed(CheckResult.FAIL), started_at=START, now=at(200)).result is None
+    assert decide(PLAN, observed(CheckResult.FAIL), started_at=START, now=at(200)) is None
 
 
 def test_the_last_poll_is_at_the_end_of_the_window_and_not_after_it() -> None:
-    assert decide_verdict(PLAN, observed(), started_at=START, now=at(295)).again_seconds == 5
+    assert assess(observed(), FIX, at(295)).poll_seconds == 5
 
 
 class TestAnAlertThatLingers:
@@ -97,7 +97,7 @@ class TestAnAlertThatLingers:
     FIRING = alert_check(True, "still firing")
 
     def verdict(self, seconds: float, *checks: Check) -> CheckResult | None:
-        return decide_verdict(PLAN, Observation(checks), started_at=START, now=at(seconds)).result
+        return decide(PLAN, Observation(checks), started_at=START, now=at(seconds))
 
     def test_is_waited_for_one_more_window_while_the_workload_is_healthy(self) -> None:
         assert self.verdict(300, self.HEALTHY, self.FIRING) is None
