@@ -16,7 +16,8 @@ import numpy as np
 
 from bench import releases
 from bench.releases import END, START, STEP, TICK, Array, Noise, draw_noise, draw_scale, to_time
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind, Interval, ObjectEdit
+from incident_commander._facts.changes.edits import ChangeKind, Interval, ObjectEdit
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.releases.judge import judge_release
 from incident_commander._facts.releases.paths import group_changes
 from incident_commander._facts.releases.traffic import Traffic

@@ -11,7 +11,7 @@ from incident_commander._core.ports import Object
 from incident_commander._facts.intake.foreign import is_signal
 from incident_commander._facts.intake.target import get_alert_candidates
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import list_claims, selects
+from incident_commander._facts.kube.ownership import list_claims, selects
 from incident_commander._facts.kube.pods import Container
 from incident_commander._facts.logs.addresses import (
     CONNECTION_FAILURES,

@@ -6,7 +6,8 @@ from datetime import datetime, timedelta
 from incident_agents._diagnosis.attribution.findings import build_change_finding
 from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.engine import build_hypothesis
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind, list_changes
+from incident_commander._facts.changes.edits import ChangeKind
+from incident_commander._facts.changes.workload_changes import Change, list_changes
 from incident_commander._facts.collect.release_growth import ReleaseGrowth
 from incident_commander._facts.workloads.revisions import RevisionHistory
 from incident_commander._fixes.planning.change_steps import FACT_BY_ACTION, REVERT_EFFECTS, SUSPECTED_CHANGE

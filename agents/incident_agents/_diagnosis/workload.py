@@ -11,7 +11,7 @@ from incident_agents._diagnosis.revision_health import was_revision_healthy
 from incident_agents._diagnosis.topology.server_logs import detect_log_format
 from incident_commander._core.ports import Object, Series
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import Objects
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.kube.revisions import (
     Revision,
     has_same_template,

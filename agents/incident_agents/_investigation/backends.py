@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from incident_agents._diagnosis.topology.callers import known_services
 from incident_agents._investigation.scope import Scope
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import selects
+from incident_commander._facts.kube.ownership import selects
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander.api import kinds
 

@@ -9,7 +9,7 @@ from incident_agents._investigation.tools.analysis import find_symptoms
 from incident_agents._investigation.tools.support.changes import list_entries
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.mounts import pod_spec, read_by
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.text.reachability import find_reachable
 from incident_commander._facts.workloads.relations import Relation, build_graph

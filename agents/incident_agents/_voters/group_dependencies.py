@@ -20,7 +20,7 @@ from incident_agents._diagnosis.topology.dependencies import get_dependency_grap
 from incident_agents._diagnosis.topology.stores import find_service_backend
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.ports import ChangeHistory, Clock, Cluster
-from incident_commander._facts.changes.workload_changes import ChangeKind
+from incident_commander._facts.changes.edits import ChangeKind
 from incident_commander._facts.collect.gatherer import gather
 from incident_commander._facts.collect.scope import Limits, Scope
 from incident_commander._facts.snapshot.evidence import Evidence

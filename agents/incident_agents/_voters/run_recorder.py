@@ -24,7 +24,7 @@ from incident_commander._facts.collect.first_logs import parse_head
 from incident_commander._facts.collect.scope import DEFAULT_LIMITS
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.listing import format_selector
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander._facts.redaction.redactor import Redactor
 from incident_commander._facts.snapshot.evidence import Log, RecordedRuns
 from incident_commander._facts.workloads.first_starts import FirstStart, find_latest_upgrade

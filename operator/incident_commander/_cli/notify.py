@@ -8,11 +8,12 @@ from pathlib import Path
 
 from incident_commander._adapters.destinations.content import build_content
 from incident_commander._cli.checks.destinations import read_destination_names, read_link_templates
-from incident_commander._cli.render.text import format_age, styled
+from incident_commander._cli.render.text import styled
 from incident_commander._cli.work.failure import CommandError, ExitCode
 from incident_commander._cli.work.files import read_objects
 from incident_commander._cli.work.session import CommandContext, read_as
 from incident_commander._core.ports import Notice
+from incident_commander._facts.text.phrases import format_age
 from incident_commander._processes.notifier.messages import build_notice
 from incident_commander._processes.notifier.pages import REMINDER
 from incident_commander._processes.notifier.policies import (

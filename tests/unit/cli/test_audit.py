@@ -12,11 +12,11 @@ from incident_commander._adapters.clock import SystemClock
 from incident_commander._adapters.event_sinks import file
 from incident_commander._cli.apps import full_app
 from incident_commander._cli.options import ConnectionOptions
-from incident_commander._cli.render.text import format_age
 from incident_commander._cli.work.session import Connection, Session
 from incident_commander._core.ports import Clock, NullTelemetry, Object, PatchType
 from incident_commander._facts.intake.known import summarise_incident
 from incident_commander._facts.kube import fields
+from incident_commander._facts.text.phrases import format_age
 from incident_commander._processes.coordinator.retention import Rule, select_for_deletion, to_deletion_candidate
 from incident_commander._processes.notifier.recording import Recorder
 from incident_commander._processes.runtime import predicates

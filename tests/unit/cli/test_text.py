@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander._cli.render.text import format_age, to_printable, to_printable_lines, wrap_text
+from incident_commander._facts.text.phrases import format_age, to_printable, to_printable_lines, wrap_text
 
 
 @given(st.text())

@@ -9,7 +9,7 @@ from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.ports import Object
 from incident_commander._facts.changes.differences import diff_values
 from incident_commander._facts.changes.edited import list_edits
-from incident_commander._facts.changes.workload_changes import ChangeKind, ObjectEdit
+from incident_commander._facts.changes.edits import ChangeKind, ObjectEdit
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.revisions import pods_of_revision
 from incident_commander.api import kinds

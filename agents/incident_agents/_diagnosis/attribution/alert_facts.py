@@ -14,7 +14,8 @@ from incident_agents._diagnosis.symptoms.alerts import is_status_or_scrape_alert
 from incident_agents._diagnosis.symptoms.explained_alerts import find_unexplained_alerts
 from incident_agents._diagnosis.workload import RECENT_ROLLOUT
 from incident_commander._core.tables.attribution.facts import Alternative, Harm, Link, Reach, Timing
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind
+from incident_commander._facts.changes.edits import ChangeKind
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.kube.ownership import selects_template
 from incident_commander._facts.metrics.symptoms.signals import PLATFORM_METRIC
 from incident_commander._facts.promql.alert_expression import list_selectors

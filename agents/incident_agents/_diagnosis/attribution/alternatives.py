@@ -17,8 +17,9 @@ from incident_agents._diagnosis.finding import Finding
 from incident_agents._diagnosis.topology.calls import transitive_callees
 from incident_agents._diagnosis.topology.stores import find_service_backend
 from incident_commander._core.tables.attribution.facts import Alternative
+from incident_commander._facts.changes.edits import ChangeKind
 from incident_commander._facts.changes.timing import PROPAGATION_SECONDS, is_loaded_by_pods
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.kube import fields
 from incident_commander._facts.metrics.symptoms.symptom import Quantity
 from incident_commander._facts.metrics.workers.health import QueueState

@@ -17,14 +17,9 @@ from incident_agents._diagnosis.attribution.operands import join_effects
 from incident_agents._diagnosis.attribution.secret_edits import split_secret_rollouts
 from incident_agents._diagnosis.case import Case, cached_per_case, group_by
 from incident_agents._diagnosis.workload import Workload
+from incident_commander._facts.changes.edits import ChangeKind, Interval, ObjectEdit
 from incident_commander._facts.changes.timing import ADMISSION_KINDS
-from incident_commander._facts.changes.workload_changes import (
-    Change,
-    ChangeKind,
-    Interval,
-    ObjectEdit,
-    list_all_changes,
-)
+from incident_commander._facts.changes.workload_changes import Change, list_all_changes
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.backends import list_backend_names
 from incident_commander._facts.kube.mounts import pod_spec

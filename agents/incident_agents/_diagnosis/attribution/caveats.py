@@ -11,7 +11,8 @@ from incident_agents._diagnosis.attribution.outages import Outage, Reading, list
 from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.topology.stores import detect_datastore
 from incident_agents._diagnosis.workload import Workload
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind
+from incident_commander._facts.changes.edits import ChangeKind
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.kube.ownership import selects_template
 from incident_commander._facts.metrics.symptoms.steps import Step, average
 from incident_commander._facts.metrics.symptoms.symptom import Quantity, Symptom

@@ -9,7 +9,8 @@ from incident_agents._diagnosis.attribution.suspect import Observation
 from incident_agents._diagnosis.case import Case, cached_per_case
 from incident_commander._core.tables.attribution.facts import Link
 from incident_commander._facts.changes.change_sets import Basis, ChangeSet, Siblings, list_change_sets
-from incident_commander._facts.changes.workload_changes import Change, ObjectEdit
+from incident_commander._facts.changes.edits import ObjectEdit
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.applications import Application
 from incident_commander._fixes.planning.change_steps import CHANGE_SET, FAILING_WORKLOADS, encode_list

@@ -9,7 +9,8 @@ from incident_agents._diagnosis.case import group_by
 from incident_agents._diagnosis.finding import MAX_FACT_LENGTH
 from incident_agents._diagnosis.remedy import Remedy
 from incident_commander._core.ports import Object
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind, ObjectEdit
+from incident_commander._facts.changes.edits import ChangeKind, ObjectEdit
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.collect.gaps import format_names
 from incident_commander._facts.kube import fields
 from incident_commander._facts.redaction.settings import mask_field

@@ -2,7 +2,8 @@
 
 from incident_agents._diagnosis.attribution.reversals import Revert
 from incident_agents._diagnosis.finding import MAX_FACT_LENGTH
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind, ObjectEdit
+from incident_commander._facts.changes.edits import ChangeKind, ObjectEdit
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.kube.revisions import list_changed_checksums, names_secret
 from incident_commander._fixes.actions.delegated.revert import format_change
 from incident_commander._fixes.actions.restore.preview import Preview

@@ -20,7 +20,8 @@ from incident_agents._diagnosis.finding import Finding
 from incident_agents._diagnosis.topology.calls import transitive_callees
 from incident_commander._core.tables.revert_method import Way
 from incident_commander._facts.changes.change_sets import ChangeSet, list_change_sets
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind, ObjectEdit
+from incident_commander._facts.changes.edits import ChangeKind, ObjectEdit
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.kube.mounts import get_sources
 from incident_commander._facts.kube.ownership import selects_template
 from incident_commander._facts.workloads.config_state import has_started_since

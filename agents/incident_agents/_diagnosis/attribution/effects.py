@@ -9,7 +9,8 @@ from incident_agents._diagnosis.case import Case
 from incident_commander._core.ports import Object
 from incident_commander._core.tables.attribution.facts import Content
 from incident_commander._facts.changes.differences import Difference, diff_values
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind, ObjectEdit
+from incident_commander._facts.changes.edits import ChangeKind, ObjectEdit
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.backends import iter_route_backends, list_backend_names
 from incident_commander._facts.kube.mounts import list_uses, pod_spec

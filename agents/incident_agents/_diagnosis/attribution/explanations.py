@@ -20,7 +20,7 @@ from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.tables.attribution.facts import Harm, Link, Timing
 from incident_commander._core.tables.attribution.table import Decision, Rule
 from incident_commander._core.tables.cause import facts as causes
-from incident_commander._facts.changes.workload_changes import ChangeKind
+from incident_commander._facts.changes.edits import ChangeKind
 from incident_commander._facts.logs.gist import extract_message
 from incident_commander._fixes.planning.change_steps import CHANGE_FIT, FAILURE_LINK, LAST_WORKING_STATE
 from incident_commander.api.certainty import RESTARTED_DATASTORE

@@ -20,7 +20,8 @@ from incident_agents._diagnosis.reasons.migrations import ROLL_FORWARD_REMEDY, d
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.tables.cause.facts import FixResult
 from incident_commander._core.tables.revert_method import Way
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind
+from incident_commander._facts.changes.edits import ChangeKind
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.migrators import runs_migration_tool
 from incident_commander._facts.kube.mounts import pod_spec

@@ -7,8 +7,8 @@ from incident_agents._diagnosis.attribution.outages import find_outages
 from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.ports import Object
-from incident_commander._facts.changes.edits import build_job_run
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind, ObjectEdit
+from incident_commander._facts.changes.edits import ChangeKind, ObjectEdit, build_job_run
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.mounts import pod_spec
 from incident_commander._facts.workloads.health import finished_at

@@ -27,7 +27,8 @@ from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.ports import Object
 from incident_commander._core.tables.attribution.facts import Link
 from incident_commander._facts.changes.differences import Difference
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind, ObjectEdit
+from incident_commander._facts.changes.edits import ChangeKind, ObjectEdit
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.collect.gaps import OWN_DNS_FAILURE
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.mounts import pod_spec

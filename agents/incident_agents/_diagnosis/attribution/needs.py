@@ -11,7 +11,7 @@ from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._facts.changes.change_sets import ChangeSet
 from incident_commander._facts.changes.differences import Difference
-from incident_commander._facts.changes.workload_changes import ChangeKind, ObjectEdit
+from incident_commander._facts.changes.edits import ChangeKind, ObjectEdit
 from incident_commander._facts.kube import fields
 from incident_commander._facts.workloads.config_state import readiness_changed_at
 

@@ -16,8 +16,9 @@ from incident_agents._diagnosis.finding import Finding
 from incident_agents._diagnosis.onset import read_healthy_runs
 from incident_agents._diagnosis.workload import RECENT_ROLLOUT
 from incident_commander._core.tables.attribution.facts import Alternative, Harm, Link, Reach, Timing
+from incident_commander._facts.changes.edits import ChangeKind
 from incident_commander._facts.changes.timing import ADMISSION_KINDS
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.healthy_runs import HealthyRun
 from incident_commander.api.causes import Cause

@@ -10,7 +10,8 @@ from incident_agents._diagnosis.attribution.suspect import Suspect
 from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.workload import RECENT_ROLLOUT
 from incident_commander._core.tables.attribution.facts import Link, Revert
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind, ObjectEdit
+from incident_commander._facts.changes.edits import ChangeKind, ObjectEdit
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.kube.mounts import get_sources
 
 

@@ -16,7 +16,8 @@ from incident_agents._diagnosis.remedy import Remedy
 from incident_agents._diagnosis.symptoms.config_edits import find_stale_config
 from incident_agents._diagnosis.topology.stores import detect_datastore
 from incident_agents._diagnosis.workload import Workload
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind, ObjectEdit
+from incident_commander._facts.changes.edits import ChangeKind, ObjectEdit
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.metrics.symptoms.symptom import Quantity
 from incident_commander._fixes.planning.change_steps import LAST_WORKING_STATE, Reversal, encode_reversals
 from incident_commander.api.causes import Cause

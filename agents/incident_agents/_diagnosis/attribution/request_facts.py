@@ -29,8 +29,9 @@ from incident_agents._diagnosis.topology.callers import known_services
 from incident_commander._core.ports import Object
 from incident_commander._core.tables.attribution.facts import Alternative, Harm, Link, Reach, Timing
 from incident_commander._facts.changes.change_sets import Basis
+from incident_commander._facts.changes.edits import ChangeKind
 from incident_commander._facts.changes.timing import PROPAGATION_SECONDS, compare_with_step, is_loaded_by_pods
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.revisions import pods_of_revision
 from incident_commander._facts.metrics.symptoms.symptom import Quantity, Symptom

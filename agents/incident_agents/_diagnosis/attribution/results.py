@@ -9,8 +9,9 @@ from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.finding import Finding
 from incident_agents._diagnosis.reasons.migrations import describe_migration
 from incident_commander._core.tables.cause.facts import FixResult
+from incident_commander._facts.changes.edits import UNREVERTED_KINDS, ChangeKind, ObjectEdit
 from incident_commander._facts.changes.reverts import invert
-from incident_commander._facts.changes.workload_changes import UNREVERTED_KINDS, Change, ChangeKind, ObjectEdit
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.kube.revisions import has_same_template
 from incident_commander._fixes.planning.failed_reverts import (
     CHANGE_CAUSES,

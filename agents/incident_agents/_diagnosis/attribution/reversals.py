@@ -13,8 +13,9 @@ from incident_commander._core.ports.change_history import Unavailable
 from incident_commander._core.tables.revert_method import WAYS_BACK, Record, Shape, Way, WayFacts, Writer
 from incident_commander._core.tables.row import find_row
 from incident_commander._facts.changes.edited import ObjectChange, list_edits
+from incident_commander._facts.changes.edits import UNREVERTED_KINDS, ChangeKind, ObjectEdit
 from incident_commander._facts.changes.reverts import invert, list_field_edits
-from incident_commander._facts.changes.workload_changes import UNREVERTED_KINDS, Change, ChangeKind, ObjectEdit
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.mounts import list_uses, pod_spec
 from incident_commander._facts.kube.revisions import Revision

@@ -5,8 +5,9 @@ from dataclasses import replace
 
 from incident_agents._diagnosis.attribution.effects import list_differences
 from incident_agents._diagnosis.case import Case
+from incident_commander._facts.changes.edits import ChangeKind, ObjectEdit
 from incident_commander._facts.changes.helm_upgrade import MAX_UPGRADE_DURATION
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind, ObjectEdit
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.kube.authors import last_edit
 from incident_commander._facts.kube.mounts import get_sources
 from incident_commander._facts.kube.revisions import CHART_VERSION_LABELS, list_changed_checksums, names_secret

@@ -39,8 +39,8 @@ from incident_commander._core.consensus.autonomy.record import format_name
 from incident_commander._core.tables.attribution.facts import Alternative, Link, Timing
 from incident_commander._core.tables.attribution.table import Decision, Rule
 from incident_commander._core.tables.cause.facts import CauseFacts, Fit, Path
+from incident_commander._facts.changes.edits import ChangeKind
 from incident_commander._facts.changes.timing import ADMISSION_KINDS
-from incident_commander._facts.changes.workload_changes import ChangeKind
 from incident_commander._facts.kube.storage import has_claims
 from incident_commander._facts.metrics.symptoms.symptom import Quantity
 from incident_commander._facts.metrics.workers.health import QUEUE_FACT

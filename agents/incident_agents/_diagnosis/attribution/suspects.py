@@ -27,7 +27,8 @@ from incident_commander._core.tables.attribution.facts import Alternative, Conte
 from incident_commander._core.tables.attribution.table import POINTS, Decision, rank_change
 from incident_commander._core.tables.cause.facts import FixResult
 from incident_commander._facts.changes.change_sets import Basis
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind
+from incident_commander._facts.changes.edits import ChangeKind
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.kube.authors import CREATION_WINDOW
 from incident_commander._facts.workloads.approver_writes import is_delegated_write
 from incident_commander._fixes.planning.change_steps import SUSPECTED_CHANGE

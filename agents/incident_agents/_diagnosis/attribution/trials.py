@@ -10,9 +10,10 @@ from incident_agents._diagnosis.attribution.effects import list_differences
 from incident_agents._diagnosis.attribution.outages import Outage, find_outages
 from incident_agents._diagnosis.case import Case, cached_per_case
 from incident_agents._diagnosis.workload import Workload
+from incident_commander._facts.changes.edits import ChangeKind, ObjectEdit
 from incident_commander._facts.changes.reverts import FieldEdit, invert, list_field_edits
 from incident_commander._facts.changes.timing import is_loaded_by_pods
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind, ObjectEdit
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.authors import CREATION_WINDOW
 from incident_commander._facts.kube.revisions import Revision

@@ -14,8 +14,7 @@ from incident_agents._diagnosis.topology.stores import find_service_backend
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import list_claims
-from incident_commander._facts.kube.ownership import selects_template
+from incident_commander._facts.kube.ownership import list_claims, selects_template
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander.api import kinds
 from incident_commander.api.incident import Alert

@@ -27,7 +27,7 @@ from incident_commander._core.ports import Object
 from incident_commander._core.tables.cause.facts import Fit
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.listing import SYSTEM
-from incident_commander._facts.kube.owners import selects
+from incident_commander._facts.kube.ownership import selects
 from incident_commander._facts.logs import Level
 from incident_commander._facts.logs.attempts import (
     CLOSED,

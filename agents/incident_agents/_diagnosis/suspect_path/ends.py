@@ -6,7 +6,7 @@ from incident_agents._diagnosis.attribution.candidates import list_candidates
 from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.finding import Finding
 from incident_agents._diagnosis.symptoms.alerts import find_workload_alerts
-from incident_commander._facts.changes.workload_changes import ObjectEdit
+from incident_commander._facts.changes.edits import ObjectEdit
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 

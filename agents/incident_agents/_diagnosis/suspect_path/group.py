@@ -4,7 +4,7 @@ from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.suspect_path.ends import PathEnd
 from incident_agents._diagnosis.suspect_path.route import Step, find_route
 from incident_commander._core.tables.attribution.facts import Content
-from incident_commander._facts.changes.workload_changes import ChangeKind
+from incident_commander._facts.changes.edits import ChangeKind
 from incident_commander._facts.workloads.shared_changes import SharedChange
 from incident_commander.api.suspect_path import PathEdge, PathEdgeKind, PathHealth
 

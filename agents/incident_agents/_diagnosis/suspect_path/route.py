@@ -11,7 +11,7 @@ from incident_agents._diagnosis.topology.dependencies import get_dependency_grap
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.mounts import get_sources
-from incident_commander._facts.kube.owners import list_claims
+from incident_commander._facts.kube.ownership import list_claims
 from incident_commander._facts.workloads.graph.edges import Edge, EdgeKind, Selection
 from incident_commander._facts.workloads.graph.graph import Subgraph
 from incident_commander.api.suspect_path import PathEdge, PathEdgeKind, PathEdgeSource

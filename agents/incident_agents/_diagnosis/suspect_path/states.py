@@ -7,7 +7,7 @@ from incident_agents._diagnosis.failure.failure import find_failure
 from incident_agents._diagnosis.failure.faults import find_faulty_refs
 from incident_agents._diagnosis.suspect_path.ends import PathEnd
 from incident_agents._diagnosis.workload import RECENT_ROLLOUT
-from incident_commander._facts.changes.workload_changes import ChangeKind, ObjectEdit
+from incident_commander._facts.changes.edits import ChangeKind, ObjectEdit
 from incident_commander._facts.workloads.health import assess_workload_health
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef

@@ -4,7 +4,7 @@ from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.topology.custom_owners import find_replica_controllers
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import list_claims
+from incident_commander._facts.kube.ownership import list_claims
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander.api import kinds
 

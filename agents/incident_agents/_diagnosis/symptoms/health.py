@@ -13,7 +13,7 @@ from incident_agents._diagnosis.symptoms.restarts import describe_restarts, is_s
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander._facts.snapshot.evidence import build_target_ref, reference
 from incident_commander._facts.workloads.health import WorkloadHealth, assess_workload_health
 from incident_commander.api import kinds

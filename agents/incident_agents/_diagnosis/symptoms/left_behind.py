@@ -8,7 +8,7 @@ from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.ports import Object
 from incident_commander._facts.intake.target import suggested_owners
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import list_claims
+from incident_commander._facts.kube.ownership import list_claims
 from incident_commander._facts.kube.storage import is_scratch
 from incident_commander._facts.logs.lexicon import get_phrases
 from incident_commander.api import kinds

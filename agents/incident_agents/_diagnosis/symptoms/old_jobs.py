@@ -5,7 +5,7 @@ from datetime import timedelta
 from incident_agents._diagnosis.case import Case
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander._facts.workloads.health import finished_at
 from incident_commander.api import kinds
 

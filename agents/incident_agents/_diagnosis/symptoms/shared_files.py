@@ -4,7 +4,7 @@ from incident_agents._diagnosis.finding import MAX_FACT_LENGTH
 from incident_agents._diagnosis.symptoms.known_errors import KnownErrorMatch
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._facts.kube import pods
-from incident_commander._facts.kube.owners import list_claims
+from incident_commander._facts.kube.ownership import list_claims
 
 
 def describe_shared_claim(workload: Workload, known_error: KnownErrorMatch | None) -> tuple[str, dict[str, str]]:

@@ -6,7 +6,7 @@ from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.symptoms.known_errors import KnownErrorMatch
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 
 _PATH = re.compile(r"(?<![\w.:/])/[\w@%+~./-]{1,200}")
 _SCRATCH = re.compile(r"(?:/var)?/(?:tmp|run|cache|log)(?:/|$)|/dev/shm|.*/\.(?:cache|npm)(?:/|$)|.*\.pid$")

@@ -5,7 +5,7 @@ import re
 from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.topology.controllers import build_search_text
 from incident_agents._diagnosis.workload import Workload
-from incident_commander._facts.kube.owners import list_claims
+from incident_commander._facts.kube.ownership import list_claims
 
 _NAMES = re.compile(r"zookeeper|keeper|(?<![a-z])etcd|consul")
 

@@ -7,7 +7,7 @@ from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import list_claims
+from incident_commander._facts.kube.ownership import list_claims
 from incident_commander._facts.logs.addresses import Address
 from incident_commander.api import kinds
 

@@ -8,7 +8,7 @@ from incident_agents._diagnosis.topology.callers import known_services
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import selects
+from incident_commander._facts.kube.ownership import selects
 from incident_commander._facts.logs.addresses import Address, LoggedConnectionError
 from incident_commander._facts.logs.matcher import Phrases
 from incident_commander._facts.snapshot.evidence import reference

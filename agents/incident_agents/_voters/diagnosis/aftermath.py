@@ -27,7 +27,8 @@ from incident_agents._voters.diagnosis.vote import is_about
 from incident_commander._core.ports import Object
 from incident_commander._facts.changes.after_change import filter_evidence_since
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import ROLLOUT_HASH, list_pods
+from incident_commander._facts.kube.owners import list_pods
+from incident_commander._facts.kube.ownership import ROLLOUT_HASH
 from incident_commander._facts.kube.pods import all_containers
 from incident_commander._facts.kube.revisions import is_in_newest_revision, list_revisions
 from incident_commander._facts.metrics.series import inline

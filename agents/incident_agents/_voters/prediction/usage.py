@@ -7,7 +7,8 @@ from datetime import timedelta
 from incident_agents._voters.prediction.trend import Point
 from incident_commander._core.ports import Object, Series
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import find, list_claims, list_pods
+from incident_commander._facts.kube.owners import find, list_pods
+from incident_commander._facts.kube.ownership import list_claims
 from incident_commander._facts.snapshot.evidence import Evidence
 from incident_commander.api import kinds
 

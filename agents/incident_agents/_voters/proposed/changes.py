@@ -11,7 +11,8 @@ from incident_agents._diagnosis.attribution.suspects import list_suspects
 from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.engine import run_diagnosis
 from incident_agents._diagnosis.finding import Finding
-from incident_commander._facts.changes.workload_changes import Change, ObjectEdit, list_all_changes
+from incident_commander._facts.changes.edits import ObjectEdit
+from incident_commander._facts.changes.workload_changes import Change, list_all_changes
 from incident_commander._facts.snapshot.evidence import Evidence
 from incident_commander._fixes.actions.edits import MAX_EDIT_AGE
 from incident_commander._fixes.planning.fix_proposals.reverts import is_shared_object

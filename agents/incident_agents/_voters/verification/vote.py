@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from incident_agents._voters.agent import Ballot
 from incident_agents._voters.wording import format_duration
-from incident_commander._facts.kube.owners import Objects
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.workloads.health import assess_workload_health
 from incident_commander._fixes.guards.guard import GuardVerdict
 from incident_commander.api.meta import TargetRef

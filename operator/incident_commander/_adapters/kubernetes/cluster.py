@@ -19,7 +19,7 @@ from incident_commander._core.ports import Object, PatchType, Propagation
 from incident_commander._core.ports.cluster import StrictPatch
 from incident_commander._core.ports.log_tail import read_tail
 from incident_commander._facts.kube import fields as read
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander.api.kinds import CONFIG_MAP, EVENT, LEASE, POD, Kind, custom_kind
 from incident_commander.api.meta import format_time
 

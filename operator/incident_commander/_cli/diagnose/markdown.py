@@ -5,8 +5,7 @@ from collections.abc import Iterator
 from incident_agents._diagnosis.report.report import Report
 from incident_commander._cli.diagnose.sections import iter_sections
 from incident_commander._cli.diagnose.words import VERDICTS, format_consequences
-from incident_commander._cli.render.text import format_datetime, to_printable
-from incident_commander._facts.text.phrases import join_sentences
+from incident_commander._facts.text.phrases import format_datetime, join_sentences, to_printable
 from incident_commander._reporting.formatting.explanation import list_explanation_rows
 from incident_commander._reporting.formatting.markdown import escape_markdown, format_code
 from incident_commander.api.certainty import (

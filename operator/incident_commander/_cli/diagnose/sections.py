@@ -9,8 +9,8 @@ from incident_agents._diagnosis.report.report import Report
 from incident_agents._diagnosis.verdict import Verdict
 from incident_commander._cli.diagnose.choosing import select_changes, without_alerts
 from incident_commander._cli.diagnose.words import format_consequences, format_counts
-from incident_commander._cli.render.text import format_time_on_day
 from incident_commander._facts.metrics.series import plot
+from incident_commander._facts.text.phrases import format_time_on_day
 from incident_commander._reporting.formatting.advice import format_advice
 from incident_commander._reporting.formatting.citations import describe_source
 from incident_commander.api.certainty import (

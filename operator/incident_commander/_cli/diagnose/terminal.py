@@ -15,12 +15,12 @@ from incident_agents._diagnosis.verdict import Verdict
 from incident_commander._cli.diagnose.requested_target import NOT_PASTED
 from incident_commander._cli.diagnose.sections import Line, format_time, iter_sections
 from incident_commander._cli.diagnose.words import VERDICTS, format_consequences
-from incident_commander._cli.render.text import format_datetime, styled, to_printable
+from incident_commander._cli.render.text import styled
 from incident_commander._facts.changes.timeline import Change
 from incident_commander._facts.collect.gaps import Gap, format_names, shorten_gap
 from incident_commander._facts.logs.gist import extract_message
 from incident_commander._facts.redaction.structured import truncate_middle
-from incident_commander._facts.text.phrases import join_sentences, shorten_clauses
+from incident_commander._facts.text.phrases import format_datetime, join_sentences, shorten_clauses, to_printable
 from incident_commander._reporting.formatting.advice import format_advice
 from incident_commander._reporting.formatting.citations import describe_source, find_error, quote_error
 from incident_commander._reporting.formatting.explanation import list_explanation_rows

@@ -3,11 +3,12 @@
 from incident_commander._cli.options import Output
 from incident_commander._cli.propose.arguments import FixArguments, Options, build_request, build_usage_error
 from incident_commander._cli.propose.render import print_preview, print_verdict
-from incident_commander._cli.render.text import format_time_of_day, styled
+from incident_commander._cli.render.text import styled
 from incident_commander._cli.work.failure import CommandError, ExitCode
 from incident_commander._cli.work.output import print_data
 from incident_commander._cli.work.session import CommandContext, create_console
 from incident_commander._cli.work.span import parse_duration_option
+from incident_commander._facts.text.phrases import format_time_of_day
 from incident_commander._processes.user_requests.errors import DecisionRefused, InvalidRequest, PermissionMissing
 from incident_commander._processes.user_requests.fix_proposals import client
 from incident_commander._processes.user_requests.fix_proposals.result import FixProposalResult, build_result

@@ -9,9 +9,10 @@ from rich.console import Console, ConsoleOptions, RenderResult
 from rich.padding import Padding
 from rich.text import Text
 
-from incident_commander._cli.render.text import format_age, format_time_on_day, styled
+from incident_commander._cli.render.text import styled
 from incident_commander._core.ports.change_history import Unavailable
 from incident_commander._facts.changes.edited import ObjectChange
+from incident_commander._facts.text.phrases import format_age, format_time_on_day
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 
 _MAX_FIELDS = 12

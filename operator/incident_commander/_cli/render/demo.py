@@ -11,11 +11,11 @@ from rich.table import Table
 from rich.text import Text
 
 from incident_commander._adapters.destinations.content import Stage, build_content, classify_notice
-from incident_commander._cli.render.text import format_time_of_day, styled, wrap_text
+from incident_commander._cli.render.text import styled
 from incident_commander._core.consensus.certificate import explain_invalid_certificate
 from incident_commander._facts.metrics.series import inline
 from incident_commander._facts.metrics.symptoms.reader import SYMPTOM_QUERY
-from incident_commander._facts.text.phrases import join_sentences
+from incident_commander._facts.text.phrases import format_time_of_day, join_sentences, wrap_text
 from incident_commander._reporting.formatting.citations import quote_error
 from incident_commander._reporting.formatting.members import list_members
 from incident_commander._reporting.formatting.plans import describe_votes, plan_rows, undo_rows

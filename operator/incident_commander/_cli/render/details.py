@@ -8,8 +8,9 @@ from rich.table import Table
 from rich.text import Text
 
 from incident_commander._cli.render.plan import render_plan_diff
-from incident_commander._cli.render.text import format_datetime, styled, to_printable
+from incident_commander._cli.render.text import styled
 from incident_commander._cli.render.timeline import render_timeline_view
+from incident_commander._facts.text.phrases import format_datetime, to_printable
 from incident_commander._reporting.formatting.citations import describe_source
 from incident_commander._reporting.formatting.members import list_members
 from incident_commander._reporting.formatting.plans import describe_votes

@@ -2,7 +2,7 @@
 
 import re
 
-from incident_commander._cli.render.text import to_printable
+from incident_commander._facts.text.phrases import to_printable
 from incident_commander._facts.workloads.relations import Graph, Relation
 
 _SPECIAL_CHARACTER = re.compile(r"[^A-Za-z0-9 ./_-]")

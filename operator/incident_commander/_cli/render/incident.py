@@ -13,11 +13,11 @@ from incident_commander._cli.render.changes import summarize_edit
 from incident_commander._cli.render.details import iter_details
 from incident_commander._cli.render.listing import SEVERITY_STYLE, render_phase_text
 from incident_commander._cli.render.plan import render_configuration, render_plan_diff
-from incident_commander._cli.render.text import Statement, format_age, format_datetime, styled, to_printable
+from incident_commander._cli.render.text import Statement, styled
 from incident_commander._core.ports import Similar
 from incident_commander._core.ports.destination import Summary
 from incident_commander._facts.changes.edited import ObjectChange
-from incident_commander._facts.text.phrases import shorten_clauses
+from incident_commander._facts.text.phrases import format_age, format_datetime, shorten_clauses, to_printable
 from incident_commander._fixes.verification.observation import ALERT_RESOLVED, CHANGE_IN_PLACE
 from incident_commander._reporting.formatting.advice import format_advice
 from incident_commander._reporting.formatting.explanation import list_explanation_rows

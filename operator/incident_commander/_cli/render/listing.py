@@ -7,7 +7,8 @@ from datetime import datetime
 from rich.console import Console, ConsoleOptions, RenderResult
 from rich.text import Text
 
-from incident_commander._cli.render.text import format_age, styled, to_printable
+from incident_commander._cli.render.text import styled
+from incident_commander._facts.text.phrases import format_age, to_printable
 from incident_commander._reporting.formatting.story import opened_at
 from incident_commander._reporting.views.summary import IncidentSummary, build_summary
 from incident_commander.api.incident import Incident, Phase

@@ -6,7 +6,8 @@ from rich.console import Group, RenderableType
 from rich.padding import Padding
 from rich.text import Text
 
-from incident_commander._cli.render.text import styled, to_printable
+from incident_commander._cli.render.text import styled
+from incident_commander._facts.text.phrases import to_printable
 from incident_commander._reporting.views.plan import StepView, build_plan_view
 from incident_commander.api.plan import ActionName, Plan, Verb
 

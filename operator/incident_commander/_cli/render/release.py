@@ -9,16 +9,9 @@ from rich.table import Column, Table
 
 from incident_commander._cli.render.text import styled
 from incident_commander._facts.kube import fields
+from incident_commander._facts.metrics.requests.sources import RequestSignal
 from incident_commander._facts.releases.release import Release
-from incident_commander._facts.releases.verdict import (
-    Analysis,
-    Baseline,
-    Reason,
-    Signal,
-    Summary,
-    Verdict,
-    format_level,
-)
+from incident_commander._facts.releases.verdict import Analysis, Baseline, Reason, Summary, Verdict, format_level
 from incident_commander.api.meta import format_time
 
 _TIME = "%Y-%m-%d %H:%M:%S UTC"
@@ -55,7 +48,7 @@ def print_verdict(console: Console, target: str, release: Release | None, analys
         labels = ("Old pods", "New pods") if analysis.baseline is Baseline.OLD_PODS else ("Before", "After")
         for label, side in zip(labels, (analysis.before, analysis.after), strict=True):
             counts = (f"{side.seconds} s", f"{side.requests:,}", f"{side.errors:,}") if side else ("-", "-", "-")
-            table.add_row(label, *counts, *(_format_side(side, signal) for signal in Signal))
+            table.add_row(label, *counts, *(_format_side(side, signal) for signal in RequestSignal))
         console.print("", table)
 
 
@@ -68,7 +61,10 @@ def print_history(console: Console, results: Sequence[tuple[Release, Analysis]],
             f"{release.at:%m-%d %H:%M}",
             styled(_name_release(release), limit=20),
             styled(verdict, _STYLES[verdict]) if verdict in _STYLES else f"{verdict}\n{analysis.reason}",
-            *(" → ".join(_format_side(side, signal) for side in sides) if any(sides) else "-" for signal in Signal),
+            *(
+                " → ".join(_format_side(side, signal) for side in sides) if any(sides) else "-"
+                for signal in RequestSignal
+            ),
         )
     if results:
         console.print(table, "")
@@ -121,5 +117,5 @@ def _summary_to_json(side: Summary) -> dict[str, object]:
     }
 
 
-def _format_side(side: Summary | None, signal: Signal) -> str:
+def _format_side(side: Summary | None, signal: RequestSignal) -> str:
     return format_level(signal, side.get_level(signal) if side else None)

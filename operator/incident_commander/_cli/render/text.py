@@ -6,26 +6,10 @@ from rich.console import Console, ConsoleOptions, RenderResult
 from rich.text import Text
 
 from incident_commander._facts.text.phrases import (
-    format_age,
-    format_datetime,
-    format_time_of_day,
-    format_time_on_day,
     to_printable,
-    to_printable_lines,
     wrap_text,
 )
 
-__all__ = [
-    "Statement",
-    "format_age",
-    "format_datetime",
-    "format_time_of_day",
-    "format_time_on_day",
-    "styled",
-    "to_printable",
-    "to_printable_lines",
-    "wrap_text",
-]
 _LABEL_WIDTH = len("Problem  ")
 
 

@@ -7,7 +7,8 @@ from rich.console import RenderableType
 from rich.table import Table
 from rich.text import Text
 
-from incident_commander._cli.render.text import format_age, format_time_on_day, styled
+from incident_commander._cli.render.text import styled
+from incident_commander._facts.text.phrases import format_age, format_time_on_day
 from incident_commander.api.incident import TimelineEntry
 
 

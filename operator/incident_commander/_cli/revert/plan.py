@@ -8,7 +8,8 @@ from incident_commander._core.ports import Object, Version
 from incident_commander._facts.changes.edited import ObjectChange
 from incident_commander._facts.kube import fields, mounts, pods
 from incident_commander._facts.kube.managed_fields import owned_paths
-from incident_commander._facts.kube.owners import Objects, list_pods
+from incident_commander._facts.kube.owners import list_pods
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.kube.rollouts import desired_pods
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.topology import LONG_RUNNING_KINDS

@@ -19,8 +19,7 @@ from incident_commander._cli.work.span import parse_duration_option
 from incident_commander._core.ports import Object
 from incident_commander._facts.changes.edited import ObjectChange
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import Objects
-from incident_commander._facts.kube.ownership import selects_template
+from incident_commander._facts.kube.ownership import Objects, selects_template
 from incident_commander._facts.metrics.service.pods import MEASURED_KINDS
 from incident_commander._facts.redaction.outbound import redact
 from incident_commander._facts.snapshot.evidence import build_target_ref, reference

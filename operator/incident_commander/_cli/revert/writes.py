@@ -14,7 +14,7 @@ from incident_commander._core.ports import Object, Version
 from incident_commander._facts.changes.edited import ObjectChange, list_edits
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.content import get_content
-from incident_commander._facts.kube.owners import Objects
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.topology import LONG_RUNNING_KINDS
 from incident_commander._fixes.actions.deployers.identify import find_previous_applier

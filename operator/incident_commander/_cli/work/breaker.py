@@ -5,11 +5,12 @@ from contextlib import contextmanager, suppress
 
 from rich.text import Text
 
-from incident_commander._cli.render.text import format_datetime, styled
+from incident_commander._cli.render.text import styled
 from incident_commander._cli.work.failure import INSTALL, CommandError, ExitCode
 from incident_commander._cli.work.session import FIELD_MANAGER, CommandContext, create_console
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
+from incident_commander._facts.text.phrases import format_datetime
 from incident_commander._fixes.guards.stops import (
     BREAKER_CONFIG_MAP,
     StopRecord,

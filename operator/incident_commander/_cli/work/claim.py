@@ -2,10 +2,11 @@
 
 from datetime import timedelta
 
-from incident_commander._cli.render.text import format_age, styled
+from incident_commander._cli.render.text import styled
 from incident_commander._cli.work.decide import explain_refusals, record_decision
 from incident_commander._cli.work.session import CommandContext
 from incident_commander._cli.work.span import parse_duration_option
+from incident_commander._facts.text.phrases import format_age
 from incident_commander._processes.user_requests.rules import (
     Action,
     DecisionRequest,

@@ -9,9 +9,10 @@ from rich.text import Text
 
 from incident_commander._cli.render.incident import build_table, cause_rows
 from incident_commander._cli.render.plan import render_configuration, render_plan_diff
-from incident_commander._cli.render.text import format_time_of_day, styled
+from incident_commander._cli.render.text import styled
 from incident_commander._cli.work.failure import CommandError, ExitCode
 from incident_commander._cli.work.session import FIELD_MANAGER, TO_VERIFY, CommandContext
+from incident_commander._facts.text.phrases import format_time_of_day
 from incident_commander._fixes.actions.value_sources import read_diff_sources
 from incident_commander._processes.user_requests.effects import warn_about_rating
 from incident_commander._processes.user_requests.errors import DecisionRefused, InvalidRequest

@@ -7,7 +7,7 @@ from rich.console import Console
 from rich.text import Text
 
 from incident_commander import errors
-from incident_commander._cli.render.text import to_printable_lines, wrap_text
+from incident_commander._facts.text.phrases import to_printable_lines, wrap_text
 from incident_commander.api import kinds
 
 INSTALL = "install the chart; check for its CRDs with `kubectl get crd incidents.incidentcommander.io`"

@@ -18,10 +18,11 @@ from rich.console import Console
 from incident_commander._adapters.kubernetes.identity import whoami
 from incident_commander._adapters.kubernetes.kubeconfig import Kubeconfig, find_kubeconfig
 from incident_commander._cli.options import ConnectionOptions
-from incident_commander._cli.render.text import styled, to_printable
+from incident_commander._cli.render.text import styled
 from incident_commander._cli.work.failure import CommandError, ExitCode, explain
 from incident_commander._core.ports import Cluster, Object, PatchType
 from incident_commander._facts.kube import fields
+from incident_commander._facts.text.phrases import to_printable
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.errors import ConfigurationError, Forbidden, IncidentCommanderError, NotFound

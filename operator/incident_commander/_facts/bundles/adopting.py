@@ -9,7 +9,7 @@ from typing import Any
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import selects
+from incident_commander._facts.kube.ownership import selects
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 

@@ -6,13 +6,9 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from incident_commander._core.ports import Object
+from incident_commander._facts.changes.edits import ChangeKind, ObjectEdit
 from incident_commander._facts.changes.helm_upgrade import MAX_UPGRADE_DURATION
-from incident_commander._facts.changes.workload_changes import (
-    Change,
-    ChangeKind,
-    ObjectEdit,
-    Partition,
-)
+from incident_commander._facts.changes.workload_changes import Change, Partition
 from incident_commander._facts.workloads.applications import Application, index_applications
 from incident_commander._facts.workloads.dependents import MAX_APPLY_GAP, WORKLOAD_KINDS
 from incident_commander.api import kinds

@@ -1,7 +1,8 @@
 """Compare the time at which a change took effect with a step in a series."""
 
 from incident_commander._core.tables.attribution.facts import Timing
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind
+from incident_commander._facts.changes.edits import ChangeKind
+from incident_commander._facts.changes.workload_changes import Change
 
 MAX_DELAY_SECONDS = 600
 """A change that took effect longer than this before a step is no suspect."""

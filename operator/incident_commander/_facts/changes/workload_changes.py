@@ -4,7 +4,7 @@ from collections.abc import Hashable, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-from incident_commander._facts.changes.edits import UNREVERTED_KINDS, ChangeKind, EditReader, Interval, ObjectEdit
+from incident_commander._facts.changes.edits import ChangeKind, EditReader, Interval, ObjectEdit
 from incident_commander._facts.changes.helm_upgrade import MAX_UPGRADE_DURATION
 from incident_commander._facts.changes.timeline import WINDOW
 from incident_commander._facts.kube.authors import get_tool_name
@@ -15,8 +15,6 @@ from incident_commander._facts.workloads.dependents import MAX_APPLY_GAP
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.statement import Citation
-
-__all__ = ["UNREVERTED_KINDS", "Change", "ChangeKind", "Interval", "ObjectEdit", "list_all_changes", "list_changes"]
 
 _MAX_DESCRIPTION_LENGTH = 360
 

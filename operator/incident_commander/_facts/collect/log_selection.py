@@ -6,7 +6,7 @@ from incident_commander._core.ports import LogRef, Object
 from incident_commander._facts.collect.scope import Limits
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.migrators import list_migrators
-from incident_commander._facts.kube.owners import Objects, find_controller
+from incident_commander._facts.kube.ownership import Objects, find_controller
 from incident_commander._facts.kube.platform import is_platform_controller, waits_for_platform
 from incident_commander._facts.logs import ingress_controllers
 from incident_commander._facts.snapshot.evidence import reference

@@ -15,8 +15,7 @@ from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.authors import last_alteration
 from incident_commander._facts.kube.cache import cached_per_version
 from incident_commander._facts.kube.mounts import get_sources
-from incident_commander._facts.kube.owners import Objects
-from incident_commander._facts.kube.ownership import selects_template
+from incident_commander._facts.kube.ownership import Objects, selects_template
 from incident_commander._facts.kube.revisions import get_revision_number
 from incident_commander._facts.kube.rollouts import is_fully_rolled_out
 from incident_commander._facts.snapshot.evidence import Evidence, reference

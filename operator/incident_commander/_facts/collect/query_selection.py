@@ -5,7 +5,7 @@ from datetime import datetime, timedelta
 
 from incident_commander._core.ports import Query
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import Objects, find_controller
+from incident_commander._facts.kube.ownership import Objects, find_controller
 from incident_commander._facts.promql import queries
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef

@@ -13,7 +13,8 @@ from incident_commander._facts.forecasting.runway import RESIZE_COOLDOWN_SECONDS
 from incident_commander._facts.forecasting.workloads import belongs_to_containers, build_pattern, narrow_to_workloads
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.mounts import get_sources
-from incident_commander._facts.kube.owners import Objects, find, list_pods
+from incident_commander._facts.kube.owners import find, list_pods
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.kube.pod_limits import find_pod_limit
 from incident_commander._facts.promql.selectors import inject_label_matchers
 from incident_commander._facts.workloads.health import assess_workload_health

@@ -16,8 +16,14 @@ from incident_commander._facts.collect.scope import VOTER_SCOPE
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.listing import format_selector
 from incident_commander._facts.kube.mounts import Source, get_sources, pod_spec, read_by, skip_identical_replicas
-from incident_commander._facts.kube.owners import MAX_OWNER_DEPTH, Objects, Owner, find_controller, selects
-from incident_commander._facts.kube.ownership import list_claims
+from incident_commander._facts.kube.ownership import (
+    MAX_OWNER_DEPTH,
+    Objects,
+    Owner,
+    find_controller,
+    list_claims,
+    selects,
+)
 from incident_commander._facts.kube.pods import exposes_port
 from incident_commander._facts.kube.revisions import list_revisions
 from incident_commander._facts.kube.selectors import matches_selector

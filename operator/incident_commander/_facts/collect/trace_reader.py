@@ -12,7 +12,7 @@ from incident_commander._facts.collect.gaps import Gaps
 from incident_commander._facts.collect.request_budget import RequestBudget
 from incident_commander._facts.collect.scope import BASELINE_LEAD, Limits
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import Objects
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.snapshot.spans import confine_spans
 from incident_commander._facts.workloads.topology import LONG_RUNNING_KINDS
 from incident_commander.api import kinds

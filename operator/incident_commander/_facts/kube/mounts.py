@@ -7,7 +7,7 @@ from typing import Any
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.cache import cached_per_version
-from incident_commander._facts.kube.owners import Objects
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.kube.pods import all_containers
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind

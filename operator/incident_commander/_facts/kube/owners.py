@@ -4,37 +4,14 @@ from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.ownership import (
     MAX_OWNER_DEPTH,
-    ROLLOUT_HASH,
     Objects,
     Owner,
     Ownership,
     find_controller,
-    list_claims,
-    owns,
-    selects,
 )
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import GROUP
-
-__all__ = [
-    "MAX_OWNER_DEPTH",
-    "ROLLOUT_HASH",
-    "TEAM_KEYS",
-    "Objects",
-    "Owner",
-    "custom_owner",
-    "find",
-    "find_controller",
-    "find_owner",
-    "list_claims",
-    "list_owner_chain",
-    "list_pods",
-    "list_teams",
-    "owns",
-    "scale_target",
-    "selects",
-]
 
 TEAM_KEYS = (f"{GROUP}/service-owner", "team", "owner", "squad")
 """Label and annotation keys that name a workload's owning team."""

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 
 _NAMES = re.compile(
     r"cloud-controller|cloud-provider|(^|-)ccm\b|csi.*(controller|provisioner|attacher)|provisioner|autoscaler|karpenter|"

@@ -8,7 +8,7 @@ from typing import Any
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import Objects, find_controller, owns
+from incident_commander._facts.kube.ownership import Objects, find_controller, owns
 from incident_commander.api import kinds
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT
 

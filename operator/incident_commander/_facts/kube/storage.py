@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import list_claims
+from incident_commander._facts.kube.ownership import list_claims
 from incident_commander._facts.kube.pods import all_containers
 from incident_commander.api.names import ANNOTATION_DISPOSABLE_VOLUMES
 

@@ -10,7 +10,7 @@ from dataclasses import replace
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.listing import Listing
-from incident_commander._facts.kube.owners import Objects
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.snapshot.evidence import Log
 from incident_commander.api import kinds
 

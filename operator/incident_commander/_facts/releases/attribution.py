@@ -8,13 +8,14 @@ from typing import NamedTuple
 
 from incident_commander._core.tables.attribution.facts import Alternative, ChangeFacts, Link, Reach, Timing
 from incident_commander._core.tables.attribution.table import attribute_change
+from incident_commander._facts.metrics.requests.sources import RequestSignal
 from incident_commander._facts.releases.comparison import Comparison
 from incident_commander._facts.releases.degradation import MIN_PERSISTENCE, Degradation
 from incident_commander._facts.releases.passing import MAX_UNNOTICED_ERROR_RATIO
 from incident_commander._facts.releases.release import Release
 from incident_commander._facts.releases.statistics import NOTABLE_EVIDENCE
 from incident_commander._facts.releases.traffic import Dependency
-from incident_commander._facts.releases.verdict import Reason, Signal, format_level
+from incident_commander._facts.releases.verdict import Reason, format_level
 
 _PRECEDENT_SECONDS = 120
 _MIN_SURGE_FACTOR = 1.4
@@ -89,7 +90,9 @@ class Controls:
     def _iter_disagreements(self, degradation: Degradation) -> Iterator[Doubt]:
         """Yield a doubt if only a caller or probe shows a partial failure that the workload should have counted."""
         comparison, norm, start, end = degradation
-        latest = comparison.new.sample(Signal.ERRORS, max(start, end - (3 if comparison.traffic.is_probe else 1)), end)
+        latest = comparison.new.sample(
+            RequestSignal.ERRORS, max(start, end - (3 if comparison.traffic.is_probe else 1)), end
+        )
         is_counted = comparison not in self._counters and any(norm.signal in own.norms for own in self._counters)
         if is_counted and latest.level < _OVERRULING_LEVEL:
             yield Doubt(Reach.MISFITS, Reason.INCONCLUSIVE, "the workload's own metrics do not confirm that")
@@ -125,13 +128,13 @@ def _iter_traffic_changes(degradation: Degradation) -> Iterator[Doubt]:
     """Yield a doubt if more requests succeed than before, or the good ones turned into client errors."""
     comparison, norm, start, end = degradation
     step, first = comparison.traffic.step, comparison.first
-    errors, length = comparison.norms.get(Signal.ERRORS), max(3, 60 // step)
-    before = comparison.old.sample(Signal.ERRORS, first - length, first)
-    after = comparison.new.sample(Signal.ERRORS, start, end)
-    if errors and norm.signal is Signal.LATENCY:  # Failures are often faster than successes.
+    errors, length = comparison.norms.get(RequestSignal.ERRORS), max(3, 60 // step)
+    before = comparison.old.sample(RequestSignal.ERRORS, first - length, first)
+    after = comparison.new.sample(RequestSignal.ERRORS, start, end)
+    if errors and norm.signal is RequestSignal.LATENCY:  # Failures are often faster than successes.
         limit = errors.add_min_effect(after.level) + MAX_UNNOTICED_ERROR_RATIO
         if errors.weigh(before, limit) > NOTABLE_EVIDENCE:
-            fall = f"the error ratio fell from {format_level(Signal.ERRORS, before.level)}"
+            fall = f"the error ratio fell from {format_level(RequestSignal.ERRORS, before.level)}"
             yield Doubt(Alternative.CERTAIN, Reason.INCONCLUSIVE, fall)
     blocks = (comparison.old.summarise(index - length, index) for index in range(first, 0, -length))
     peak = max((block.requests / block.seconds for block in blocks if block and block.seconds), default=math.inf)
@@ -148,7 +151,7 @@ def _iter_traffic_changes(degradation: Degradation) -> Iterator[Doubt]:
 def _iter_precedents(degradation: Degradation) -> Iterator[Doubt]:
     """Yield a doubt if latency was about as high for minutes before the change, and no old pod is faster now."""
     comparison, signal = degradation.comparison, degradation.norm.signal
-    if signal is Signal.ERRORS or degradation.has_serving_old_pods:
+    if signal is RequestSignal.ERRORS or degradation.has_serving_old_pods:
         return
     length = max(1, _PRECEDENT_SECONDS // comparison.traffic.step)
     levels = (comparison.old.sample(signal, end - length, end).level for end in range(length, comparison.first + 1))

@@ -5,10 +5,9 @@ from dataclasses import replace
 import numpy as np
 
 from incident_commander._facts.metrics.requests.rejections import ResponseRates, has_begun_rejecting
-from incident_commander._facts.metrics.requests.sources import WITH_CLIENT_ERRORS
+from incident_commander._facts.metrics.requests.sources import WITH_CLIENT_ERRORS, RequestSignal
 from incident_commander._facts.releases.statistics import RECENT_SECONDS, Counts, fit_norm
 from incident_commander._facts.releases.traffic import Traffic
-from incident_commander._facts.releases.verdict import Signal
 
 _MIN_SHIFT = 0.05
 _MIN_LOST_RATIO = 0.1
@@ -30,12 +29,12 @@ class ClientErrors:
         table[:, 0] = np.array(traffic.client_errors)
         table[:, 1] += table[:, 0]
         self._counts = Counts(table, traffic.step)
-        self._norm = fit_norm(self._counts, Signal.ERRORS, first, min_requests=1)
+        self._norm = fit_norm(self._counts, RequestSignal.ERRORS, first, min_requests=1)
         self._before = self._counts.summarise(first - RECENT_SECONDS // traffic.step, first)
 
     def measure_share(self, start: int, end: int) -> float:
         """Return the share of client errors among a window's responses."""
-        return self._counts.sample(Signal.ERRORS, start, end).level
+        return self._counts.sample(RequestSignal.ERRORS, start, end).level
 
     def is_rejecting(self, end: int) -> bool:
         """Return True if client errors have replaced nearly all other responses in the interval before ``end``."""
@@ -57,7 +56,7 @@ class ClientErrors:
         norm, before, after = self._norm, self._before, self._counts.summarise(start, end)
         if not (norm and before and after) or after.error_ratio < before.error_ratio + _MIN_SHIFT:
             return ""
-        if not norm.is_elevated(self._counts.sample(Signal.ERRORS, start, end)):
+        if not norm.is_elevated(self._counts.sample(RequestSignal.ERRORS, start, end)):
             return ""
         added = after.errors / after.seconds - before.errors / before.seconds
         served, serves = ((side.requests - side.errors) / side.seconds for side in (before, after))

@@ -6,11 +6,12 @@ from dataclasses import replace
 import numpy as np
 
 from incident_commander._facts.kube import fields
+from incident_commander._facts.metrics.requests.sources import RequestSignal
 from incident_commander._facts.releases.client_errors import ClientErrors
 from incident_commander._facts.releases.release import Release
 from incident_commander._facts.releases.statistics import MIN_REQUESTS, RECENT_SECONDS, Counts, Table, fit_norm
 from incident_commander._facts.releases.traffic import Traffic
-from incident_commander._facts.releases.verdict import Signal, Summary
+from incident_commander._facts.releases.verdict import Summary
 
 _WARM_SECONDS = 45
 _MIN_BASELINE_PROBES = 8
@@ -44,9 +45,9 @@ class Comparison:
             errors, requests = new[self.rolled_out - 1, :2] if self.rolled_out <= len(new) else (0, 0)
             new[: self.rolled_out - bool(release.completed_at and errors >= requests > 0)] = 0
         self.new, self.old = Counts(new, step), Counts(old, step)
-        self.norms = {signal: norm for signal in Signal if (norm := fit_norm(self.old, signal, first))}
-        if traffic.is_probe and (norm := fit_norm(self.old, Signal.ERRORS, first, _MIN_BASELINE_PROBES)):
-            self.norms[Signal.ERRORS] = norm
+        self.norms = {signal: norm for signal in RequestSignal if (norm := fit_norm(self.old, signal, first))}
+        if traffic.is_probe and (norm := fit_norm(self.old, RequestSignal.ERRORS, first, _MIN_BASELINE_PROBES)):
+            self.norms[RequestSignal.ERRORS] = norm
         self.client_errors = ClientErrors(traffic, first) if traffic.client_errors else None
         self.has_new_pods = bool(prefix and self.new.active)
         # The first interval that shows the release, rather than pods that start or terminate.
@@ -64,7 +65,7 @@ class Comparison:
 
     def has_serving_old_pods(self, start: int, end: int) -> bool:
         """Return True if pods without the release served enough requests in a window to be compared with."""
-        return self.old.sample(Signal.ERRORS, start, end).size >= MIN_REQUESTS and end - 1 in self.old.active
+        return self.old.sample(RequestSignal.ERRORS, start, end).size >= MIN_REQUESTS and end - 1 in self.old.active
 
     def summarise_baseline(self) -> Summary | None:
         """Summarise the minutes before the release, or the whole hour if they had too few requests."""

@@ -12,22 +12,22 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import NamedTuple
 
+from incident_commander._facts.metrics.requests.sources import RequestSignal
 from incident_commander._facts.releases.comparison import Comparison
 from incident_commander._facts.releases.release import MAX_ANALYSIS
 from incident_commander._facts.releases.statistics import NOTABLE_EVIDENCE, Counts, Norm
 from incident_commander._facts.releases.traffic import MIN_STEP_SECONDS
-from incident_commander._facts.releases.verdict import Signal
 
 _WINDOW_INTERVALS = (3, 4, 5, 6, 8, 10, 12, 18, 24)
-_MAX_TESTS = MAX_ANALYSIS.total_seconds() / MIN_STEP_SECONDS * len(_WINDOW_INTERVALS) * len(Signal)
+_MAX_TESTS = MAX_ANALYSIS.total_seconds() / MIN_STEP_SECONDS * len(_WINDOW_INTERVALS) * len(RequestSignal)
 _MIN_EVIDENCE = math.log(_MAX_TESTS / 0.001)
 SUSTAINED_SECONDS = 180
 """A degradation that lasts this long is not a burst."""
-_MIN_HARM_SECONDS = {Signal.ERRORS: 5, Signal.LATENCY: 120}
+_MIN_HARM_SECONDS = {RequestSignal.ERRORS: 5, RequestSignal.LATENCY: 120}
 """The least harm of a regression, as seconds in which every request fails or takes twice as long."""
 MIN_PERSISTENCE = 0.8
 """A signal is recovering if its excess falls below this fraction within a window."""
-_RECOVERY_EVIDENCE = {Signal.ERRORS: 1.0, Signal.LATENCY: 0.1}
+_RECOVERY_EVIDENCE = {RequestSignal.ERRORS: 1.0, RequestSignal.LATENCY: 0.1}
 """Warm-up mostly affects latency, so there a hint of recovery defers the verdict."""
 _OUTAGE_LEVEL, _OUTAGE_HARM_SECONDS, _OUTAGE_PERSISTENCE = 0.5, 42, 0.9
 """An outage fails half of the requests, has done the harm of 42 s without service, and is near its peak."""
@@ -73,14 +73,14 @@ def iter_degradations(comparison: Comparison, end: int) -> Iterator[Degradation]
                 not comparison.is_indirect or _is_large(comparison, norm, start, end)
             ):
                 yield Degradation(comparison, norm, start, end)
-        if norm.signal is Signal.ERRORS and (onset := _find_outage(comparison, norm, end)) is not None:
+        if norm.signal is RequestSignal.ERRORS and (onset := _find_outage(comparison, norm, end)) is not None:
             yield Degradation(comparison, norm, onset, end)
 
 
 def iter_late_degradations(comparison: Comparison, end: int) -> Iterator[Degradation]:
     """Yield the windows before ``end`` in which a quiet service has failed requests steadily, whenever that began."""
-    norm = comparison.norms.get(Signal.ERRORS)
-    if norm is None or comparison.new.sample(Signal.ERRORS, end - 1, end).level < max(
+    norm = comparison.norms.get(RequestSignal.ERRORS)
+    if norm is None or comparison.new.sample(RequestSignal.ERRORS, end - 1, end).level < max(
         norm.limit, _MIN_LATE_ERROR_RATIO
     ):
         return
@@ -94,19 +94,19 @@ def iter_late_degradations(comparison: Comparison, end: int) -> Iterator[Degrada
 
 def find_brief_outage(comparison: Comparison, end: int) -> Degradation | None:
     """Return the last 30 s or two probes if nearly all failed just after the release, as in a cold start."""
-    norm, traffic = comparison.norms.get(Signal.ERRORS), comparison.traffic
+    norm, traffic = comparison.norms.get(RequestSignal.ERRORS), comparison.traffic
     start = end - max(1 + traffic.is_probe, math.ceil(_OUTAGE_GRACE_SECONDS / traffic.step))
-    if norm is None or comparison.new.sample(Signal.ERRORS, end - 1, end).level < _OUTAGE_PERSISTENCE:
+    if norm is None or comparison.new.sample(RequestSignal.ERRORS, end - 1, end).level < _OUTAGE_PERSISTENCE:
         return None
     # The first interval that is wholly the release's. A probe's failure in the one before may be the release's too.
     onset = comparison.new.active[0] + 1 if comparison.has_new_pods else comparison.rolled_out
-    first, whole = (comparison.new.sample(Signal.ERRORS, start, until) for until in (start + 1, end))
+    first, whole = (comparison.new.sample(RequestSignal.ERRORS, start, until) for until in (start + 1, end))
     is_outage = (
         max(comparison.first, onset - traffic.is_probe) <= start <= onset + 1
         and first.level > norm.limit
         and whole.level * whole.size >= (2 if traffic.is_probe else _MIN_OUTAGE_FAILURES)
         and norm.weigh(whole, norm.usual.level) > NOTABLE_EVIDENCE
-        and comparison.old.sample(Signal.ERRORS, comparison.first - 1, comparison.first).level < _OUTAGE_LEVEL
+        and comparison.old.sample(RequestSignal.ERRORS, comparison.first - 1, comparison.first).level < _OUTAGE_LEVEL
         and _is_quiet(comparison)
     )
     return Degradation(comparison, norm, start, end) if is_outage else None
@@ -124,21 +124,21 @@ def _is_regression(comparison: Comparison, norm: Norm, start: int, end: int, ons
         return False
     is_settled = start >= comparison.settled
     needed = 3 * sum(other.burst_seconds for other in comparison.norms.values()) if is_settled else math.inf
-    harm = (whole.level - usual) * seconds / (1 if signal is Signal.ERRORS else limit / 2)
+    harm = (whole.level - usual) * seconds / (1 if signal is RequestSignal.ERRORS else limit / 2)
     if seconds < min(needed, SUSTAINED_SECONDS) or harm < _MIN_HARM_SECONDS[signal] * (1 if is_settled else 3):
         return False
     edges = (start + round((end - start) * third / 3) for third in range(4))
     thirds = [comparison.new.sample(signal, *part) for part in pairwise(edges)]
     if not all(norm.is_elevated(third) and third.level - usual > (whole.level - usual) / 3 for third in thirds):
         return False
-    if signal is Signal.LATENCY and comparison.traffic.is_smoothed:
+    if signal is RequestSignal.LATENCY and comparison.traffic.is_smoothed:
         first, second, third = (part.level for part in thirds)
         is_rising = third - second >= MIN_PERSISTENCE * (second - first) > 0
         has_lag = comparison.new.sample(signal, _get_onset(comparison, start), start).size <= _SMOOTHED_REQUESTS
         if has_lag:
             return is_rising or (seconds >= SUSTAINED_SECONDS and third >= first)
     early = max(thirds[0], comparison.new.sample(signal, start - 1, (start + end) // 2))
-    if signal is Signal.LATENCY and norm.weigh(thirds[1], thirds[2].level) > NOTABLE_EVIDENCE:
+    if signal is RequestSignal.LATENCY and norm.weigh(thirds[1], thirds[2].level) > NOTABLE_EVIDENCE:
         early = max(early, thirds[1])  # A warm-up peaks when the last pod starts.
     warm = comparison.warm.sample(signal, end - round((end - start) / 3), end)
     persistent = usual + MIN_PERSISTENCE * (early.level - usual)
@@ -151,7 +151,7 @@ def _is_regression(comparison: Comparison, norm: Norm, start: int, end: int, ons
 
 def _weigh_window(comparison: Comparison, norm: Norm, start: int, end: int) -> float:
     """Return the evidence against the limit. Errors in bursts weigh less, even if the baseline had none."""
-    if norm.signal is Signal.ERRORS:
+    if norm.signal is RequestSignal.ERRORS:
         norm = replace(norm, dispersion=max(norm.dispersion, comparison.new.measure_error_dispersion(start, end)))
     return norm.weigh(comparison.new.sample(norm.signal, start, end), norm.limit)
 
@@ -174,7 +174,7 @@ def _is_steady(comparison: Comparison, norm: Norm, level: float, start: int, end
 def _is_large(comparison: Comparison, norm: Norm, start: int, end: int) -> bool:
     """Return True if a regression at a caller, a probe or a service on a path is large enough to report."""
     level, seconds = comparison.new.sample(norm.signal, start, end).level, (end - start) * comparison.traffic.step
-    if norm.signal is Signal.LATENCY:
+    if norm.signal is RequestSignal.LATENCY:
         is_slow = level >= _MIN_INDIRECT_SLOWDOWN * norm.usual.level
         return is_slow and seconds >= SUSTAINED_SECONDS
     floor = max(_MIN_INDIRECT_ERROR_RATIO, _MIN_PATH_ERROR_FACTOR * norm.usual.level if comparison.release.path else 0)
@@ -186,7 +186,7 @@ def _find_outage(comparison: Comparison, norm: Norm, end: int) -> int | None:
     step, floor = comparison.traffic.step, max(_OUTAGE_LEVEL, norm.limit)
 
     def get_level(index: int, counts: Counts = comparison.new) -> float:
-        return counts.sample(Signal.ERRORS, index, index + 1).level
+        return counts.sample(RequestSignal.ERRORS, index, index + 1).level
 
     start = end
     while start > comparison.first and get_level(start - 1) >= floor:
@@ -196,7 +196,7 @@ def _find_outage(comparison: Comparison, norm: Norm, end: int) -> int | None:
     onset = comparison.new.active[0] if comparison.has_new_pods else comparison.rolled_out
     if end - start < 2 or start > onset or not _has_outlasted_start(comparison, start, end):
         return None
-    whole, levels = comparison.new.sample(Signal.ERRORS, start, end), list(map(get_level, range(start, end)))
+    whole, levels = comparison.new.sample(RequestSignal.ERRORS, start, end), list(map(get_level, range(start, end)))
     earlier = [index for index in range(comparison.first) if get_level(index, comparison.old) >= floor]
     is_outage = (
         sum(level - norm.usual.level * (1 - level) for level in levels) * step >= _OUTAGE_HARM_SECONDS

@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 from typing import NamedTuple, Protocol
 
 from incident_commander._core.ports import ChangeHistory, Cluster, Metrics, Object
-from incident_commander._facts.changes.workload_changes import Interval
+from incident_commander._facts.changes.edits import Interval
 from incident_commander._facts.collect.service import read_sources
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.metrics.requests.catalogue import Shape

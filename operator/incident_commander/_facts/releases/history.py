@@ -7,7 +7,7 @@ from datetime import UTC, datetime, timedelta
 from itertools import pairwise
 
 from incident_commander._core.ports import Metrics, Object, Query
-from incident_commander._facts.changes.workload_changes import Interval
+from incident_commander._facts.changes.edits import Interval
 from incident_commander._facts.kube import fields
 from incident_commander._facts.metrics.requests.names import match_any
 from incident_commander._facts.promql.queries import escape

@@ -8,6 +8,7 @@ from functools import cached_property
 from itertools import chain, islice
 
 from incident_commander._core.tables.attribution.facts import Content
+from incident_commander._facts.metrics.requests.sources import RequestSignal
 from incident_commander._facts.releases.attribution import Controls
 from incident_commander._facts.releases.client_errors import include_client_errors
 from incident_commander._facts.releases.comparison import Comparison
@@ -22,15 +23,7 @@ from incident_commander._facts.releases.passing import MIN_OBSERVATION, check_pa
 from incident_commander._facts.releases.release import MAX_ANALYSIS, Release
 from incident_commander._facts.releases.statistics import RECENT_SECONDS
 from incident_commander._facts.releases.traffic import Caller, Dependency, Traffic
-from incident_commander._facts.releases.verdict import (
-    SIGNAL_NAMES,
-    Analysis,
-    Baseline,
-    Reason,
-    Signal,
-    Verdict,
-    format_level,
-)
+from incident_commander._facts.releases.verdict import SIGNAL_NAMES, Analysis, Baseline, Reason, Verdict, format_level
 from incident_commander.api.detection import AlertDoubt
 
 _MAX_OBSERVATION = timedelta(minutes=10)
@@ -152,7 +145,7 @@ def _select_finding(
     degradations: Iterable[Degradation], doubt: AlertDoubt, at: float, controls: Controls
 ) -> list[Analysis]:
     """Describe the first degradation in errors that has no other explanation."""
-    errors = (d for d in degradations if d.norm.signal is Signal.ERRORS and controls.find_doubt(d, at) is None)
+    errors = (d for d in degradations if d.norm.signal is RequestSignal.ERRORS and controls.find_doubt(d, at) is None)
     return [replace(_describe_regression(degradation), doubt=doubt) for degradation in islice(errors, 1)]
 
 
@@ -164,7 +157,7 @@ def _describe_regression(degradation: Degradation) -> Analysis:
     rise = f"is {now} on new pods and {was} on old pods" if is_concurrent else f"rose from {was} to {now}"
     return Analysis(
         Verdict.REGRESSED,
-        Reason.ERRORS_INCREASED if signal is Signal.ERRORS else Reason.LATENCY_INCREASED,
+        Reason.ERRORS_INCREASED if signal is RequestSignal.ERRORS else Reason.LATENCY_INCREASED,
         f"{SIGNAL_NAMES[signal]}{' of its probe' if comparison.traffic.is_probe else ''} {rise}",
         comparison.traffic.source,
         signal,
@@ -230,7 +223,7 @@ class _Rejections:
         if not self._is_rejecting(self._traffic.locate(at)):
             return None
         analysis = _find_regression(self._comparison, at, self._controls)
-        if analysis is None or (analysis.verdict, analysis.signal) != (Verdict.REGRESSED, Signal.ERRORS):
+        if analysis is None or (analysis.verdict, analysis.signal) != (Verdict.REGRESSED, RequestSignal.ERRORS):
             return None
         return self._describe(analysis, "nearly all requests get")
 
@@ -263,8 +256,8 @@ def _may_decide_soon(comparison: Comparison, at: float) -> bool:
 
 
 def _fails_more(comparison: Comparison, at: float) -> bool:
-    end, norm = comparison.traffic.locate(at), comparison.norms.get(Signal.ERRORS)
-    is_elevated = norm is not None and norm.is_elevated(comparison.new.sample(Signal.ERRORS, end - 2, end))
+    end, norm = comparison.traffic.locate(at), comparison.norms.get(RequestSignal.ERRORS)
+    is_elevated = norm is not None and norm.is_elevated(comparison.new.sample(RequestSignal.ERRORS, end - 2, end))
     return is_elevated or (comparison.client_errors is not None and comparison.client_errors.is_rejecting(end))
 
 

@@ -2,9 +2,10 @@
 
 from datetime import timedelta
 
+from incident_commander._facts.metrics.requests.sources import RequestSignal
 from incident_commander._facts.releases.comparison import Comparison
 from incident_commander._facts.releases.statistics import MIN_REQUESTS, NOTABLE_EVIDENCE
-from incident_commander._facts.releases.verdict import SIGNAL_NAMES, Reason, Signal
+from incident_commander._facts.releases.verdict import SIGNAL_NAMES, Reason
 
 MIN_OBSERVATION = timedelta(minutes=5)
 """Measured from the end of the rollout."""
@@ -21,7 +22,10 @@ def check_pass(comparison: Comparison, at: float, start: int, end: int) -> tuple
         return Reason.OBSERVING, "a pass needs five minutes of traffic after the change has reached every pod"
     if shift := comparison.describe_client_errors(start, end):
         return Reason.CLIENT_ERRORS_INCREASED, f"{shift}, which may be intended"
-    errors, latest = comparison.norms.get(Signal.ERRORS), comparison.new.sample(Signal.ERRORS, end - 2, end)
+    errors, latest = (
+        comparison.norms.get(RequestSignal.ERRORS),
+        comparison.new.sample(RequestSignal.ERRORS, end - 2, end),
+    )
     if comparison.traffic.is_probe and errors and latest.level == 1 and errors.is_elevated(latest):
         return Reason.INCONCLUSIVE, "its probe fails, but has not done so steadily since the change"
     return _check_traffic(comparison, start, end)
@@ -35,7 +39,7 @@ def _check_traffic(comparison: Comparison, start: int, end: int) -> tuple[Reason
         return Reason.MISSING_DATA, "request metrics are missing for part of the time after the change"
     if after is None or after.requests < MIN_REQUESTS:
         return Reason.LOW_TRAFFIC, f"a pass needs {MIN_REQUESTS} requests in four minutes"
-    if Signal.ERRORS not in comparison.norms or before is None:
+    if RequestSignal.ERRORS not in comparison.norms or before is None:
         return Reason.NO_BASELINE, "too few requests were recorded in the hour before the change"
     if after.requests * before.seconds < _MIN_TRAFFIC_RATIO * before.requests * after.seconds:
         return Reason.INCONCLUSIVE, "the request rate fell to less than a tenth"
@@ -56,11 +60,11 @@ def _check_signals(comparison: Comparison, start: int, end: int) -> tuple[Reason
                 Reason.INCONCLUSIVE,
                 f"{SIGNAL_NAMES[signal]} is higher than before, but not steadily since the change",
             )
-        margin = MAX_UNNOTICED_ERROR_RATIO if signal is Signal.ERRORS else norm.usual.level
+        margin = MAX_UNNOTICED_ERROR_RATIO if signal is RequestSignal.ERRORS else norm.usual.level
         if norm.weigh(sample, norm.limit + margin) > -NOTABLE_EVIDENCE:
             return Reason.LOW_TRAFFIC, f"there are too few requests to rule out a rise in {SIGNAL_NAMES[signal]}"
     if not comparison.traffic.has_errors:
         return Reason.MISSING_DATA, "latency did not regress, but the request metrics do not record errors"
-    if Signal.LATENCY not in comparison.norms:
+    if RequestSignal.LATENCY not in comparison.norms:
         return Reason.NO_REGRESSION, "the error ratio did not regress; latency is not recorded"
     return Reason.NO_REGRESSION, "neither the error ratio nor latency regressed"

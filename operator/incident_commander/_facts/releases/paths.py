@@ -11,7 +11,8 @@ from typing import NamedTuple
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.changes.change_sets import Siblings, list_change_sets
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind, Interval
+from incident_commander._facts.changes.edits import ChangeKind, Interval
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.releases.calls import CallGraph
 from incident_commander._facts.releases.release import Release, Role, is_in_effect
 from incident_commander._facts.snapshot.evidence import Evidence, reference

@@ -8,7 +8,8 @@ from itertools import pairwise
 
 from incident_commander._core.ports import Object
 from incident_commander._core.tables.attribution.facts import Content
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind, Interval, ObjectEdit, list_changes
+from incident_commander._facts.changes.edits import ChangeKind, Interval, ObjectEdit
+from incident_commander._facts.changes.workload_changes import Change, list_changes
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.revisions import list_revisions
 from incident_commander._facts.snapshot.evidence import Evidence, build_target_ref, reference

@@ -8,8 +8,9 @@ from typing import NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
+from incident_commander._facts.metrics.requests.sources import RequestSignal
 from incident_commander._facts.metrics.service.statistics import EPSILON, add_min_effect, measure_divergence
-from incident_commander._facts.releases.verdict import Signal, Summary
+from incident_commander._facts.releases.verdict import Summary
 
 Table = NDArray[np.float64]
 """One row per interval: errors, requests, total latency in seconds, timed requests, and 1 if it was scraped."""
@@ -19,7 +20,7 @@ NOTABLE_EVIDENCE = 3.0
 MIN_REQUESTS = 100
 RECENT_SECONDS = 300
 
-_COLUMNS = {Signal.ERRORS: 0, Signal.LATENCY: 2}
+_COLUMNS = {RequestSignal.ERRORS: 0, RequestSignal.LATENCY: 2}
 _BLOCK_INTERVALS = 8
 
 
@@ -39,15 +40,15 @@ class Counts:
         """The intervals that have requests."""
         self._sums: list[list[float]] = np.vstack([np.zeros(5), table.cumsum(axis=0)]).T.tolist()
 
-    def sample(self, signal: Signal, start: int, end: int) -> Sample:
+    def sample(self, signal: RequestSignal, start: int, end: int) -> Sample:
         """Return the signal's level in a window."""
         size = self._sum(_COLUMNS[signal] + 1, start, end)
         return Sample(self._sum(_COLUMNS[signal], start, end) / size if size else 0.0, size)
 
     def measure_error_dispersion(self, start: int, end: int) -> float:
         """Return the variance of a window's errors between intervals, relative to that of independent requests."""
-        ratio = self.sample(Signal.ERRORS, start, end).level
-        samples = (self.sample(Signal.ERRORS, index, index + 1) for index in range(start, end))
+        ratio = self.sample(RequestSignal.ERRORS, start, end).level
+        samples = (self.sample(RequestSignal.ERRORS, index, index + 1) for index in range(start, end))
         squares = sum(sample.size * (sample.level - ratio) ** 2 for sample in samples)
         return squares / max(ratio * (1 - ratio) * (end - start - 1), EPSILON)
 
@@ -58,7 +59,10 @@ class Counts:
     def summarise(self, start: int, end: int) -> Summary | None:
         """Summarise a window, or return None if it has no requests."""
         errors, requests = (round(self._sum(column, start, end)) for column in (0, 1))
-        latency, seconds = self.sample(Signal.LATENCY, start, end), round(self.count_scraped(start, end) * self.step)
+        latency, seconds = (
+            self.sample(RequestSignal.LATENCY, start, end),
+            round(self.count_scraped(start, end) * self.step),
+        )
         return Summary(seconds, requests, errors, latency.level if latency.size else None) if requests > 0 else None
 
     def _sum(self, column: int, start: int, end: int) -> float:
@@ -71,7 +75,7 @@ class Counts:
 class Norm:
     """A signal's behaviour before the release."""
 
-    signal: Signal
+    signal: RequestSignal
     usual: Sample
     calm_level: float
     """The level without earlier outages, which must not make a bad release look good."""
@@ -103,18 +107,18 @@ class Norm:
         return sample.level > self.limit and self.weigh(sample, self.usual.level) > NOTABLE_EVIDENCE
 
 
-def fit_norm(counts: Counts, signal: Signal, end: int, min_requests: int = MIN_REQUESTS) -> Norm | None:
+def fit_norm(counts: Counts, signal: RequestSignal, end: int, min_requests: int = MIN_REQUESTS) -> Norm | None:
     """Learn a signal's level, variance and bursts from the intervals before ``end``. None if they are too few."""
     whole, recent = (counts.sample(signal, start, end) for start in (0, end - RECENT_SECONDS // counts.step))
     samples = [s for index in counts.active if index < end and (s := counts.sample(signal, index, index + 1)).size]
     if whole.size < min_requests or len(samples) < 3:
         return None
     usual = max(whole, recent) if recent.size >= MIN_REQUESTS else whole
-    if signal is Signal.ERRORS:  # A short baseline without errors does not show that the ratio is zero.
+    if signal is RequestSignal.ERRORS:  # A short baseline without errors does not show that the ratio is zero.
         usual = Sample((usual.level * usual.size + 1) / (usual.size + 1), usual.size)
     levels, sizes = np.array(samples).T
     # Differences of neighbours ignore drift, and their 80th percentile ignores bursts. 1.64 is that of chi-squared.
-    variance = usual.level * (1 - usual.level) if signal is Signal.ERRORS else usual.level**2
+    variance = usual.level * (1 - usual.level) if signal is RequestSignal.ERRORS else usual.level**2
     squares = np.diff(levels) ** 2 * sizes[1:] * sizes[:-1] / (sizes[1:] + sizes[:-1] + EPSILON)
     dispersion = max(1.0, float(np.quantile(squares, 0.8)) / 1.64 / max(variance, EPSILON))
     blocks = [counts.sample(signal, index - _BLOCK_INTERVALS, index) for index in range(end, 0, -_BLOCK_INTERVALS)]

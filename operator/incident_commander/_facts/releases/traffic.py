@@ -8,7 +8,7 @@ from itertools import pairwise
 
 import numpy as np
 
-from incident_commander._facts.changes.workload_changes import Interval
+from incident_commander._facts.changes.edits import Interval
 from incident_commander._facts.metrics.requests.catalogue import Shape
 from incident_commander._facts.metrics.service.history import RequestSeries
 from incident_commander._facts.releases.release import BASELINE, Release

@@ -7,8 +7,7 @@ from datetime import datetime
 from incident_commander._facts.metrics.requests.sources import RequestSignal
 from incident_commander.api.detection import AlertDoubt
 
-Signal = RequestSignal
-SIGNAL_NAMES = {Signal.ERRORS: "the error ratio", Signal.LATENCY: "mean latency"}
+SIGNAL_NAMES = {RequestSignal.ERRORS: "the error ratio", RequestSignal.LATENCY: "mean latency"}
 
 
 class Verdict(enum.StrEnum):
@@ -65,9 +64,9 @@ class Summary:
         """The fraction of requests that failed."""
         return self.errors / max(self.requests, 1)
 
-    def get_level(self, signal: Signal) -> float | None:
+    def get_level(self, signal: RequestSignal) -> float | None:
         """Return the error ratio or the mean latency."""
-        return self.error_ratio if signal is Signal.ERRORS else self.mean_latency_seconds
+        return self.error_ratio if signal is RequestSignal.ERRORS else self.mean_latency_seconds
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,7 +77,7 @@ class Analysis:
     reason: Reason
     message: str
     source: str = ""
-    signal: Signal | None = None
+    signal: RequestSignal | None = None
     baseline: Baseline = Baseline.TIME_BEFORE
     before: Summary | None = None
     after: Summary | None = None
@@ -96,10 +95,10 @@ class Analysis:
         return self.verdict is Verdict.REGRESSED or bool(self.findings)
 
 
-def format_level(signal: Signal, level: float | None) -> str:
+def format_level(signal: RequestSignal, level: float | None) -> str:
     """Format an error ratio, or a latency in seconds."""
     if level is None:
         return "-"
-    if signal is Signal.ERRORS:
+    if signal is RequestSignal.ERRORS:
         return f"{level:.1%}"
     return f"{level:.2f} s" if level >= 1 else f"{level * 1000:.{0 if level >= 0.01 else 1}f} ms"

@@ -12,7 +12,6 @@ from incident_commander._facts.kube.cache import cached_per_version
 from incident_commander.api.incident import Alert
 from incident_commander.api.kinds import NAMESPACE, Kind
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.statement import Citation
 
 if TYPE_CHECKING:  # A dataclass evaluates its annotations, which would run a lazy import.
     from incident_commander._facts.metrics.symptoms.symptom import Symptom
@@ -194,6 +193,3 @@ def build_target_ref(obj: Object) -> TargetRef:
         uid=meta.get("uid"),
         generation=meta.get("generation"),
     )
-
-
-__all__ = ["Citation", "Evidence", "Log", "Note", "QueryResult", "build_target_ref", "reference"]

@@ -13,7 +13,7 @@ from typing import Any, get_args
 from incident_commander._core.ports import Object, Span
 from incident_commander._core.ports.traces import SpanKind
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander._facts.snapshot.citing import redact_and_truncate
 
 MAX_SPANS = 200_000

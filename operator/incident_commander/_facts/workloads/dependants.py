@@ -7,7 +7,8 @@ from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.backends import list_backend_names
 from incident_commander._facts.kube.mounts import get_sources, keys_read, pod_spec
-from incident_commander._facts.kube.owners import Objects, list_claims, list_owner_chain, scale_target
+from incident_commander._facts.kube.owners import list_owner_chain, scale_target
+from incident_commander._facts.kube.ownership import Objects, list_claims
 from incident_commander._facts.kube.revisions import Revision, list_revisions
 from incident_commander._facts.kube.selectors import matches_selector
 from incident_commander._facts.metrics.queues.bindings import Binding

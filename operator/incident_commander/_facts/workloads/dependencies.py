@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.backends import list_backend_names
-from incident_commander._facts.kube.owners import Objects, list_claims
+from incident_commander._facts.kube.ownership import Objects, list_claims
 from incident_commander._facts.logs.ingress_controllers import is_controller
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.graph.build import select_configured_calls

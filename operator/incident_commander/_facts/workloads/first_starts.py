@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from incident_commander._core.ports import LogRef, Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import Objects
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.kube.revisions import Revision, list_upgraded_containers, pods_of_revision
 from incident_commander._facts.snapshot.evidence import Log, RecordedRuns, RunRecords
 from incident_commander._facts.workloads.pod_history import has_run

@@ -10,8 +10,7 @@ from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.image_tags import split_image
 from incident_commander._facts.kube.migrators import is_migration_job, runs_migration_tool
 from incident_commander._facts.kube.mounts import get_sources, pod_spec
-from incident_commander._facts.kube.owners import find_controller
-from incident_commander._facts.kube.ownership import list_claims
+from incident_commander._facts.kube.ownership import find_controller, list_claims
 from incident_commander._facts.logs.addresses import parse_hosts
 from incident_commander._facts.workloads.pod_history import has_run
 

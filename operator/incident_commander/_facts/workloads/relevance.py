@@ -10,7 +10,7 @@ from datetime import timedelta
 from incident_commander._core.ports import Object
 from incident_commander._facts.changes.workload_changes import list_changes
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import selects
+from incident_commander._facts.kube.ownership import selects
 from incident_commander._facts.metrics.sessions import find_session_holders
 from incident_commander._facts.snapshot.evidence import Evidence, build_target_ref, reference
 from incident_commander._facts.workloads.health import assess_workload_health

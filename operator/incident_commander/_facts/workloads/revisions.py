@@ -11,7 +11,8 @@ from functools import cached_property, partial
 from incident_commander._core.ports import Object
 from incident_commander._core.ports.revision_records import Observed, RevisionRecords
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import Objects, list_pods
+from incident_commander._facts.kube.owners import list_pods
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.kube.pods import Container
 from incident_commander._facts.kube.revisions import (
     Revision,

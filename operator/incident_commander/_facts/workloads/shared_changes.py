@@ -3,7 +3,8 @@
 from dataclasses import dataclass
 
 from incident_commander._core.tables.attribution.facts import Content
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind, ObjectEdit
+from incident_commander._facts.changes.edits import ChangeKind, ObjectEdit
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.redaction.tenancy import OTHER_NAMESPACE
 from incident_commander.api.statement import Citation, CitationKind
 

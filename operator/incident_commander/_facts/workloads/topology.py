@@ -5,14 +5,15 @@ from functools import cached_property
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import (
+from incident_commander._facts.kube.owners import custom_owner
+from incident_commander._facts.kube.ownership import (
     MAX_OWNER_DEPTH,
     Objects,
-    custom_owner,
+    Ownership,
     find_controller,
+    identify_siblings,
     owns,
 )
-from incident_commander._facts.kube.ownership import Ownership, identify_siblings
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind

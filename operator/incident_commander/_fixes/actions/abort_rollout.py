@@ -1,7 +1,7 @@
 """AbortRollout: return an Argo Rollout to its stable revision, like ``kubectl argo rollouts abort``."""
 
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import ROLLOUT_HASH
+from incident_commander._facts.kube.ownership import ROLLOUT_HASH
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.pod_history import has_crashed_recently
 from incident_commander._fixes.actions.action import Action, StepRequest

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.action import Action, StepRequest

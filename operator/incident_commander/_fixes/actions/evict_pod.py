@@ -1,7 +1,7 @@
 """EvictPod: remove a pod through the Eviction API, which respects PodDisruptionBudgets."""
 
 from incident_commander._core.ports import Object
-from incident_commander._facts.kube.owners import Owner
+from incident_commander._facts.kube.ownership import Owner
 from incident_commander._facts.kube.storage import DISPOSABLE_ADVICE, list_empty_dirs
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._fixes.actions.action import Action, StepRequest

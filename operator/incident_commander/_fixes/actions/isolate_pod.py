@@ -4,7 +4,8 @@ from collections.abc import Mapping, Sequence
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import Owner, find_owner, selects
+from incident_commander._facts.kube.owners import find_owner
+from incident_commander._facts.kube.ownership import Owner, selects
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.action import Action, StepRequest

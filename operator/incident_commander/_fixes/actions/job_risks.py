@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.migrators import is_migration_job
-from incident_commander._facts.kube.owners import Objects, find_controller, list_owner_chain
+from incident_commander._facts.kube.owners import list_owner_chain
+from incident_commander._facts.kube.ownership import Objects, find_controller
 from incident_commander._facts.kube.storage import has_claims
 from incident_commander._facts.redaction.trim import iter_annotations
 from incident_commander._facts.snapshot.evidence import reference

@@ -6,7 +6,7 @@ from typing import Any
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import selects
+from incident_commander._facts.kube.ownership import selects
 from incident_commander._facts.kube.selectors import matches_selector
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.situation import Situation

@@ -5,8 +5,7 @@ from dataclasses import dataclass
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import Objects, find_controller
-from incident_commander._facts.kube.ownership import get_helm_release
+from incident_commander._facts.kube.ownership import Objects, find_controller, get_helm_release
 from incident_commander._facts.workloads.applications import (
     ARGO_LABEL,
     ARGO_MANAGERS,

@@ -2,7 +2,7 @@
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import Owner, find_controller
+from incident_commander._facts.kube.ownership import Owner, find_controller
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._fixes.actions.action import StepRequest
 from incident_commander._fixes.actions.steps import build_step, check

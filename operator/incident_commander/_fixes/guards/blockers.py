@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 
 from incident_commander._core.ports import Object
-from incident_commander._facts.kube.owners import Objects
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.kube.storage import DISPOSABLE_ADVICE
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._fixes.actions.ownership import OwnershipKind, find_declared_owner

@@ -1,7 +1,8 @@
 """Objects that are never modified, regardless of RBAC and policies."""
 
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import find_controller, list_owner_chain
+from incident_commander._facts.kube.owners import list_owner_chain
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._fixes.actions.restore.table import SYSTEM_NAMESPACES
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, allow, deny

@@ -2,7 +2,8 @@
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import find_controller, list_owner_chain, scale_target
+from incident_commander._facts.kube.owners import list_owner_chain, scale_target
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.dependants import find_dependants
 from incident_commander._fixes.actions.restore.span import needs_approver

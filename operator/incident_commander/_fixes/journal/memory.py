@@ -8,7 +8,7 @@ from difflib import SequenceMatcher
 from itertools import chain
 
 from incident_commander._core.ports import Cluster, Version
-from incident_commander._core.ports.change_history import ObjectNames, Unavailable
+from incident_commander._core.ports.change_history import ObjectName, ObjectNames, Unavailable
 from incident_commander._core.ports.freshness import may_reuse, stamp_new_reads
 from incident_commander._core.ports.job_runs import WorkloadRecords
 from incident_commander._core.ports.revision_records import RevisionRecords
@@ -25,7 +25,7 @@ from incident_commander._fixes.journal.job_log import merge_jobs, parse_jobs
 from incident_commander._fixes.journal.journal import Key, Known
 from incident_commander._fixes.journal.pack_index import Scope, get_scope
 from incident_commander._fixes.journal.pack_reader import PackReader, Selection
-from incident_commander._fixes.journal.packing import Entry, Named
+from incident_commander._fixes.journal.packing import Entry
 from incident_commander._fixes.journal.revision_log import find_common_records
 from incident_commander._fixes.journal.store import Part, get_key, get_unwatched, read_parts
 from incident_commander._fixes.journal.watched import WRITERS, store_names
@@ -68,7 +68,7 @@ class Memory:
         return await self.read_except(namespace, moment, ())
 
     async def read_except(
-        self, namespace: str | None, moment: datetime, skipped: Collection[Named]
+        self, namespace: str | None, moment: datetime, skipped: Collection[ObjectName]
     ) -> Sequence[Version]:
         """Return the result of ``since`` without the ``skipped`` objects."""
         scopes = None if namespace is None else _list_scopes(namespace)
@@ -76,7 +76,7 @@ class Memory:
             moment, Selection(scopes, lambda named: named not in skipped and (not scopes or get_scope(named) in scopes))
         )
 
-    async def read_matching(self, moment: datetime, wanted: Callable[[Named], bool]) -> Sequence[Version]:
+    async def read_matching(self, moment: datetime, wanted: Callable[[ObjectName], bool]) -> Sequence[Version]:
         """Return the result of ``since`` for the ``wanted`` objects of any namespace.
 
         Only ``ObjectNames`` limits the search to its namespaces.
@@ -176,7 +176,7 @@ def _list_scopes(scope: Scope) -> frozenset[Scope]:
     return frozenset({scope, None})
 
 
-def _select_changed(entries: Sequence[Entry], start: str, limit: int | None) -> set[Named]:
+def _select_changed(entries: Sequence[Entry], start: str, limit: int | None) -> set[ObjectName]:
     """Return the objects that have one of the newest ``limit`` versions from ``start`` on, including ties."""
     dated = {(entry.time, entry.name) for entry in set(entries) if not _is_operator_state(entry.name)}
     changes = sorted(((time, name[0]) for time, name in dated if time >= start), reverse=True)
@@ -184,7 +184,7 @@ def _select_changed(entries: Sequence[Entry], start: str, limit: int | None) -> 
     return {name for time, name in dated if (time, name[0]) in newest}
 
 
-def _is_operator_state(name: Named) -> bool:
+def _is_operator_state(name: ObjectName) -> bool:
     """Return True for one of the operator's own ConfigMaps, which earlier releases journaled."""
     return name[0] == CONFIG_MAP.resource and is_store(CONFIG_MAP, name[2])
 

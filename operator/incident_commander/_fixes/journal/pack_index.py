@@ -9,7 +9,8 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 
-from incident_commander._fixes.journal.packing import Entry, Named, decompress, iter_entries, parse_entry
+from incident_commander._core.ports.change_history import ObjectName
+from incident_commander._fixes.journal.packing import Entry, decompress, iter_entries, parse_entry
 from incident_commander.api.kinds import NAMESPACE
 
 Scope = str | None
@@ -22,17 +23,17 @@ _ANY_SCOPE = -1
 _new_array = partial(array, "I")
 
 
-def get_scope(name: Named) -> Scope:
+def get_scope(name: ObjectName) -> Scope:
     """Return an object's scope."""
     return name[2] if name[0] == NAMESPACE.resource else name[1]
 
 
-def compute_hashes(values: Iterable[Named | Scope]) -> set[int]:
+def compute_hashes(values: Iterable[ObjectName | Scope]) -> set[int]:
     """Return the hashes under which names or scopes are indexed. They are valid only in this process."""
     return set(map(_compute_hash, values))
 
 
-def _compute_hash(value: Named | Scope) -> int:
+def _compute_hash(value: ObjectName | Scope) -> int:
     return hash(value) & 0xFFFFFFFF
 
 

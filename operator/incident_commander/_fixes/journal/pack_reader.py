@@ -6,8 +6,9 @@ from datetime import datetime, timedelta
 from typing import NamedTuple
 
 from incident_commander._core.ports import Version
+from incident_commander._core.ports.change_history import ObjectName
 from incident_commander._fixes.journal.pack_index import JournalIndex, PackSummary, Scope, compute_hashes
-from incident_commander._fixes.journal.packing import Entry, Named
+from incident_commander._fixes.journal.packing import Entry
 
 _RETENTION = timedelta(seconds=10)
 _MAX_BYTES = 8 * 1024 * 1024
@@ -21,7 +22,7 @@ class Selection(NamedTuple):
 
     scopes: frozenset[Scope] | None
     """Includes the scope of every wanted object. None searches all scopes."""
-    wanted: Callable[[Named], bool]
+    wanted: Callable[[ObjectName], bool]
 
 
 @dataclass(slots=True)
@@ -68,7 +69,7 @@ class PackReader:
         """Return each journal's selected entries from the packs that have an ``Entry.time`` from ``start`` on."""
         return self._read_entries(selection, lambda summary: summary.has_since(start))
 
-    def read_versions(self, scopes: frozenset[Scope] | None, names: Collection[Named]) -> list[list[Version]]:
+    def read_versions(self, scopes: frozenset[Scope] | None, names: Collection[ObjectName]) -> list[list[Version]]:
         """Return each journal's valid versions of these objects, which are in ``scopes``, in storage order."""
         hashes = compute_hashes(names)
         journals = self._read_entries(Selection(scopes, names.__contains__), lambda summary: summary.has_any(hashes))

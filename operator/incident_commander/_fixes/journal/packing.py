@@ -25,10 +25,8 @@ _TIME = re.compile(rb'"at":"([-+.:0-9TZ]+)"')
 """Keys are sorted, so the first match precedes the content."""
 _EMAIL_FIELDS = "emailFields"
 
-Named = ObjectName
 
-
-def match_all(_: Named) -> bool:
+def match_all(_: ObjectName) -> bool:
     """Match every object."""
     return True
 
@@ -70,7 +68,7 @@ def erase_emails(packed: bytes) -> bytes:
 class Entry(NamedTuple):
     """A stored version that has not been parsed."""
 
-    name: Named
+    name: ObjectName
     payload: bytes
 
     @property
@@ -90,7 +88,7 @@ class Entry(NamedTuple):
 
 
 def unpack(
-    packed: bytes, wanted: Callable[[Named], bool] = match_all, parse: Callable[[bytes], Version] = parse_version
+    packed: bytes, wanted: Callable[[ObjectName], bool] = match_all, parse: Callable[[bytes], Version] = parse_version
 ) -> Iterator[Version]:
     """Yield the versions that match ``wanted``. Others are skipped unparsed, which is about 100 times faster.
 
@@ -139,5 +137,5 @@ def iter_packed_batches(versions: Sequence[Version]) -> Iterable[tuple[Sequence[
             yield from iter_packed_batches(part[len(part) // 2 :])
 
 
-def _get_name(version: Version) -> Named:
+def _get_name(version: Version) -> ObjectName:
     return version.kind.resource, version.namespace, version.name

@@ -16,11 +16,11 @@ from itertools import zip_longest
 from typing import Protocol
 
 from incident_commander._core.ports import Object, PatchType, Version
+from incident_commander._core.ports.change_history import ObjectName
 from incident_commander._core.ports.object_store import ObjectStore
 from incident_commander._facts.kube import fields
 from incident_commander._fixes.journal.journal import Key, Known
 from incident_commander._fixes.journal.packing import (
-    Named,
     erase_emails,
     iter_packed_batches,
     match_all,
@@ -83,7 +83,7 @@ class Part:
         )
 
     def versions(
-        self, wanted: Callable[[Named], bool] = match_all, parse: Callable[[bytes], Version] = parse_version
+        self, wanted: Callable[[ObjectName], bool] = match_all, parse: Callable[[bytes], Version] = parse_version
     ) -> Iterator[Version]:
         """Yield versions in storage order, skipping corrupt packs."""
         for packed in self.packs.values():

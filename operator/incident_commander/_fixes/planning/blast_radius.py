@@ -9,7 +9,8 @@ from datetime import timedelta
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import list_owner_chain, selects
+from incident_commander._facts.kube.owners import list_owner_chain
+from incident_commander._facts.kube.ownership import selects
 from incident_commander._facts.kube.storage import find_irreplaceable_mount, has_claims, local_data
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.config_state import edited_at, has_started_since

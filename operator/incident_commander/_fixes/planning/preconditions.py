@@ -4,7 +4,8 @@ from collections.abc import Callable, Mapping
 from datetime import timedelta
 
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import find_controller, list_pods
+from incident_commander._facts.kube.owners import list_pods
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander._facts.kube.pods import containers
 from incident_commander._facts.kube.storage import local_data
 from incident_commander._facts.snapshot.evidence import reference

@@ -5,7 +5,7 @@ from datetime import datetime, timedelta
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import Objects
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.text.phrases import format_count
 from incident_commander._facts.workloads.config_state import readiness_changed_at
 from incident_commander._facts.workloads.revisions import RevisionHistory

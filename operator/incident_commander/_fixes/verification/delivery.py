@@ -6,7 +6,8 @@ from datetime import datetime, timedelta
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.mounts import keys_read, pod_spec
-from incident_commander._facts.kube.owners import Objects, find, list_pods
+from incident_commander._facts.kube.owners import find, list_pods
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.kube.revisions import is_in_newest_revision, list_revisions
 from incident_commander._facts.workloads.config_state import has_started_since, readiness_changed_at
 from incident_commander._facts.workloads.dependants import Dependant, find_key_readers

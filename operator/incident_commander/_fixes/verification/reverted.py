@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from datetime import datetime
 
-from incident_commander._facts.kube.owners import Objects
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.workloads.health import assess_workload_health
 from incident_commander._fixes.verification.bystanders import BYSTANDERS_HEALTHY
 from incident_commander.api.incident import Check, CheckResult

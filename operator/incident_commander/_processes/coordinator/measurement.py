@@ -12,7 +12,8 @@ from incident_commander._facts.collect.runway import read_runway
 from incident_commander._facts.collect.service import read_state
 from incident_commander._facts.forecasting.runway import Runway
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import Objects, find, list_pods
+from incident_commander._facts.kube.owners import find, list_pods
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.metrics.service.pods import MEASURED_KINDS
 from incident_commander._facts.metrics.symptoms.recovery import Course, is_improving
 from incident_commander._facts.metrics.symptoms.symptom import Symptom

@@ -13,7 +13,7 @@ from incident_commander._core.tables.resume.facts import Readiness
 from incident_commander._facts.changes.edited import ObjectChange
 from incident_commander._facts.collect.release_growth import ReleaseGrowth
 from incident_commander._facts.forecasting.runway import Runway
-from incident_commander._facts.kube.owners import Objects
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._fixes.planning.policy import get_mode
 from incident_commander._fixes.verification.observation import Observation
 from incident_commander._processes.coordinator.failure.identity import Symptoms

@@ -4,7 +4,7 @@ import structlog
 
 from incident_commander._core.ports import Cluster, Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander._fixes.actions.deployers.release import hand_over_fields
 from incident_commander._fixes.actions.json_patch import is_target
 from incident_commander._fixes.actions.restore.span import recreates_target

@@ -5,7 +5,8 @@ import math
 from prometheus_client import CollectorRegistry
 
 from incident_commander._adapters.telemetry.instruments import releases
-from incident_commander._facts.releases.verdict import Analysis, Signal
+from incident_commander._facts.metrics.requests.sources import RequestSignal
+from incident_commander._facts.releases.verdict import Analysis
 
 
 class ReleaseMetrics:
@@ -15,8 +16,8 @@ class ReleaseMetrics:
         self._verdicts = releases.RELEASES.make(registry)
         releases.RELEASES.begin(self._verdicts)
         self._gauges = {
-            Signal.ERRORS: releases.RELEASE_ERRORS.make(registry),
-            Signal.LATENCY: releases.RELEASE_LATENCY.make(registry),
+            RequestSignal.ERRORS: releases.RELEASE_ERRORS.make(registry),
+            RequestSignal.LATENCY: releases.RELEASE_LATENCY.make(registry),
         }
 
     def record(self, analysis: Analysis) -> None:

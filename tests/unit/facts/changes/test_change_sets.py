@@ -7,7 +7,8 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from incident_commander._facts.changes.change_sets import Basis, Siblings, list_change_sets
-from incident_commander._facts.changes.workload_changes import ChangeKind, Interval, ObjectEdit, build_changes
+from incident_commander._facts.changes.edits import ChangeKind, Interval, ObjectEdit
+from incident_commander._facts.changes.workload_changes import build_changes
 from incident_commander._facts.redaction.trim import trim
 from incident_commander._facts.snapshot import citing
 from incident_commander._facts.snapshot.evidence import build_target_ref

@@ -9,7 +9,8 @@ from incident_agents._diagnosis.attribution.findings import build_change_finding
 from incident_agents._diagnosis.engine import build_case, build_hypothesis
 from incident_agents._diagnosis.symptoms.config_edits import find_config_edit
 from incident_commander._core.ports import Version
-from incident_commander._facts.changes.workload_changes import ChangeKind, list_changes
+from incident_commander._facts.changes.edits import ChangeKind
+from incident_commander._facts.changes.workload_changes import list_changes
 from incident_commander._facts.redaction.trim import trim
 from incident_commander._facts.snapshot.evidence import Evidence
 from incident_commander.api import kinds

@@ -1,6 +1,7 @@
 """Who owns what."""
 
-from incident_commander._facts.kube.owners import list_owner_chain, list_pods, owns
+from incident_commander._facts.kube.owners import list_owner_chain, list_pods
+from incident_commander._facts.kube.ownership import owns
 from incident_commander._facts.kube.revisions import is_in_newest_revision, list_revisions
 from incident_commander.api import kinds
 from tests.unit.agents.diagnosis.builders import deployment, meta, pod, replica_set, service

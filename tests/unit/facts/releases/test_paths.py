@@ -6,7 +6,8 @@ import pytest
 
 from bench import path_changes
 from bench.releases import Noise
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind, Interval, list_all_changes
+from incident_commander._facts.changes.edits import ChangeKind, Interval
+from incident_commander._facts.changes.workload_changes import Change, list_all_changes
 from incident_commander._facts.releases.paths import group_changes, list_path_changes
 from incident_commander._facts.releases.traffic import Dependency
 from incident_commander._facts.snapshot.evidence import build_target_ref

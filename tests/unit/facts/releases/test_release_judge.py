@@ -7,7 +7,7 @@ import numpy as np
 import pytest
 
 from bench.releases import FAULTS, Noise, simulate
-from incident_commander._facts.changes.workload_changes import Interval
+from incident_commander._facts.changes.edits import Interval
 from incident_commander._facts.releases.gather import _find_outage
 from incident_commander._facts.releases.history import list_recorded_rollouts
 from incident_commander._facts.releases.judge import judge_release

@@ -9,9 +9,9 @@ import pytest
 from incident_commander._cli.checks.preview import gather
 from incident_commander._cli.checks.preview.request_metrics import RequestCoverage, SourceSummary
 from incident_commander._facts.metrics.requests.counts import Interval
+from incident_commander._facts.metrics.requests.sources import RequestSignal
 from incident_commander._facts.metrics.symptoms.recovery import assess_recovery
 from incident_commander._facts.metrics.symptoms.regressions import measure_regressions
-from incident_commander._facts.releases.verdict import Signal
 from incident_commander._fixes.planning.policy import select_release_analysis
 from incident_commander._processes.scanner.detection.regressions import Regression
 from incident_commander._processes.scanner.detection.rollbacks import has_canary_analysis
@@ -48,7 +48,8 @@ def serve(pod, requests, failures, until=600):
 def test_recovery(intervals, expected):
     alert = Alert(fingerprint="0" * 16, status="firing", labels={"revision": "web-new"}, starts_at=NOW)
     assert (
-        Regression(alert, Signal.ERRORS, 0, 0.2).has_recovered(sorted(intervals, key=lambda i: i.end), NOW) is expected
+        Regression(alert, RequestSignal.ERRORS, 0, 0.2).has_recovered(sorted(intervals, key=lambda i: i.end), NOW)
+        is expected
     )
 
 

@@ -9,7 +9,8 @@ from functools import cache
 import pytest
 
 from incident_agents._diagnosis.attribution.request_facts import describe_late_change
-from incident_commander._facts.changes.workload_changes import Change, Interval
+from incident_commander._facts.changes.edits import Interval
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.metrics.symptoms.symptom import Quantity, Symptom
 from incident_commander._fixes.verification.observation import WORKLOAD_HEALTHY, Observation
 from incident_commander._fixes.verification.service.harm import ServiceReason, build_service_check

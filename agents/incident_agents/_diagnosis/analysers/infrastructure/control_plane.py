@@ -13,7 +13,7 @@ from incident_agents._diagnosis.topology.calls import build_call_graph
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, placement
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander._facts.logs.lexicon import get_phrases
 from incident_commander._facts.redaction.structured import get_message
 from incident_commander._facts.snapshot import citing

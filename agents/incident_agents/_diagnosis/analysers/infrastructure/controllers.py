@@ -28,7 +28,7 @@ from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.mounts import iter_env_references, iter_volume_references
-from incident_commander._facts.kube.owners import list_claims
+from incident_commander._facts.kube.ownership import list_claims
 from incident_commander._facts.logs import Level
 from incident_commander._facts.logs.gist import extract_message
 from incident_commander._facts.logs.heads import get_level

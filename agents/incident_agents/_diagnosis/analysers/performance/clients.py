@@ -19,7 +19,7 @@ from incident_agents._diagnosis.symptoms.scalings import list_scale_ups
 from incident_agents._diagnosis.topology.calls import build_call_graph, transitive_callers
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import selects
+from incident_commander._facts.kube.ownership import selects
 from incident_commander._facts.logs.gist import extract_message
 from incident_commander._facts.redaction.trim import event_time
 from incident_commander._facts.snapshot import citing

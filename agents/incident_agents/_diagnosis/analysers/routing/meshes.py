@@ -19,7 +19,7 @@ from incident_agents._diagnosis.topology.sidecars import has_istio_sidecar
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import selects
+from incident_commander._facts.kube.ownership import selects
 from incident_commander._facts.logs.lexicon import get_phrases
 from incident_commander._facts.logs.transcript import RECENCY_RECENT
 from incident_commander._facts.snapshot import citing

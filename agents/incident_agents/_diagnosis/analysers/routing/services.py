@@ -32,7 +32,7 @@ from incident_agents._diagnosis.topology.stores import bypasses_service, find_se
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import selects
+from incident_commander._facts.kube.ownership import selects
 from incident_commander._facts.logs.addresses import LoggedConnectionError
 from incident_commander._facts.logs.lexicon import get_phrases
 from incident_commander._facts.snapshot import citing

@@ -16,7 +16,7 @@ from incident_agents._diagnosis.symptoms.impact import find_affected_workloads
 from incident_agents._diagnosis.topology.stores import find_service_backend
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import selects
+from incident_commander._facts.kube.ownership import selects
 from incident_commander._facts.logs.addresses import Address
 from incident_commander._facts.snapshot import citing
 from incident_commander._facts.snapshot.evidence import reference

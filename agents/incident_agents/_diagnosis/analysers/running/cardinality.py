@@ -9,7 +9,7 @@ from incident_agents._diagnosis.finding import Finding, build_workload_finding
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import selects
+from incident_commander._facts.kube.ownership import selects
 from incident_commander._facts.snapshot import citing
 from incident_commander.api.causes import Cause
 

@@ -34,7 +34,7 @@ from incident_agents._diagnosis.topology.stores import find_service_backend, fin
 from incident_agents._diagnosis.workload import Workload, describe_parts
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import list_claims
+from incident_commander._facts.kube.ownership import list_claims
 from incident_commander._facts.logs.gist import extract_message
 from incident_commander._facts.logs.heads import get_level
 from incident_commander._facts.logs.levels import Level

@@ -19,7 +19,7 @@ from incident_agents._diagnosis.symptoms.alerts import find_workload_alerts
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander._facts.kube.revisions import is_in_newest_revision
 from incident_commander._facts.redaction.lines import clean_line
 from incident_commander._facts.redaction.trim import event_time

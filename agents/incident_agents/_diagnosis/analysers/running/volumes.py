@@ -13,7 +13,7 @@ from incident_agents._diagnosis.remedy import Remedy
 from incident_agents._diagnosis.symptoms.alerts import is_firing
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import list_claims
+from incident_commander._facts.kube.ownership import list_claims
 from incident_commander._facts.logs.lexicon import get_phrases
 from incident_commander._facts.logs.transcript import RECENCY_RECENT
 from incident_commander._facts.snapshot import citing

@@ -20,7 +20,7 @@ from incident_agents._diagnosis.symptoms.platform_failures import Failure, load_
 from incident_agents._diagnosis.topology.controllers import build_search_text, find_controllers
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import list_claims
+from incident_commander._facts.kube.ownership import list_claims
 from incident_commander._facts.kube.selectors import matches_selector
 from incident_commander._facts.redaction.lines import clean_line
 from incident_commander._facts.redaction.structured import truncate_middle

@@ -16,7 +16,7 @@ from incident_agents._diagnosis.analysers.scheduling.messages import CORDONED, R
 from incident_agents._diagnosis.case import Case, cached_per_case, group_by
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, placement, pods
-from incident_commander._facts.kube.owners import list_claims
+from incident_commander._facts.kube.ownership import list_claims
 from incident_commander._facts.kube.resources import compute_request
 from incident_commander._facts.kube.selectors import matches_selector
 from incident_commander.api import kinds

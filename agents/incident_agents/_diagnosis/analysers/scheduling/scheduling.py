@@ -31,7 +31,7 @@ from incident_agents._diagnosis.topology.controllers import (
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, placement, pods
-from incident_commander._facts.kube.owners import find_controller, list_claims
+from incident_commander._facts.kube.ownership import find_controller, list_claims
 from incident_commander._facts.kube.resources import compute_request
 from incident_commander._facts.snapshot import citing
 from incident_commander._facts.snapshot.evidence import build_target_ref

@@ -17,7 +17,7 @@ from incident_agents._diagnosis.topology.file_servers import find_server, server
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import list_claims
+from incident_commander._facts.kube.ownership import list_claims
 from incident_commander._facts.logs.addresses import Address
 from incident_commander._facts.logs.gist import extract_message
 from incident_commander._facts.logs.lexicon import get_phrases

@@ -11,7 +11,7 @@ from incident_agents._diagnosis.workload import Workload
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.authors import last_edit
 from incident_commander._facts.kube.mounts import iter_env_references, read_by
-from incident_commander._facts.kube.owners import list_claims
+from incident_commander._facts.kube.ownership import list_claims
 from incident_commander._facts.snapshot import citing
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander.api import kinds

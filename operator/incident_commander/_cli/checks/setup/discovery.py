@@ -15,7 +15,7 @@ from incident_commander._cli.checks.setup.endpoints import ALERTMANAGER, PRODUCT
 from incident_commander._core.ports import Cluster, Object
 from incident_commander._facts.collect.gaps import format_names
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander._facts.promql.queries import escape
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind

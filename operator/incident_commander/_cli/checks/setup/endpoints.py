@@ -8,7 +8,7 @@ from urllib.parse import quote
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.image_tags import split_image
-from incident_commander._facts.kube.owners import selects
+from incident_commander._facts.kube.ownership import selects
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from incident_commander._core.ports import Object
 from incident_commander._core.ports.recording import UNNAMED
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 
 
 def complete(known: Object, other: Object) -> None:

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander.api import kinds
 
 _RUN = r"(?P<job>(?P<cron_job>.+)-(?P<due>(?:2[6-9]|[34]\d)\d{6}))"

@@ -12,7 +12,7 @@ from typing import Any
 from incident_commander._core.ports import Object
 from incident_commander._facts.bundles.pasted.times import format_timestamp
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 

@@ -4,8 +4,7 @@ from collections.abc import Iterable, Sequence
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import Objects
-from incident_commander._facts.kube.ownership import selects_template
+from incident_commander._facts.kube.ownership import Objects, selects_template
 from incident_commander._facts.metrics.queues.bindings import (
     BINDING_KINDS,
     Binding,

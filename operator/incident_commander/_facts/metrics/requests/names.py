@@ -9,7 +9,7 @@ from itertools import groupby
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.backends import iter_route_backends, list_backend_names
-from incident_commander._facts.kube.owners import selects
+from incident_commander._facts.kube.ownership import selects
 from incident_commander._facts.metrics.requests.catalogue import CILIUM_PREFIX, Naming
 from incident_commander._facts.metrics.symptoms.tenancy import is_public_host
 from incident_commander._facts.promql.queries import pod_pattern

@@ -14,7 +14,7 @@ from statistics import median_low
 
 from incident_commander._core.ports import Cluster, Metrics, Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import Objects
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.metrics.requests.catalogue import Shape
 from incident_commander._facts.metrics.requests.counts import Interval, read_counts
 from incident_commander._facts.metrics.requests.discovery import discover_sources, read_objects, restore_source

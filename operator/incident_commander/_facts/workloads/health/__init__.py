@@ -5,7 +5,8 @@ from datetime import datetime
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import Objects, find
+from incident_commander._facts.kube.owners import find
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.workloads.health import batch, custom, infrastructure, rollouts
 from incident_commander._facts.workloads.health.batch import finished_at
 from incident_commander._facts.workloads.health.infrastructure import PRESSURES, ready_endpoints

@@ -5,7 +5,8 @@ from datetime import datetime
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import Objects, list_pods, owns
+from incident_commander._facts.kube.owners import list_pods
+from incident_commander._facts.kube.ownership import Objects, owns
 from incident_commander._facts.kube.rollouts import count
 from incident_commander._facts.workloads.health.state import WorkloadHealth, describe
 from incident_commander.api import kinds

@@ -6,7 +6,8 @@ from itertools import product
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import Objects, list_pods, owns
+from incident_commander._facts.kube.owners import list_pods
+from incident_commander._facts.kube.ownership import Objects, owns
 from incident_commander._facts.kube.pods import ContainerProblem
 from incident_commander._facts.kube.revisions import is_in_newest_revision, list_revisions
 from incident_commander._facts.kube.selectors import matches_selector

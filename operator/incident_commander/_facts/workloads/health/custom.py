@@ -9,7 +9,8 @@ from datetime import datetime
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import ROLLOUT_HASH, Objects, list_pods
+from incident_commander._facts.kube.owners import list_pods
+from incident_commander._facts.kube.ownership import ROLLOUT_HASH, Objects
 from incident_commander._facts.workloads.health.state import WorkloadHealth, describe
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef

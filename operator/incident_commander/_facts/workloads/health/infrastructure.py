@@ -5,7 +5,7 @@ from datetime import datetime
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import Objects
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.kube.selectors import matches_selector
 from incident_commander._facts.workloads.health.state import WorkloadHealth
 from incident_commander.api import kinds

@@ -8,7 +8,8 @@ from datetime import datetime, timedelta
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import Objects, list_pods
+from incident_commander._facts.kube.owners import list_pods
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.kube.revisions import is_in_newest_revision, list_revisions
 from incident_commander._facts.kube.rollouts import (
     count,

@@ -5,7 +5,8 @@ from dataclasses import replace
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.changes.edited import ObjectChange
-from incident_commander._facts.kube.owners import Objects, scale_target
+from incident_commander._facts.kube.owners import scale_target
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.kube.rollouts import desired_pods
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._fixes.actions.restore.compute import Obstacle, Restore, RestoreRefused, compute_restore

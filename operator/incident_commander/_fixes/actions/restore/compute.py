@@ -11,7 +11,7 @@ from incident_commander._core.ports import Object, Version
 from incident_commander._core.ports.change_history import Unavailable
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.content import get_content
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander._facts.redaction.markers import has_marker, list_redacted_fields, redact_content
 from incident_commander._fixes.actions.fields import ABSENT, parent, pointer, read
 from incident_commander._fixes.actions.json_patch import JSONPatch

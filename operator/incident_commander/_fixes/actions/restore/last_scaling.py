@@ -7,7 +7,7 @@ from incident_commander._core.ports import Version
 from incident_commander._facts.changes.differences import diff_values
 from incident_commander._facts.changes.rescalings import ACCIDENTAL_SCALE_WINDOW, MANUAL_FIELD_MANAGERS
 from incident_commander._facts.kube.content import get_content
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander._facts.kube.rollouts import desired_pods
 from incident_commander._facts.kube.storage import has_claims
 from incident_commander._facts.snapshot.evidence import reference

@@ -8,7 +8,7 @@ from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.backends import list_backend_names
 from incident_commander._facts.kube.mounts import list_readers
-from incident_commander._facts.kube.owners import selects
+from incident_commander._facts.kube.ownership import selects
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.config_state import relies_on_edit
 from incident_commander._facts.workloads.dependants import find_dependants

@@ -8,7 +8,7 @@ from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.backends import list_backend_names
 from incident_commander._facts.kube.content import get_content
 from incident_commander._facts.kube.mounts import get_sources
-from incident_commander._facts.kube.owners import selects
+from incident_commander._facts.kube.ownership import selects
 from incident_commander._facts.kube.storage import has_claims
 from incident_commander._facts.redaction.markers import has_marker, redact_content
 from incident_commander._facts.snapshot.evidence import reference

@@ -1,7 +1,7 @@
 """The conditions under which an approver may start a stopped workload, or stop one backend of a Service."""
 
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander._facts.kube.rollouts import desired_pods
 from incident_commander._facts.kube.storage import has_claims
 from incident_commander._facts.snapshot.evidence import reference

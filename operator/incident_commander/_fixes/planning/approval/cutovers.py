@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.image_tags import split_image
-from incident_commander._facts.kube.owners import Objects, list_pods
+from incident_commander._facts.kube.owners import list_pods
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._fixes.planning.approval.harmful_changes import iter_reverted_settings
 from incident_commander._fixes.planning.approval.writes import Write
 from incident_commander.api import kinds

@@ -6,7 +6,8 @@ from incident_commander._core.ports import Object
 from incident_commander._facts.changes.helm_upgrade import find_upgraded_release
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.mounts import list_readers
-from incident_commander._facts.kube.owners import list_pods, selects
+from incident_commander._facts.kube.owners import list_pods
+from incident_commander._facts.kube.ownership import selects
 from incident_commander._facts.kube.revisions import list_revisions
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions import withheld

@@ -10,7 +10,7 @@ from typing import Any
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import selects
+from incident_commander._facts.kube.ownership import selects
 from incident_commander._facts.kube.storage import has_claims
 from incident_commander._facts.redaction.names import holds_secret
 from incident_commander._fixes.planning.config_values import ValueChange

@@ -14,7 +14,7 @@ import jsonpointer
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.authors import last_edit
-from incident_commander._facts.kube.owners import ROLLOUT_HASH
+from incident_commander._facts.kube.ownership import ROLLOUT_HASH
 from incident_commander._facts.kube.revisions import Revision, has_same_template
 from incident_commander._facts.kube.revisions_order import identify_template
 from incident_commander._facts.workloads.situation import Situation

@@ -15,8 +15,9 @@ from incident_commander._core.tables.attribution.facts import (
 )
 from incident_commander._core.tables.attribution.table import Decision, attribute_change, rank_change
 from incident_commander._core.tables.verdict.facts import Attribution
+from incident_commander._facts.changes.edits import ChangeKind
 from incident_commander._facts.changes.timing import ADMISSION_KINDS, compare_with_step, is_loaded_by_pods
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.changes.writes import find_scaling
 from incident_commander._facts.metrics.service.comparison import Trend
 from incident_commander._facts.text.reachability import find_reachable

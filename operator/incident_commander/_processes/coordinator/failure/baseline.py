@@ -5,7 +5,7 @@ from dataclasses import replace
 from incident_commander._core.ports import Object
 from incident_commander._facts.intake.revision import revision_digest
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import Objects
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._fixes.guards.past_attempts import may_have_written
 from incident_commander._processes.coordinator.failure.identity import (
     MIN_RECOVERY_TIME,

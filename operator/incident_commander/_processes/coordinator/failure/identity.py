@@ -13,7 +13,8 @@ from incident_commander._facts.intake.naming import short_hash
 from incident_commander._facts.intake.revision import revision_digest
 from incident_commander._facts.intake.severity import get_highest_severity
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import Objects, list_pods
+from incident_commander._facts.kube.owners import list_pods
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.kube.revisions import Revision, list_revisions, normalise_template, pods_of_revision
 from incident_commander._facts.kube.rollouts import desired_pods, ready_pods
 from incident_commander._facts.workloads.config_state import readiness_changed_at

@@ -10,8 +10,8 @@ from incident_commander._facts.intake.known import summarise_incident
 from incident_commander._facts.intake.revision import revision_digest
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.listing import format_selector
-from incident_commander._facts.kube.owners import Objects, list_pods
-from incident_commander._facts.kube.ownership import selects_template
+from incident_commander._facts.kube.owners import list_pods
+from incident_commander._facts.kube.ownership import Objects, selects_template
 from incident_commander._facts.kube.rollouts import desired_pods, ready_pods
 from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander._processes.coordinator.failure.alert_series import (

@@ -7,7 +7,7 @@ from functools import partial
 from incident_commander._core.ports import Clock, Cluster, Object
 from incident_commander._core.ports.cache import LoadingCache
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import Objects
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.metrics.service.profiles import read_profiles
 from incident_commander._facts.workloads.calls import list_configured_hosts
 from incident_commander._facts.workloads.graph.build import select_configured_calls

@@ -6,7 +6,8 @@ from datetime import datetime, timedelta
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.healthy_runs import estimate_healthy_run
-from incident_commander._facts.kube.owners import Objects, list_pods
+from incident_commander._facts.kube.owners import list_pods
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.metrics.requests.catalogue import Shape
 from incident_commander._facts.metrics.requests.rejections import ResponseRates, has_begun_rejecting
 from incident_commander._facts.metrics.service.comparison import Aspect, Trend, compare_service

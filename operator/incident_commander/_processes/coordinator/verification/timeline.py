@@ -4,13 +4,8 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
 from incident_commander._core.ports import ChangeHistory, Clock, Cluster, Object
-from incident_commander._facts.changes.workload_changes import (
-    Change,
-    ChangeKind,
-    Interval,
-    ObjectEdit,
-    list_all_changes,
-)
+from incident_commander._facts.changes.edits import ChangeKind, Interval, ObjectEdit
+from incident_commander._facts.changes.workload_changes import Change, list_all_changes
 from incident_commander._facts.collect.gaps import JOURNAL, Gap
 from incident_commander._facts.collect.gatherer import gather
 from incident_commander._facts.collect.scope import Scope
@@ -18,7 +13,7 @@ from incident_commander._facts.collect.situation import read_config_maps
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.authors import CREATION_WINDOW
 from incident_commander._facts.kube.mounts import get_sources
-from incident_commander._facts.kube.owners import Objects
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.snapshot.evidence import Evidence, reference
 from incident_commander._facts.workloads.approver_writes import is_delegated_write
 from incident_commander._facts.workloads.calls import list_configured_hosts

@@ -14,7 +14,7 @@ from incident_commander._facts.intake.correlation_key import Lane
 from incident_commander._facts.intake.revision import revision_digest
 from incident_commander._facts.intake.storm import StormControl
 from incident_commander._facts.intake.target import Candidates
-from incident_commander._facts.kube import fields, owners
+from incident_commander._facts.kube import fields, ownership
 from incident_commander._processes.gateway.settings import GatewaySettings
 from incident_commander.api.kinds import NAMESPACE, NODE, find_kind, find_kind_by_name
 from incident_commander.api.meta import TargetRef
@@ -92,7 +92,7 @@ class TargetFinder:
             is_throttled = self._storms.refuses_lookup(candidates.namespace, self._clock.now())
             return Lane.for_storm(candidates.namespace) if is_throttled else None
         step = _OwnerLink(candidates.refs[0], "")
-        for _ in range(owners.MAX_OWNER_DEPTH):
+        for _ in range(ownership.MAX_OWNER_DEPTH):
             cached = self._lookups.peek(step.ref)
             if cached is None or (step.uid and cached.ref.uid and step.uid != cached.ref.uid):
                 return None
@@ -208,7 +208,7 @@ class TargetFinder:
         """Return the object's top controller, or None if the object does not exist."""
         top: TargetRef | None = None
         step = _OwnerLink(ref, "")
-        for _ in range(owners.MAX_OWNER_DEPTH):
+        for _ in range(ownership.MAX_OWNER_DEPTH):
             lookup = await self._lookups.get(step.ref, partial(self._read_with_slot, step.ref))
             if lookup is None or (step.uid and lookup.ref.uid and step.uid != lookup.ref.uid):
                 return top
@@ -239,7 +239,7 @@ class TargetFinder:
 
 
 def _find_owner_link(ref: TargetRef, obj: Object) -> _OwnerLink | None:
-    owner = owners.find_controller(obj)
+    owner = ownership.find_controller(obj)
     kind = find_kind(owner.api_version, owner.kind) if owner is not None else None
     if owner is None or kind is None or not kind.namespaced:
         # A static pod is controlled by its Node: the pod is still what the alert is about.

@@ -13,7 +13,8 @@ from incident_commander._core.ports.alert_states import Silences
 from incident_commander._core.ports.cluster import iter_pages
 from incident_commander._facts.intake.silences import find_silence
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import TEAM_KEYS, Objects
+from incident_commander._facts.kube.owners import TEAM_KEYS
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander._fixes.planning.policy import (
     is_detection_enabled,
     parse_stored_policy,

@@ -6,8 +6,7 @@ from datetime import timedelta
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import Objects
-from incident_commander._facts.kube.ownership import Ownership
+from incident_commander._facts.kube.ownership import Objects, Ownership
 from incident_commander._facts.kube.rollouts import desired_pods
 from incident_commander._facts.workloads.config_state import readiness_changed_at
 from incident_commander._facts.workloads.pod_history import may_have_served

@@ -14,7 +14,7 @@ from incident_commander._core.ports import Cluster
 from incident_commander._core.ports.cluster import iter_pages
 from incident_commander._facts.intake.correlate import RECURRENCE_WINDOW
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import Objects, find_controller
+from incident_commander._facts.kube.ownership import Objects, find_controller
 from incident_commander._processes.scanner.detection.alerts import REVISION_LABEL, UNREADY_PODS
 from incident_commander._processes.scanner.detection.store import WORKLOAD_KINDS
 from incident_commander.api import kinds

@@ -6,9 +6,9 @@ from datetime import datetime
 
 from incident_commander._facts.metrics.requests.catalogue import Shape
 from incident_commander._facts.metrics.requests.counts import Interval
-from incident_commander._facts.metrics.requests.sources import Source
+from incident_commander._facts.metrics.requests.sources import RequestSignal, Source
 from incident_commander._facts.releases.release import Release
-from incident_commander._facts.releases.verdict import Analysis, Baseline, Signal, format_level
+from incident_commander._facts.releases.verdict import Analysis, Baseline, format_level
 from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander._processes.scanner.detection.alerts import REVISION_LABEL, build_alert
 from incident_commander._processes.scanner.detection.symptoms import Symptom
@@ -28,7 +28,7 @@ class Regression:
     """An ongoing regression. Its alert holds everything that a restarted detector needs."""
 
     alert: Alert
-    signal: Signal
+    signal: RequestSignal
     before: float
     after: float
     is_sent: bool = False
@@ -50,7 +50,7 @@ class Regression:
     def parse(cls, alert: Alert) -> Regression:
         """Read an alert. Raises ``ValueError`` if the detector cannot have sent it."""
         before, after = (float(alert.annotations.get(side, "")) for side in ("before", "after"))
-        return cls(alert, Signal(alert.labels.get(REQUEST_SIGNAL_LABEL, "")), before, after)
+        return cls(alert, RequestSignal(alert.labels.get(REQUEST_SIGNAL_LABEL, "")), before, after)
 
     def has_recovered(self, intervals: Sequence[Interval], now: datetime) -> bool:
         """Return True if the latest requests are back near the baseline. Missing data is no recovery."""
@@ -58,7 +58,7 @@ class Regression:
         own = [i for i in intervals if i.pod.startswith(f"{self.alert.labels.get(REVISION_LABEL)}-")]
         if own and own[-1].end > intervals[-1].end - _MIN_RECOVERY_SECONDS:
             intervals = own  # Old pods would dilute the regression.
-        is_errors, total, requests = self.signal is Signal.ERRORS, 0.0, 0.0
+        is_errors, total, requests = self.signal is RequestSignal.ERRORS, 0.0, 0.0
         needed = _MIN_AFFECTED_PROBES if self.source and self.source.shape is Shape.PROBE else _MIN_AFFECTED_REQUESTS
         for interval in reversed(intervals):
             if interval.end <= since and requests * (self.after if is_errors else 1) >= needed:
@@ -72,7 +72,7 @@ def build_regression(
     workload: Workload, release: Release, analysis: Analysis, cluster_labels: Mapping[str, str]
 ) -> Regression:
     """Build the alert for a verdict. It starts when the verdict was reached, so a restart builds the same one."""
-    signal = analysis.signal or Signal.ERRORS
+    signal = analysis.signal or RequestSignal.ERRORS
     written = release.change.main_edit.object if release.change and release.path else build_target_ref(release.workload)
     changed = f" to {written.short_ref}" if analysis.caller or release.path else ""
     symptom = Symptom(
@@ -97,6 +97,6 @@ def describe_analysis(analysis: Analysis) -> str:
     for name, side in zip(names, (analysis.before, analysis.after), strict=True):
         if side:
             latency = side.mean_latency_seconds
-            mean = "" if latency is None else f", mean latency {format_level(Signal.LATENCY, latency)}"
+            mean = "" if latency is None else f", mean latency {format_level(RequestSignal.LATENCY, latency)}"
             sentences.append(f"{name}: {side.errors:,} of {side.requests:,} requests failed{mean}")
     return ". ".join(sentences)

@@ -13,7 +13,7 @@ from incident_commander._core.ports.cache import TTLCache
 from incident_commander._facts.intake.silences import find_silence
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.authors import CREATION_WINDOW
-from incident_commander._facts.kube.owners import Objects, find_controller
+from incident_commander._facts.kube.ownership import Objects, find_controller
 from incident_commander._facts.kube.rollouts import desired_pods
 from incident_commander._facts.metrics.requests.counts import read_counts
 from incident_commander._facts.metrics.requests.discovery import Survey, read_objects, restore_source

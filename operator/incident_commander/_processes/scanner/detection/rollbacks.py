@@ -5,8 +5,7 @@ from datetime import datetime, timedelta
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import Objects, find_controller
-from incident_commander._facts.kube.ownership import get_helm_release
+from incident_commander._facts.kube.ownership import Objects, find_controller, get_helm_release
 from incident_commander._facts.kube.rollouts import desired_pods
 from incident_commander._processes.scanner.detection.store import HELM_MANAGER, WORKLOAD_KINDS
 from incident_commander._processes.scanner.detection.workloads import Workload

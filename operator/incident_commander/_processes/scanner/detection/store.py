@@ -7,8 +7,7 @@ from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.authors import last_alteration
 from incident_commander._facts.kube.mounts import read_by
-from incident_commander._facts.kube.owners import Objects
-from incident_commander._facts.kube.ownership import HELM_RELEASE
+from incident_commander._facts.kube.ownership import HELM_RELEASE, Objects
 from incident_commander.api import kinds
 
 WORKLOAD_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.ROLLOUT)

@@ -12,7 +12,7 @@ from functools import partial
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.healthy_runs import estimate_healthy_run
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander._facts.kube.rollouts import desired_pods, is_generation_observed
 from incident_commander._facts.workloads.config_state import readiness_changed_at
 from incident_commander._facts.workloads.pod_history import may_have_served

@@ -7,8 +7,7 @@ from functools import cached_property
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.owners import Objects
-from incident_commander._facts.kube.ownership import Ownership, selects_template
+from incident_commander._facts.kube.ownership import Objects, Ownership, selects_template
 from incident_commander._facts.kube.revisions import Revision, is_in_newest_revision, list_revisions, pods_of_revision
 from incident_commander._facts.kube.rollouts import desired_pods
 from incident_commander._facts.workloads.pod_history import has_crashed_recently

@@ -11,7 +11,8 @@ from incident_agents._diagnosis.finding import Finding
 from incident_agents._diagnosis.suspect_path import route
 from incident_agents._diagnosis.suspect_path.build import build_path
 from incident_commander._core.tables.attribution.facts import Content
-from incident_commander._facts.changes.workload_changes import Change, ChangeKind, ObjectEdit
+from incident_commander._facts.changes.edits import ChangeKind, ObjectEdit
+from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander._facts.workloads.graph.edges import Edge, EdgeKind, EdgeSource
 from incident_commander._facts.workloads.graph.graph import DependencyGraph, Finder

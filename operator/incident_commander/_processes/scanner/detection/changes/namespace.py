@@ -8,7 +8,7 @@ from typing import NamedTuple
 from incident_commander._core.ports import Object, Version
 from incident_commander._facts.changes.workload_changes import list_all_changes
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.owners import find_controller
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander._facts.releases.gather import keep_request_sources
 from incident_commander._facts.releases.paths import MAX_SPAN, list_bystander_changes, list_path_changes
 from incident_commander._facts.releases.release import Release, Role
