@@ -10,8 +10,8 @@ from pathlib import Path
 import yaml
 
 from charts.helm import CHART
+from incident_commander.api.disabled_actions import DISABLED_ACTIONS
 from incident_commander.api.plan import ActionName
-from incident_commander.api.presets import DISABLED_ACTIONS
 
 README = CHART / "README.md"
 _BEGIN, _END = "<!-- values: made by `make manifests` of values.yaml -->\n", "<!-- end of values -->"

@@ -9,7 +9,7 @@ import sys
 from pathlib import Path
 
 from charts.helm import ROOT, HelmError, template
-from incident_commander.api.presets import DISABLED_ACTIONS
+from incident_commander.api.disabled_actions import DISABLED_ACTIONS
 
 DEPLOY = ROOT / "deploy"
 FOLDERS = ("admission", "rbac")

@@ -14,8 +14,8 @@ from e2e.harness.commands import run
 from e2e.harness.manifests import ROOT, in_order, read, read_folder
 from e2e.harness.waiting import NotYet, Teller, wait_for
 from incident_commander._core.consensus.keys import SigningKey
+from incident_commander.api.disabled_actions import DISABLED_ACTIONS
 from incident_commander.api.names import API_VERSION, ROLES
-from incident_commander.api.presets import DISABLED_ACTIONS
 
 ALL_ACTIONS = ",".join(f"actions.{action}=true" for action in sorted(DISABLED_ACTIONS))
 """The chart setting that ``deploy/all-actions.yaml`` is rendered with."""

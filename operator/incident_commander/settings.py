@@ -11,9 +11,10 @@ from pathlib import Path
 from typing import Any
 
 from incident_commander.api.custom_fields import NO_CUSTOM_FIELDS, CustomFields, parse_custom_fields
+from incident_commander.api.disabled_actions import DISABLED_ACTIONS
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
-from incident_commander.api.presets import DISABLED_ACTIONS, Preset
+from incident_commander.api.presets import Preset
 from incident_commander.errors import ConfigurationError
 from incident_commander.log_level import LogLevel
 

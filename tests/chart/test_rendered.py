@@ -12,8 +12,8 @@ from e2e.harness.install import ALL_ACTIONS
 from incident_commander._cli.work import guarded
 from incident_commander._processes.runtime import event_sinks
 from incident_commander._processes.runtime.destinations import parse_destinations
+from incident_commander.api.disabled_actions import DISABLED_ACTIONS
 from incident_commander.api.names import ROLES
-from incident_commander.api.presets import DISABLED_ACTIONS
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.settings import Settings
 from tests.chart.conftest import Manifest

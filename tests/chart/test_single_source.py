@@ -11,8 +11,8 @@ import yaml
 from charts.helm import CHART, ROOT, helm, template
 from generators import chart_schema, chart_values, manifests
 from incident_commander._cli.work.crds import load_shipped_crds
+from incident_commander.api.disabled_actions import DISABLED_ACTIONS
 from incident_commander.api.plan import ActionName
-from incident_commander.api.presets import DISABLED_ACTIONS
 from tests.chart.conftest import Manifest
 
 VALUES = yaml.safe_load((CHART / "values.yaml").read_text())

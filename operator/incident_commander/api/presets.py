@@ -5,8 +5,6 @@ from collections.abc import Sequence
 from typing import Any
 
 from incident_commander.api.names import API_VERSION
-lazy from incident_commander.api.plan import ActionName
-lazy from incident_commander.api.policy import DEFAULT_ACTIONS
 
 
 class Preset(enum.StrEnum):
@@ -20,10 +18,6 @@ class Preset(enum.StrEnum):
     def can_write(self) -> bool:
         """Whether the chart grants write permissions and accepts proposed fixes."""
         return self is not Preset.OBSERVE
-
-
-DISABLED_ACTIONS = frozenset(ActionName) - {*DEFAULT_ACTIONS, ActionName.ESCALATE, ActionName.GITOPS_PROPOSAL}
-"""The actions that an installation must enable itself. ``make manifests`` writes them into the chart's values."""
 
 
 def build_policy(preset: Preset, name: str, namespaces: Sequence[str]) -> dict[str, Any]:

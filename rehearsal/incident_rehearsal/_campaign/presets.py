@@ -4,9 +4,10 @@ import random
 from collections.abc import Sequence
 from dataclasses import replace
 
+from incident_commander.api.disabled_actions import DISABLED_ACTIONS
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode, RemediationPolicySpec
-from incident_commander.api.presets import DISABLED_ACTIONS, Preset
+from incident_commander.api.presets import Preset
 from incident_rehearsal._campaign.chaos import generate_disruption, generate_disruptions
 from incident_rehearsal._campaign.families import FAMILIES, safe_fixes
 from incident_rehearsal._campaign.families.family import Family
