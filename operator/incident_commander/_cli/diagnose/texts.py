@@ -7,11 +7,14 @@ from datetime import UTC, datetime
 from itertools import chain
 from typing import BinaryIO
 
+from rich.text import Text
+
 from incident_commander._cli.work.session import create_console
 from incident_commander._facts.bundles.bundle import Bundle
 from incident_commander._facts.bundles.dump.files import read_chunks
 from incident_commander._facts.bundles.dump.loader import is_dump, open_stream
-from incident_commander._facts.bundles.pasted.paste import MAX_BYTES, build_bundle
+from incident_commander._facts.bundles.pasted.paste import MAX_BYTES, build_bundle, describe_invalid_bytes
+from incident_commander._facts.redaction.lines import clean_line
 from incident_commander.errors import BundleError
 
 STDIN = "-"
@@ -20,12 +23,19 @@ STDIN = "-"
 def open_inputs(names: Sequence[str], namespace: str | None) -> Bundle:
     """Open pasted texts, or a single archive or dump stream, as a bundle. Raises ``BundleError``."""
     if len(names) > 1:
-        return build_bundle(read_texts(names), datetime.now(UTC))
+        return _open_texts(read_texts(names))
     with _open_input(names[0]) as file:
         content = file.read(MAX_BYTES + 1)
         if is_dump(content):
             return open_stream(names[0], chain([content], read_chunks(file)), namespace)
-    return build_bundle([(names[0], _check_size(content, MAX_BYTES))], datetime.now(UTC))
+    return _open_texts([(names[0], _check_size(content, MAX_BYTES))])
+
+
+def _open_texts(texts: Sequence[tuple[str, bytes]]) -> Bundle:
+    """Build a bundle, and warn of invalid bytes: the short report lists only some of the missing evidence."""
+    for problem in describe_invalid_bytes(texts):
+        create_console(stderr=True).print(Text(f"warning: {clean_line(problem)}"))
+    return build_bundle(texts, datetime.now(UTC))
 
 
 def read_texts(names: Sequence[str]) -> list[tuple[str, bytes]]:

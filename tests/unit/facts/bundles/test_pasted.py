@@ -13,8 +13,10 @@ from pathlib import Path
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from typer.testing import CliRunner
 
 from incident_agents._diagnosis.verdict import Verdict
+from incident_commander._cli.apps import full_app
 from incident_commander._cli.diagnose.work import diagnose_bundle
 from incident_commander._facts.bundles.pasted.paste import build_bundle
 from incident_commander.api import kinds
@@ -78,6 +80,12 @@ def test_invalid_bytes_are_reported_and_the_rest_is_diagnosed() -> None:
     assert told(content) == told(MEMORY)
     gaps = build_bundle([("paste.txt", content)], NOW).findings()
     assert any("paste.txt" in gap and "line 1 is not UTF-8 text; save the file as UTF-8" in gap for gap in gaps)
+
+
+def test_the_command_warns_of_invalid_bytes_beside_its_result() -> None:
+    result = CliRunner().invoke(full_app(), ["diagnose", "-"], input=f"Grüße\n{MEMORY}".encode("cp1252"))
+    assert "MemoryLimitTooLow" in result.stdout
+    assert "line 1 is not UTF-8 text" in " ".join(result.stderr.split())
 
 
 class TestADescription:

@@ -127,7 +127,7 @@ def build_bundle(contents: Sequence[tuple[str, bytes]], now: datetime) -> Bundle
     namespace = named_namespace or _DEFAULT_NAMESPACE
     at = _estimate_capture_time(sections, namespace, now)
     parsed = _parse_objects(sections, namespace, at)
-    parsed.gaps = dict.fromkeys(_describe_invalid_bytes(contents)) | parsed.gaps
+    parsed.gaps = dict.fromkeys(describe_invalid_bytes(contents)) | parsed.gaps
     texts = [piece for piece in sections if piece.form is Form.TEXT]
     nodes = [piece for piece in texts if _is_node_log(piece)]
     log_pieces = [piece for piece in texts if _is_log_piece(piece) and piece not in nodes]
@@ -161,7 +161,7 @@ def build_bundle(contents: Sequence[tuple[str, bytes]], now: datetime) -> Bundle
     return Bundle(MemoryFolder(files | note_files, []))
 
 
-def _describe_invalid_bytes(contents: Sequence[tuple[str, bytes]]) -> Iterator[str]:
+def describe_invalid_bytes(contents: Sequence[tuple[str, bytes]]) -> Iterator[str]:
     """Yield a gap for each text with invalid bytes. The rest is still read, because a log may contain any bytes."""
     for name, content in contents:
         try:
