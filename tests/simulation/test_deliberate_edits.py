@@ -1,4 +1,4 @@
-"""Invalid edits are reverted automatically. Valid edits are kept, or overridden only after approval."""
+"""Harmful ordinary edits are reverted automatically. Other edits are kept, or overridden only after approval."""
 
 from typing import Any
 
@@ -118,13 +118,19 @@ async def test_larger_data_set_gets_more_memory(source: str) -> None:
     await shop.expect_fix("raise-memory-limit")
 
 
-@pytest.mark.parametrize(("key", "value"), [("DB_HOST", "down.db.example"), ("LAYOUT", "columns")])
-async def test_valid_edit_is_reverted_only_after_approval(key: str, value: str) -> None:
+async def test_ordinary_edit_that_crashes_the_application_is_reverted() -> None:
     shop = Shop()
-    await shop.edit(900, **{key: value})
+    await shop.edit(LAYOUT="columns")
+    await shop.expect_fix("revert-configuration-and-restart")
+    assert shop.data == SETTINGS
+
+
+async def test_database_address_is_reverted_only_after_approval() -> None:
+    shop = Shop()
+    await shop.edit(DB_HOST="down.db.example")
     await shop.expect_approval_request()
     await shop.system.engine.run(seconds=800)
-    assert shop.data[key] == value
+    assert shop.data["DB_HOST"] == "down.db.example"
     (incident,) = shop.system.incidents()
     approval = {"planDigest": incident.status.consensus.plan_digest, "decision": "Approve", "approver": "ada"}
     shop.world.edit(
@@ -154,10 +160,10 @@ async def test_crashing_helm_upgrade_is_undone_with_its_config_map(tag: str, run
     assert shop.data == SETTINGS
 
 
-async def test_helm_upgrade_to_a_new_endpoint_names_the_rollback_command() -> None:
+async def test_helm_upgrade_to_a_new_endpoint_needs_approval() -> None:
     shop = Shop()
     await shop.upgrade("1.0", DB_HOST="down.db.example")
-    assert "helm rollback store -n shop" in await shop.expect_approval_request()
+    assert "moved a database address" in await shop.expect_approval_request()
 
 
 async def test_stopped_workload_stays_stopped() -> None:

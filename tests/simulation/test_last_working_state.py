@@ -147,7 +147,15 @@ class Site:
         approval = {"planDigest": status.plan.digest, "decision": "Approve", "approver": "kim"}
         approval |= {key: value for key, value in status.approval.to_json().items() if key == "permissions"}
         self.patch(kinds.INCIDENT, self.name, spec={"approval": approval})
+        await self._expect_outcome(outcome)
 
+    async def expect_fix(self, *writes):
+        """Check the writes that were applied without approval, and wait for their verification."""
+        status = self.incident.status
+        assert (status.phase, list_writes(status)) == (Phase.VERIFYING, list(writes)), describe(status)
+        await self._expect_outcome(Outcome.REMEDIATED)
+
+    async def _expect_outcome(self, outcome):
         def is_finished():
             return Phase(self.world.api.get(kinds.INCIDENT, "shop", self.name)["status"]["phase"]).terminal
 
@@ -195,13 +203,8 @@ async def test_recreated_deployment_gets_its_previous_spec(mistake):
     site = Site()
     before = site.get_container()
     await site.run(lambda s: s.recreate(**MISTAKES[mistake]))
-    await site.approve(RESTORE)
+    await site.expect_fix(RESTORE)
     assert site.get_container() == before
-
-
-async def test_proven_mistake_is_restored_automatically():
-    status = await Site().run(lambda s: s.recreate(**MISTAKES["command"]))
-    assert (status.phase, list_writes(status)) == (Phase.VERIFYING, [RESTORE]), describe(status)
 
 
 async def test_recreated_deployment_that_migrated_data_gets_no_automatic_restore_and_no_command():
@@ -357,7 +360,7 @@ async def test_command_is_given_for_a_pod_security_label_and_not_for_a_later_one
     assert_command(await site.run(enforce, label(team="orders"), Site.lose_pods), "Namespace/shop")
 
 
-async def test_release_that_violates_a_restriction_of_the_same_second_is_rolled_back():
+async def test_release_that_violates_a_restriction_of_the_same_second_is_offered_for_rollback():
     def apply(site):
         labels = {"pod-security.kubernetes.io/enforce": "baseline"}
         site.patch(kinds.NAMESPACE, "shop", None, metadata={"labels": labels})
@@ -366,7 +369,8 @@ async def test_release_that_violates_a_restriction_of_the_same_second_is_rolled_
     site = Site()
     site.patch(kinds.DEPLOYMENT, spec={"strategy": {"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": 0}}})
     status = await site.run(apply)
-    assert (status.phase, list_writes(status)) == (Phase.VERIFYING, [ROLLBACK]), describe(status)
+    assert (status.phase, list_writes(status)) == (Phase.AWAITING_APPROVAL, [ROLLBACK]), describe(status)
+    assert [concern.code for concern in status.plan.autonomy.concerns] == ["ProtectiveEdit"]
 
 
 def add_webhook(monkeypatch, kind, admit):
