@@ -45,6 +45,7 @@ nav:
   - Operate:
       - alertmanager.md
       - upgrade.md
+      - CHANGELOG.md
   - Reference:
       - Terms and reasons:
           - reference/glossary.md
@@ -139,7 +140,7 @@ nav:
           - reference/security.md
           - reference/secrets.md
           - reference/monitoring.md
-          - reference/upgrade-notes.md
+          - reference/upgrades.md
       - Interfaces:
           - reference/commands.md
           - reference/api.md

@@ -29,4 +29,4 @@ def notes(root: Path = ROOT) -> str:
         component, _, change = subject.partition(": ") if ": " in subject else ("other", "", subject)
         changes[component].append(f"- {change} ({commit})\n")
     sections = (f"\n## {component}\n\n{''.join(changes[component])}" for component in sorted(changes))
-    return f"Changes since {before}, by component.\n{''.join(sections)}"
+    return f"Changes since {before}, by component. CHANGELOG.md has the upgrade steps.\n{''.join(sections)}"

@@ -42,7 +42,8 @@ class PagesHook(BuildHookInterface):  # type: ignore[type-arg]
         """Include the manual and the pages. Without them, the operator, the CLI and the API still work."""
         if version == "editable":
             return
-        for page in sorted(Path(self.root, "docs").rglob("*.md")):  # The image's build context has none.
+        manual = (*Path(self.root, "docs").rglob("*.md"), *Path(self.root).glob("CHANGELOG.md"))
+        for page in sorted(manual):  # The image's build context has none.
             prefix = "incident_commander/data/" if self.target_name == "wheel" else ""
             build_data["force_include"][str(page)] = prefix + page.relative_to(self.root).as_posix()
         try:

@@ -15,6 +15,10 @@ def test_a_page_is_found_by_name_path_or_link(page: str) -> None:
     assert Stage().run("docs", page).out.startswith("# Installation")
 
 
+def test_the_changelog_is_found_by_the_name_that_messages_give() -> None:
+    assert Stage().run("docs", "CHANGELOG.md").out.startswith("# Changelog")
+
+
 def test_an_unknown_page_is_an_error_with_a_suggestion() -> None:
     assert "did you mean install?" in Stage().run("docs", "instal").err
     assert Stage().run("docs", "../README").code == 3

@@ -21,6 +21,7 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     copied = ("pyproject.toml", "README.md", "LICENSE", ".gitignore", "release/pages.py", "console/.npmrc")
     empty = (
         "docs/reference/a.md",
+        "CHANGELOG.md",
         "crds/a",
         "runbooks/a",
         "operator/incident_commander/__init__.py",
@@ -68,6 +69,7 @@ def test_sdist_installs_without_node(project: Path, tmp_path: Path) -> None:
     assert build_and_read_page(extracted) == "first"
     with zipfile.ZipFile(next(extracted.glob("dist/*.whl"))) as wheel:
         assert "incident_commander/data/docs/reference/a.md" in wheel.namelist()
+        assert "incident_commander/data/CHANGELOG.md" in wheel.namelist()
 
 
 def test_npm_failure_omits_outdated_pages_and_fails_a_release(project: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -118,7 +118,7 @@ class TestNotes:
         commit("crds: say more", {"crds/a.yaml": "1"}, tag="v1.2.3")
         lines = [line.partition(" (")[0] for line in notes(project).splitlines() if line]
         assert lines == [
-            "Changes since v1.2.2, by component.",
+            "Changes since v1.2.2, by component. CHANGELOG.md has the upgrade steps.",
             *("## crds", "- say more"),
             *("## other", "- Mend the chart"),
             *("## planning", "- read: twice"),

@@ -32,7 +32,8 @@ def docs(page: Annotated[str, typer.Argument(help="Name or path of the page.")] 
 
 
 def find_pages() -> dict[str, Path]:
-    """Return the manual's pages by name, from the installed package or else from the checkout."""
+    """Return the manual's pages and the changelog by name, from the installed package or else from the checkout."""
     shipped = _PACKAGE / "data" / "docs"
     folder = shipped if shipped.is_dir() else _PACKAGE.parents[1] / "docs"
-    return {path.relative_to(folder).with_suffix("").as_posix(): path for path in folder.rglob("*.md")}
+    pages = {path.relative_to(folder).with_suffix("").as_posix(): path for path in folder.rglob("*.md")}
+    return pages | {path.stem: path for path in folder.parent.glob("CHANGELOG.md")}
