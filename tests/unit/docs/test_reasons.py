@@ -63,4 +63,4 @@ def test_every_refusal_outside_of_the_actions_is_explained(package: str) -> None
 
 def test_every_word_about_a_policy_is_explained() -> None:
     page = (ROOT / "docs" / "reference" / "policy-rules.md").read_text()
-    assert {reason for reason in PolicyReason if f"`{reason}`" not in page} == {"Accepted"}
+    assert {reason for reason in PolicyReason if f"`{reason}`" not in page} == set()

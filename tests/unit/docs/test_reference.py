@@ -65,6 +65,7 @@ def test_bounds_defaults_and_what_must_be_given_are_told() -> None:
 def test_every_setting_that_is_read_is_on_the_page() -> None:
     source = (ROOT / "operator" / "incident_commander" / "settings.py").read_text()
     read = set(re.findall(r'(?:text|one_of)\("([A-Z_]+)"', source))
+    read |= set(re.findall(r'environment\.get\(f"\{PREFIX\}([A-Z_]+)"', source))
     read |= {field.name.upper() for field in dataclasses.fields(Settings) if field.default is None}
     assert len(read) >= 20
     assert {setting.name for setting in settings.declared()} == read
