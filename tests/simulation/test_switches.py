@@ -7,7 +7,7 @@ from rich.console import Console
 
 from incident_commander._cli.render.scorecard import print_scores
 from incident_commander._reporting.history.record import record_of
-from incident_commander._reporting.history.switches import list_obstacles
+from incident_commander._reporting.history.switches import find_obstacle
 from incident_commander._reporting.scorecard.gather import ScorecardData
 from incident_commander._reporting.summary import summarise
 from incident_commander._reporting.views.scorecard import build_scorecard
@@ -45,7 +45,7 @@ async def test_an_action_is_not_named_for_a_workload_that_opted_out(without_roll
     opt_out = Edit({"metadata": {"labels": {"incidentcommander.io/managed": "false"}}})
     (incident,) = await without_rollbacks.inject([opt_out, *CRASHING], 120)
     assert "ActionNotAllowed" in {plan.reason for plan in incident.status.rejected_plans}
-    assert list_obstacles(incident) == []
+    assert find_obstacle(incident) is None
 
 
 async def test_the_missing_label_is_named():

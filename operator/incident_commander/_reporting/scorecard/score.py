@@ -9,7 +9,7 @@ from typing import Literal
 from incident_commander._reporting.history.attempts import EXECUTED_OUTCOMES
 from incident_commander._reporting.history.audience import redact_for_audience
 from incident_commander._reporting.history.current import get_current_feedback
-from incident_commander._reporting.history.switches import SwitchEffect, SwitchPlace, list_obstacles
+from incident_commander._reporting.history.switches import SwitchPlace, find_obstacle
 from incident_commander._reporting.reports.verdicts import get_verification_result
 from incident_commander._reporting.scorecard.follow_up import get_recommendation
 from incident_commander.api.feedback import FeedbackVerdict
@@ -76,7 +76,8 @@ class ScoredSwitch(Model):
 
     place: SwitchPlace
     setting: ShortText
-    effect: SwitchEffect
+    effect: Literal["Blocked", "Delayed"]
+    """Delayed occurs only in scores of earlier releases."""
 
 
 class Score(Model):
@@ -103,10 +104,10 @@ def score_incident(incident: Incident) -> Score | None:
         fixes[fix.label] = fix.model_copy(update=refuted) if is_refuted else fix
     proposed = list(_iter_proposed(incident))
     verdict = feedback.verdict if feedback else None
+    obstacle = find_obstacle(incident)
     switches = [
-        ScoredSwitch(place=switch.place, setting=switch.name, effect=obstacle.effect)
-        for obstacle in list_obstacles(incident)
-        for switch in obstacle.switches
+        ScoredSwitch(place=switch.place, setting=switch.name, effect="Blocked")
+        for switch in (obstacle.switches if obstacle else ())
     ]
     if not fixes and not proposed and not switches and feedback is None:
         return None

@@ -3,7 +3,7 @@
 from incident_commander._fixes.guards.permission import format_allow_command
 from incident_commander._fixes.guards.undone_by_person import REASON as UNDONE_BY_PERSON
 from incident_commander._reporting.history.current import list_blocking_reasons, list_rejected_plans
-from incident_commander._reporting.history.switches import describe_obstacle, list_obstacles
+from incident_commander._reporting.history.switches import describe_obstacle, find_obstacle
 from incident_commander._reporting.reports.verdicts import get_user_undo
 from incident_commander.api.incident import Incident
 from incident_commander.api.names import LABEL_MANAGED
@@ -37,5 +37,7 @@ def describe_blocker(incident: Incident, program: str = "kubectl incident") -> s
 
 def describe_switches(incident: Incident, shown: str) -> list[str]:
     """Name the switches that the rest of the summary, ``shown``, does not. An open Incident has more urgent news."""
-    obstacles = list_obstacles(incident) if incident.status.phase.terminal else []
-    return [describe_obstacle(o) for o in obstacles if not all(switch.key in shown for switch in o.switches)]
+    obstacle = find_obstacle(incident) if incident.status.phase.terminal else None
+    if obstacle is None or all(switch.key in shown for switch in obstacle.switches):
+        return []
+    return [describe_obstacle(obstacle)]

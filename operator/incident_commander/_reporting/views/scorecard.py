@@ -7,7 +7,7 @@ from incident_commander._facts.redaction.outbound import redact
 from incident_commander._fixes.planning.policy import parse_stored_policy
 from incident_commander._reporting.history.record import Record
 from incident_commander._reporting.history.statistics import compute_wilson_interval, round_interval
-from incident_commander._reporting.history.switches import SwitchEffect, SwitchPlace
+from incident_commander._reporting.history.switches import Switch, SwitchPlace
 from incident_commander._reporting.scorecard.gather import ScorecardData
 from incident_commander._reporting.scorecard.score import FixResult, Score, ScoredProposal
 from incident_commander._reporting.scorecard.tally import AUTO_CRITERIA, ActionTally, Readiness, tally_actions
@@ -140,11 +140,12 @@ def _build_namespace(
 
 
 def _count_switches(records: Sequence[Record]) -> list[SwitchScore]:
-    """Count the Incidents for each switch, most frequent first."""
-    groups: dict[tuple[SwitchPlace, str], list[SwitchEffect]] = defaultdict(list)
+    """Count the Incidents for each switch that still exists, most frequent first."""
+    groups: dict[tuple[SwitchPlace, str], list[str]] = defaultdict(list)
     for record in records:
         for switch in (record.score or Score()).switches or ():
-            groups[switch.place, switch.setting].append(switch.effect)
+            if Switch(switch.place, switch.setting).exists:
+                groups[switch.place, switch.setting].append(switch.effect)
     return [
         SwitchScore(place=place, setting=setting, blocked=effects.count("Blocked"), delayed=effects.count("Delayed"))
         for (place, setting), effects in sorted(groups.items(), key=lambda item: (-len(item[1]), item[0]))

@@ -136,3 +136,29 @@ def test_a_namespace_user_rates_a_diagnosis_and_scores_the_retained_incidents(tm
     assert "records-reader" in scorecard["gaps"][0]
     assert scorecard["namespaces"][0]["diagnosesWrong"] == 1
     assert "1 rejected" in stage.run("scorecard").out
+
+
+def test_stored_switches_open_but_only_those_that_exist_are_advised() -> None:
+    existing = [
+        ("Chart", "actions.DrainNode=true"),
+        ("Chart", "executor.revertObjects=true"),
+        ("Label", "incidentcommander.io/managed=true"),
+        ("Policy", "spec.actions: [..., RollbackRollout]"),
+        ("Policy", "spec.detection: Watch"),
+        ("Policy", "spec.prevention: Approve"),
+    ]
+    removed = [
+        ("Chart", "detector.enabled=true"),
+        ("Chart", "detector.changeAnalysis=true"),
+        ("Chart", "fixProposals.enabled=true"),
+        ("Policy", "spec.safeFixes.enabled: true"),
+        ("Policy", "spec.revertHarmfulEdits: true"),
+        ("Policy", "spec.releaseAnalysis: Enabled"),
+        ("Policy", "spec.limits.deleteEmptyDirData: true"),
+    ]
+    stored = [{"place": place, "setting": setting, "effect": "Delayed"} for place, setting in existing + removed]
+    (record,) = build_records({"Verified": 1})
+    record = Record.model_validate(record.to_json() | {"score": {"switches": stored}})
+    assert record.score.to_json()["switches"] == stored
+    [score] = build_scorecard(ScorecardData(90, [record], [])).namespaces
+    assert [(switch.place, switch.setting) for switch in score.switches] == existing
