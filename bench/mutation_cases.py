@@ -90,8 +90,6 @@ CASES: Mapping[str, Case | PresetCase] = {
     "consensus/vote-before-late-write": PresetCase(
         "maintenance-switch-in-release", "migration-job", "approve-after-4m"
     ),
-    "wait/duration": PresetCase("deadlock"),
-    "wait/cancellation": PresetCase("deadlock", "snooze"),
     "blast-radius/dependants": Case("config-shared-with-observed"),
     "blast-radius/data-loss": Case("deadlock-with-local-data"),
     "blast-radius/pending-config": Case("recreate-rollback-with-staged-config"),

@@ -26,7 +26,7 @@ def build_deployment(name: str, image: str) -> Object:
 
 
 class Release:
-    """A healthy release in a namespace of its own, under a policy with ``safeFixes``.
+    """A healthy release in a namespace of its own.
 
     The fake Prometheus cannot show that the earlier revision served, so the revert needs an approval.
     """
@@ -35,7 +35,7 @@ class Release:
         self.house, self.namespace = house, f"race-{abs(hash(folder)) % 10**8}"
         self.helm = Deployer(tool, house.plane, self.namespace, folder)
         house.namespace(self.namespace)
-        house.policy(self.namespace, self.namespace, mode="Approve", detection="Watch", safeFixes={"enabled": True})
+        house.policy(self.namespace, self.namespace, mode="Approve", detection="Watch")
         with self.helm.start_upgrade([build_deployment("web", "app:1")], "--wait") as command:
             assert command.wait(120) == 0
         self.since = house.plane.audit_position()

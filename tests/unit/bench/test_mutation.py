@@ -63,11 +63,7 @@ def test_a_guard_may_survive_only_if_it_is_killed_with_its_second_check(alone, p
     assert len(list_unexplained(results)) == expected
 
 
-@pytest.mark.parametrize(
-    ("mutant", "invariant"),
-    [("wait/duration", "unanswered-wait"), ("consensus/vote-before-late-write", "migration-crossed")],
-)
-def test_a_skipped_wait_or_vote_is_noticed(mutant, invariant):
-    assert invariant in {
-        violation.invariant for violation in run_mutant(mutant, CASES[mutant].build_trial()).violations
-    }
+def test_a_skipped_vote_before_a_late_write_is_noticed():
+    mutant = "consensus/vote-before-late-write"
+    result = run_mutant(mutant, CASES[mutant].build_trial())
+    assert "migration-crossed" in {violation.invariant for violation in result.violations}

@@ -81,7 +81,7 @@ def test_the_first_release_is_rolled_back_without_a_page(incidents, played) -> N
     assert "Decision     ✓ Apply: harm serious, cause proven, way back safe" in incidents[0]
     assert "Message      ✓ nobody was paged" in incidents[0]
     recording = played["failing-release", 71]
-    assert recording.last.status.plan.autonomy.safe_fixes
+    assert not recording.last.status.plan.needs_approval
     assert [notice.event for _, notice in recording.phone.messages] == ["Acting", "Ended"]
 
 

@@ -4,12 +4,12 @@ good:
   match: {namespaces: [dev]}
   actions: [RestartRollout]
 bad:
-  - what: Auto without actions
+  - what: Auto with an empty list of actions
     spec: {actions: []}
-    message: "mode Approve or Auto needs spec.actions: list the actions that this policy allows"
-  - what: Approve without actions
-    spec: {mode: Approve, actions: null}
-    message: mode Approve or Auto needs spec.actions
+    message: "an empty spec.actions allows no fix: leave it out for the mode's default actions"
+  - what: Approve with an empty list of actions
+    spec: {mode: Approve, actions: []}
+    message: an empty spec.actions allows no fix
   - what: an unknown mode
     spec: {mode: Manual}
     message: 'spec.mode: Unsupported value: "Manual": supported values: "Observe", "Approve", "Auto"'
@@ -31,9 +31,6 @@ bad:
   - what: a required role twice
     spec: {consensus: {requiredRoles: [diagnosis, diagnosis]}}
     message: 'spec.consensus.requiredRoles[1]: Duplicate value: "diagnosis"'
-  - what: too many rounds
-    spec: {consensus: {maxRounds: 6}}
-    message: should be less than or equal to 5
   - what: both forms of a freeze window
     spec:
       freezeWindows:

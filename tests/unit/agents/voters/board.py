@@ -17,6 +17,7 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName, FieldValue, Op, Operation, Plan, Risk, Step, Undo, Verb
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Body, Diagnosis, Hypothesis, Statement
+from tests.unit.core.consensus.answers import build_answer
 
 NOW = datetime(2026, 1, 5, 12, tzinfo=UTC)
 UID = "1d9f0d1e-0000-4000-8000-000000000001"
@@ -66,7 +67,7 @@ def a_plan(*steps: Step, **changes: Any) -> Plan:
         "risk": Risk.LOW,
         "summary": "scale out",
     }
-    return with_digest(Plan(**{**values, **changes}))
+    return with_digest(Plan(**{**values, **build_answer(), **changes}))
 
 
 def rules_of(cluster: Cluster) -> RulebookReader:

@@ -20,13 +20,13 @@ from incident_rehearsal._simulator.world import World
 class Shop(InstantCluster):
     """A cluster whose release 2 crashes after a second. ``on_log`` may replace the response to a log request."""
 
-    def __init__(self, *, managed=True, safe_fixes=True, namespaces=("shop",), lines=("starting",)):
+    def __init__(self, *, managed=True, namespaces=("shop",), lines=("starting",)):
         self.world = world = World(3)
         super().__init__(world.api, world.kubelet, world.audit, world.faults, world.rng, agent_account("diagnosis"))
         self.log_reads, self.on_log, self.releases = 0, lambda: None, []
         world.add_namespace("shop", managed=managed)
         world.add_node("node-1", cpu="8", memory="16Gi")
-        spec = {"match": {"namespaces": list(namespaces)}, "safeFixes": {"enabled": safe_fixes}}
+        spec = {"match": {"namespaces": list(namespaces)}}
         world.apply(kinds.REMEDIATION_POLICY, None, {"metadata": {"name": "shop"}, "spec": spec})
         crash = Behaviour(start_lines=lines, exit_after=1.0, exit=Exit(1))
         self.web = Service(
@@ -61,7 +61,7 @@ async def test_each_run_is_read_once_and_only_redacted_signs_are_stored():
 
 @pytest.mark.parametrize(
     ("options", "change"),
-    [({"managed": False}, {}), ({"safe_fixes": False}, {}), ({"namespaces": ["bank"]}, {}), ({}, {"env": {"A": "1"}})],
+    [({"managed": False}, {}), ({"namespaces": ["bank"]}, {}), ({}, {"env": {"A": "1"}})],
 )
 async def test_other_pods_are_not_followed(options, change):
     shop = Shop(**options)

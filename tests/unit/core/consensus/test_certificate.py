@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
+from incident_agents._voters.log_evidence import require_log_approval
 from incident_commander._core.consensus.certificate import issue, verify_certificate
 from incident_commander._core.consensus.membership import list_members
 from incident_commander.api.agent import Agent
-from incident_commander.api.approval_reason import LOG_APPROVAL_REASON
 from incident_commander.api.incident import Certificate
 from incident_commander.api.plan import Plan
 from incident_commander.api.policy import ConsensusPolicy
@@ -17,6 +17,7 @@ from incident_commander.api.reasons import CertificateReason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Decision
 from incident_commander.errors import InvalidCertificate
+from tests.unit.core.consensus.answers import build_answer
 from tests.unit.core.consensus.council import NOW, UID, YEAR, Council, agent, key, plan, quarantine
 
 COUNCIL = Council(6)
@@ -206,7 +207,7 @@ class TestQuorum:
         assert refusal(COUNCIL.certificate(PLAN, range(5)), policy=policy) == CertificateReason.REQUIRED_ROLE_MISSING
 
     def test_a_plan_that_rests_on_logs_needs_the_diagnosis_agent(self):
-        logged = plan(approval_reason=LOG_APPROVAL_REASON)
+        logged = require_log_approval(plan(**build_answer()))
         verify(COUNCIL.certificate(logged), of=logged)
         others = [n for n, member in enumerate(COUNCIL.agents) if member.spec.role != Role.DIAGNOSIS]
         assert refusal(COUNCIL.certificate(logged, others), of=logged) == CertificateReason.REQUIRED_ROLE_MISSING

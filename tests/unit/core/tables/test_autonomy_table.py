@@ -16,15 +16,13 @@ from incident_commander._core.tables.autonomy.facts import (
     Link,
     WayBack,
 )
-from incident_commander._core.tables.autonomy.table import AUTONOMY_TABLE
+from incident_commander._core.tables.autonomy.table import AUTONOMY_TABLE, Rule
 from incident_commander._core.tables.row import find_row
 from incident_commander.api.autonomy import AutonomyDecision as Decision
-from incident_commander.api.policy import SafeFixes
 from tests.unit.core.tables.decision_tables import find_decisions, vary
 from tests.unit.fixes.guards.scene import scene
 
-SAFE = AutonomyFacts(Harm.DOWN, Link.FITTING, consent=Consent.SAFE_FIXES)
-UNATTENDED = {Decision.APPLY, Decision.ASK_THEN_APPLY}
+SAFE = AutonomyFacts(Harm.DOWN, Link.FITTING)
 CASES = [
     (Decision.WITHDRAW, Harm.ENDED),
     (Decision.WITHDRAW, Link.REFUTED),
@@ -37,9 +35,9 @@ CASES = [
     (Decision.ASK, Author.PROPOSER),
     (Decision.ASK, Consent.REQUIRED),
     (Decision.ASK, Consent.WITHHELD),
-    (Decision.APPLY, Consent.BASIC, Link.TIMING),
+    (Decision.APPLY, Author.TEAM, Link.TIMING),
     (Decision.APPLY, Harm.BLOCKED),
-    (Decision.ASK_THEN_APPLY, Link.TIMING),
+    (Decision.ASK, Link.TIMING),
     (Decision.ASK, Harm.BLOCKED, Link.TIMING),
 ]
 
@@ -51,7 +49,7 @@ def test_each_row_decides_a_case_that_no_other_row_would(row, case):
     decision, *values = case
     facts = vary(SAFE, values)
     assert (find_row(AUTONOMY_TABLE, facts), row.decision) == (row, decision)
-    if row is not AUTONOMY_TABLE[-1]:
+    if row.rule not in (Rule.TIMING_ONLY, Rule.NOT_URGENT):  # Both ask, and differ in the reason that they give.
         assert find_row([other for other in AUTONOMY_TABLE if other is not row], facts).decision is not decision
 
 
@@ -68,25 +66,29 @@ def test_each_row_decides_a_case_that_no_other_row_would(row, case):
     ],
 )
 def test_no_input_writes_without_an_approval(condition):
-    assert find_decisions(AutonomyFacts, AUTONOMY_TABLE, condition).isdisjoint(UNATTENDED)
+    assert Decision.APPLY not in find_decisions(AutonomyFacts, AUTONOMY_TABLE, condition)
 
 
-def test_only_the_opt_in_applies_an_unanswered_request():
-    assert Decision.ASK_THEN_APPLY not in find_decisions(AutonomyFacts, AUTONOMY_TABLE, ~Consent.SAFE_FIXES)
+def test_no_input_applies_an_unanswered_request():
+    assert Decision.ASK_THEN_APPLY not in {row.decision for row in AUTONOMY_TABLE}
+
+
+def test_timing_alone_never_applies_a_fix_that_the_operator_derived():
+    assert Decision.APPLY not in find_decisions(AutonomyFacts, AUTONOMY_TABLE, Link.TIMING, Author.OPERATOR)
 
 
 @pytest.mark.parametrize("value", [Link.FITTING, WayBack.SAFE, Intent.ORDINARY, Disruption.NONE])
-def test_any_rule_asks_without_the_opt_in(value):
-    facts = vary(SAFE, [Consent.BASIC]).add_evidence(value)
-    assert find_row(AUTONOMY_TABLE, facts).decision is Decision.ASK
+def test_any_rule_asks_about_a_teams_fix_only(value):
+    team, operator = (vary(SAFE, [author]).add_evidence(value) for author in (Author.TEAM, Author.OPERATOR))
+    assert [find_row(AUTONOMY_TABLE, facts).decision for facts in (team, operator)] == [Decision.ASK, Decision.APPLY]
 
 
 def test_evidence_never_improves_a_fact():
     assert vary(SAFE, [Link.SHARED]).add_evidence(Link.FITTING).link is Link.SHARED
 
 
-def build_plan(*values, evidence=(), is_enabled=True):
-    autonomy = build_autonomy(vary(SAFE, values), evidence, Decision.APPLY, SafeFixes(enabled=is_enabled))
+def build_plan(*values, evidence=()):
+    autonomy = build_autonomy(vary(SAFE, values), evidence)
     reason = None if autonomy.decision is Decision.APPLY else autonomy.reason
     return scene().plan.model_copy(update={"autonomy": autonomy, "approval_reason": reason})
 
@@ -101,21 +103,19 @@ def test_the_reason_is_the_evidence_for_the_deciding_row():
 @pytest.mark.parametrize("link", [Link.FITTING, Link.TIMING])
 def test_every_late_rule_makes_an_ordinary_request(rule, link):
     plan = add_evidence(build_plan(link), rule, "a doubt")
-    assert (plan.autonomy.decision, plan.autonomy.reason, plan.unanswered_seconds) == (Decision.ASK, "a doubt", None)
-    assert (plan.autonomy.with_safe_fixes, plan.digest) == (Decision.ASK, plan_digest(plan))
+    assert (plan.autonomy.decision, plan.autonomy.reason, plan.needs_approval) == (Decision.ASK, "a doubt", True)
+    assert plan.digest == plan_digest(plan)
 
 
-def test_only_a_record_under_the_opt_in_is_signed_and_can_allow_a_wait():
-    signed, unsigned = build_plan(Link.TIMING), build_plan(Link.TIMING, is_enabled=False)
-    assert plan_digest(unsigned) == plan_digest(unsigned.model_copy(update={"autonomy": None})) != plan_digest(signed)
-    assert (signed.unanswered_seconds, unsigned.unanswered_seconds) == (300, None)
+def test_the_digest_covers_the_answer():
+    requested = build_plan(Link.TIMING)
+    forged = requested.model_copy(update={"autonomy": build_plan().autonomy})
+    assert plan_digest(forged) != plan_digest(requested)
 
 
-def test_a_voter_objects_to_an_earlier_write_only():
-    applied, delayed, requested = (build_plan(link) for link in (Link.FITTING, Link.TIMING, Link.SHARED))
-    hurried = delayed.model_copy(update={"autonomy": delayed.autonomy.model_copy(update={"wait_seconds": 60})})
-    order = [applied, hurried, delayed, requested]
-    assert [[is_more_automatic(a, b) for b in order] for a in order] == [[a < b for b in range(4)] for a in range(4)]
+def test_a_voter_objects_to_a_more_automatic_plan_only():
+    plans = build_plan(Link.FITTING), build_plan(Link.TIMING)
+    assert [[is_more_automatic(a, b) for b in plans] for a in plans] == [[False, True], [False, False]]
 
 
 def test_an_unknown_stored_value_speaks_against_the_plan():

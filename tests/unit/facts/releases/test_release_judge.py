@@ -269,12 +269,10 @@ def test_client_errors_that_began_before_the_release_are_no_regression():
     assert judge(replace(traffic(**{"": table}), client_errors=list(150.0 * during(-60)))).verdict != "Regressed"
 
 
-@pytest.mark.parametrize(
-    ("earlier", "detects_early", "is_found"), [(2, True, True), (2, False, False), (4, True, False)]
-)
-def test_two_failed_probes_in_a_short_baseline_do_not_hide_a_lasting_outage(earlier, detects_early, is_found):
+@pytest.mark.parametrize(("earlier", "is_found"), [(2, True), (4, False)])
+def test_two_failed_probes_in_a_short_baseline_do_not_hide_a_lasting_outage(earlier, is_found):
     failed = during(0) | np.any([during(-120 * n - 30, -120 * n) for n in range(1, earlier + 1)], axis=0)
-    release = replace(RELEASE, replica_set="", replaces_pods=False, detects_early=detects_early)
+    release = replace(RELEASE, replica_set="", replaces_pods=False)
     analysis = judge(probe(failed, scraped=during(-600)), release=release, now=210)
     assert (analysis.verdict == "Regressed") is is_found
 
@@ -282,9 +280,9 @@ def test_two_failed_probes_in_a_short_baseline_do_not_hide_a_lasting_outage(earl
 def test_a_callers_probe_confirms_client_errors_on_a_part_of_the_traffic():
     table = np.where(during(0)[:, None], counts(rate=8), counts(rate=10))
     own = replace(traffic(**{"": table}), client_errors=list(2 * 15 * during(0)))
-    release, callers = replace(RELEASE, detects_early=True), [Caller("proxy", [probe(during(0))])]
-    assert [finding.doubt for finding in judge(own, release=release).findings] == ["Intended"]
-    assert judge(own, release=release, callers=callers).verdict == "Regressed"
+    callers = [Caller("proxy", [probe(during(0))])]
+    assert [finding.doubt for finding in judge(own).findings] == ["Intended"]
+    assert judge(own, callers=callers).verdict == "Regressed"
 
 
 @pytest.mark.parametrize(("served", "rejected"), [(10, 3), (10, 500), (9.5, 3)])

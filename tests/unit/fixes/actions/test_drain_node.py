@@ -8,6 +8,7 @@ from incident_commander._fixes.actions.action import Bounds
 from incident_commander._fixes.actions.drain_node import MAX_PODS, pods_to_evict
 from incident_commander.api.plan import ActionName, Op, Risk
 from incident_commander.errors import Refusal
+from tests.unit.fixes.actions.test_evict_pod import declare_disposable, with_volume
 from tests.unit.fixes.actions.workloads import node, plan, pod, refusal, workload
 
 DRAIN = ActionName.DRAIN_NODE
@@ -60,3 +61,9 @@ def test_a_node_that_cannot_be_drained_whole_is_refused(pods: list[Object], reas
     with pytest.raises(Refusal) as refused:
         moved(*pods)
     assert refused.value.reason == reason
+
+
+def test_a_pod_with_an_empty_dir_is_moved_only_if_the_volume_is_disposable() -> None:
+    assert moved(declare_disposable(with_volume(emptyDir={}), "scratch")) == ["web-0"]
+    with pytest.raises(Refusal, match=r"incidentcommander\.io/disposable-volumes"):
+        moved(declare_disposable(with_volume(emptyDir={}), "cache"))

@@ -5,7 +5,6 @@ from typing import Any
 import pytest
 
 from incident_commander._core.ports import Object
-from incident_commander._fixes.actions.action import Bounds
 from incident_commander.api.plan import ActionName, Risk, Verb
 from tests.unit.fixes.actions.workloads import node, plan, pod, refusal, workload
 
@@ -19,6 +18,11 @@ def with_volume(**volume: Any) -> Object:
     return target
 
 
+def declare_disposable(target: Object, names: str) -> Object:
+    target["metadata"]["annotations"] = {"incidentcommander.io/disposable-volumes": names}
+    return target
+
+
 def test_the_pod_is_evicted_and_that_cannot_be_taken_back() -> None:
     step = plan(EVICT, pod("web-0", OWNER))
     assert (step.verb, step.operations, step.undo.possible, step.risk) == (Verb.EVICT, [], False, Risk.MEDIUM)
@@ -26,10 +30,18 @@ def test_the_pod_is_evicted_and_that_cannot_be_taken_back() -> None:
     assert "StatefulSet web makes a new pod" in step.undo.reason
 
 
-def test_data_on_the_node_is_lost_only_where_the_policy_lets_it_go() -> None:
+def test_data_on_the_node_is_lost_only_where_its_owner_declares_it_disposable() -> None:
     assert refusal(EVICT, with_volume(emptyDir={})) == "LocalData"
-    assert plan(EVICT, with_volume(emptyDir={}), bounds=Bounds(delete_empty_dir_data=True)).verb is Verb.EVICT
+    assert plan(EVICT, declare_disposable(with_volume(emptyDir={}), "scratch")).verb is Verb.EVICT
     assert plan(EVICT, with_volume(persistentVolumeClaim={"claimName": "data"})).verb is Verb.EVICT
+
+
+@pytest.mark.parametrize("names", ["", "true", "*", "scratch", "cache", "scratch-2,cache", "Scratch,cache"])
+def test_each_empty_dir_must_be_declared_by_its_exact_name(names: str) -> None:
+    target = with_volume(emptyDir={})
+    target["spec"]["volumes"].append({"name": "cache", "emptyDir": {}})
+    assert refusal(EVICT, declare_disposable(target, names)) == "LocalData"
+    assert plan(EVICT, declare_disposable(target, "cache, scratch")).verb is Verb.EVICT
 
 
 @pytest.mark.parametrize(

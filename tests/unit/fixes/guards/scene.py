@@ -26,6 +26,7 @@ from incident_commander.api.incident import (
 from incident_commander.api.meta import ObjectMeta, TargetRef
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.policy import RemediationPolicy, RemediationPolicySpec
+from tests.unit.core.consensus.answers import build_answer
 from tests.unit.fixes.actions.workloads import pod, workload
 
 NOW = datetime(2026, 3, 4, 12, 0, 0, tzinfo=UTC)  # a Wednesday
@@ -79,6 +80,7 @@ def scene(
         object=build_target_ref(target),
         steps=[step],
         risk=step.risk,
+        **build_answer(),
     )
     given = GuardInput(
         now=NOW,

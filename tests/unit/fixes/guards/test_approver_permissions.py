@@ -12,7 +12,7 @@ from incident_commander._processes.user_requests.rules import Action, DecisionRe
 from incident_commander.api.incident import ApprovalState, Execution, Phase, StepOutcome
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Op, Operation, Verb
-from tests.unit.fixes.guards.scene import NOW, incident, policy, scene
+from tests.unit.fixes.guards.scene import NOW, incident, scene
 
 
 def build_removal(namespace="shop", **changes):
@@ -40,12 +40,11 @@ def approve(plan, earlier=None):
 
 
 def judge(plan, approval):
-    lenient = policy(userEdits="Override", revertHarmfulEdits=True, restoreLastWorkingState=True)
     stored = await_approval(plan, approval)
-    return check_approval(replace(scene(), plan=plan, step=plan.steps[0], incident=stored, policy=lenient))
+    return check_approval(replace(scene(), plan=plan, step=plan.steps[0], incident=stored))
 
 
-def test_no_policy_waives_the_approver():
+def test_mode_auto_does_not_replace_the_approver():
     plan = build_removal()
     assert "the approver must have permission to delete" in judge(plan, None).message
     assert judge(plan, approve(plan)).reason == "Approved"

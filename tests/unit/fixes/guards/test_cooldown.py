@@ -44,11 +44,11 @@ def test_earlier_steps_of_the_same_plan_do_not_hold_up_the_later_ones() -> None:
 
 
 @pytest.mark.parametrize(
-    ("has_safe_fixes", "is_escalated", "is_same_fix", "allowed"),
-    [(True, True, False, True), (False, True, False, False), (True, False, False, False), (True, True, True, False)],
+    ("is_escalated", "is_same_fix", "allowed"),
+    [(True, False, True), (False, False, False), (True, True, False)],
 )
-def test_only_a_different_fix_of_an_unfixed_outage_skips_it(has_safe_fixes, is_escalated, is_same_fix, allowed) -> None:
-    limits = policy(limits={"cooldownSeconds": 600}, safeFixes={"enabled": has_safe_fixes})
+def test_only_a_different_fix_of_an_unfixed_outage_skips_it(is_escalated, is_same_fix, allowed) -> None:
+    limits = policy(limits={"cooldownSeconds": 600})
     earlier, digest = past(minutes_ago=1), compute_write_digest(scene().plan) if is_same_fix else "other"
     attempt = earlier.attempt.model_copy(update={"write_digest": digest})
     history = [replace(earlier, attempt=attempt, is_escalated=is_escalated)]

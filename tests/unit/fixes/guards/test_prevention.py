@@ -1,4 +1,4 @@
-"""A plan that acts on a forecast needs its own opt-in, in the planner and at the guard."""
+"""A plan that acts on a forecast has a mode of its own, in the planner and at the guard."""
 
 from dataclasses import replace
 
@@ -10,20 +10,26 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName
 from incident_commander.api.prediction import PredictedSeries
 from incident_commander.errors import Refusal
+from tests.unit.core.consensus.answers import build_answer
 from tests.unit.fixes.guards.scene import policy, scene
 
 
-def predict(rules, **plan):
+def predict(rules, approval_reason=None, **plan):
     given = scene(policy=rules)
-    return replace(given, plan=given.plan.model_copy(update={"cause": Cause.EXHAUSTION_PREDICTED, **plan}))
+    return replace(
+        given,
+        plan=given.plan.model_copy(
+            update={"cause": Cause.EXHAUSTION_PREDICTED, **build_answer(approval_reason), **plan}
+        ),
+    )
 
 
 @pytest.mark.parametrize(
     ("rules", "approval_reason", "allowed", "reason"),
     [
         (None, None, False, "PreventionDisabled"),
-        (policy(), None, False, "PreventionDisabled"),
-        (policy(prevention="Approve"), None, False, "PreventionNeedsApproval"),
+        (policy(prevention="Observe"), None, False, "PreventionDisabled"),
+        (policy(), None, False, "PreventionNeedsApproval"),
         (policy(prevention="Approve"), "the policy requires it", True, "PreventionEnabled"),
         (policy(prevention="Auto"), None, True, "PreventionEnabled"),
     ],
@@ -48,8 +54,9 @@ def test_the_guard_never_lets_a_rollback_run_without_approval(approval_reason):
     assert check_prevention_enabled(given).allowed is bool(approval_reason)
 
 
-def test_the_planner_refuses_only_a_preventive_plan_without_the_opt_in():
-    ordinary, preventive = scene(), predict(policy())
-    assert check_prevention(ordinary.incident, ordinary.plan, policy(), [ordinary.target]) is None
+def test_the_planner_refuses_only_a_preventive_plan_that_the_policy_turns_off():
+    off = policy(prevention="Observe")
+    ordinary, preventive = scene(), predict(off)
+    assert check_prevention(ordinary.incident, ordinary.plan, off, [ordinary.target]) is None
     with pytest.raises(Refusal, match=r"spec\.prevention"):
-        check_prevention(preventive.incident, preventive.plan, policy(), [preventive.target])
+        check_prevention(preventive.incident, preventive.plan, off, [preventive.target])

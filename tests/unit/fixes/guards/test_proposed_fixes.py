@@ -6,6 +6,7 @@ from datetime import timedelta
 import pytest
 
 from incident_commander._core.consensus.digest import with_digest
+from incident_commander._core.tables.autonomy.facts import Author
 from incident_commander._fixes.guards.approval import check_approval
 from incident_commander._fixes.guards.attempt_record import compact_attempt
 from incident_commander._fixes.guards.chain import BEFORE_APPROVAL, evaluate
@@ -15,6 +16,7 @@ from incident_commander._processes.executor.breaker import BreakerRule, find_tri
 from incident_commander._processes.executor.record import new_attempt
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.plan import ActionName, FixProposalRef
+from tests.unit.core.consensus.answers import build_answer
 from tests.unit.fixes.guards.scene import NOW, incident, policy, scene
 from tests.unit.fixes.guards.test_approver_permissions import approve, await_approval
 
@@ -28,8 +30,9 @@ def set_env():
     return scene(ActionName.SET_ENV, parameters={"name": "MODE", "value": "safe"})
 
 
-def propose(inputs, author="bot", uid="new", **plan):
+def propose(inputs, author="bot", uid="new", approval_reason=None, **plan):
     ref = FixProposalRef(name="fix", uid=uid, author=author, reason="it helps")
+    plan |= build_answer(approval_reason, author=Author.TEAM)
     proposed = inputs.plan.model_copy(update={"runbook": "fix-proposal", "fix_proposal": ref, **plan})
     return replace(inputs, plan=with_digest(proposed))
 
@@ -133,7 +136,7 @@ def test_proposed_fixes_count_towards_the_hourly_budget_and_obey_a_stop():
 
 def test_a_saved_fix_repeats_a_reverted_change_only_with_approval_and_never_after_an_undo(monkeypatch):
     monkeypatch.setattr(type(scale().plan), "is_standing_fix", True)
-    approved = replace(scale(), plan=scale().plan.model_copy(update={"approval_reason": "it has no diagnosis"}))
+    approved = replace(scale(), plan=scale().plan.model_copy(update=build_answer("it has no diagnosis")))
     (undone,) = record(scale(), 1, StepOutcome.APPLIED, minutes_ago=120, undone_by="ann")
     reverted = replace(undone, undone_by="")
     assert list_denials(approved, [reverted]) == []

@@ -31,9 +31,6 @@ from tests.unit.fixes.guards.scene import policy, scene
 from tests.unit.fixes.planning.test_harmful_changes import IMAGE, LIMIT, RUNBOOK, derive_revert, env
 from tests.unit.fixes.planning.test_intent import roll_out
 
-RESTORE = policy(restoreLastWorkingState=True)
-EDITS = policy(restoreLastWorkingState=True, revertHarmfulEdits=True)
-LENIENT = policy(restoreLastWorkingState=True, userEdits="Override")
 OLD, NEW = IMAGE
 
 
@@ -41,12 +38,12 @@ def blame(**facts):
     return Hypothesis(cause=Cause.HARMFUL_CHANGE, confidence=80, summary="", facts={"measuredHarm": "true"} | facts)
 
 
-def judge(plan, situation, rules, **facts):
+def judge(plan, situation, **facts):
     """Return the planner's reasons. Unless facts of the diagnosis decide, the executor must agree."""
-    derivation = Derivation(Incident(), blame(**facts), RUNBOOK, {str(plan.object): situation}, rules, plan)
+    derivation = Derivation(Incident(), blame(**facts), RUNBOOK, {str(plan.object): situation}, policy(), plan)
     reasons = [concern.message for concern in decide_autonomy(derivation).autonomy.concerns]
     if not facts:
-        assert judge_write(Write(plan, plan.steps[0], situation, NOW), rules) == next(iter(reasons), None)
+        assert judge_write(Write(plan, plan.steps[0], situation, NOW), policy()) == next(iter(reasons), None)
     return "; ".join(reasons)
 
 
@@ -81,37 +78,35 @@ def deploy(*edits):
     return [workload(spec={"template": template(container() | edit)}) for edit in edits]
 
 
-def test_a_restore_is_automatic_only_with_the_opt_in_and_measured_harm():
+def test_a_restore_is_automatic_only_with_measured_harm():
     case = restore(*deploy(OLD, NEW))
-    assert judge(*case, RESTORE) == ""
-    assert "restoreLastWorkingState" in judge(*case, policy(userEdits="Override", revertHarmfulEdits=True))
-    request = judge(*case, LENIENT, measuredHarm="", doubt="only the timing links them")
+    assert judge(*case) == ""
+    request = judge(*case, measuredHarm="", doubt="only the timing links them")
     assert request == "the revert is unproven and may not help: only the timing links them"
 
 
-def test_a_rollback_that_is_offered_as_the_last_working_state_needs_the_opt_in():
-    case = derive_revert(*roll_out(*IMAGE), policy()), Situation(*roll_out(*IMAGE))
-    assert "restoreLastWorkingState" in judge(*case, policy(), lastWorkingState="true")
-    assert judge(*case, RESTORE, lastWorkingState="true") == ""
+def test_a_proven_return_to_the_last_working_state_is_automatic():
+    assert (
+        judge(derive_revert(*roll_out(*IMAGE), policy()), Situation(*roll_out(*IMAGE)), lastWorkingState="true") == ""
+    )
 
 
 @pytest.mark.parametrize(
-    ("edits", "rules", "reason"),
+    ("edits", "reason"),
     [
-        ([OLD | LIMIT[0], OLD | LIMIT[1], NEW | LIMIT[1]], RESTORE, "revertHarmfulEdits"),
-        ([OLD | LIMIT[0], OLD | LIMIT[1], NEW | LIMIT[1]], EDITS, ""),
-        ([OLD, OLD | {"securityContext": {"runAsUser": 7}}, NEW], EDITS, "involves"),
-        ([OLD | env(DB_HOST="a"), NEW | env(DB_HOST="b")], EDITS, "a database address"),
-        ([OLD, NEW, NEW | env(COLOUR="red")], LENIENT, "may have migrated data"),
+        ([OLD | LIMIT[0], OLD | LIMIT[1], NEW | LIMIT[1]], ""),
+        ([OLD, OLD | {"securityContext": {"runAsUser": 7}}, NEW], "involves"),
+        ([OLD | env(DB_HOST="a"), NEW | env(DB_HOST="b")], "a database address"),
+        ([OLD, NEW, NEW | env(COLOUR="red")], "may have migrated data"),
     ],
 )
-def test_every_crossed_change_is_judged(edits, rules, reason):
-    reasons = judge(*restore(*deploy(*edits)), rules)
+def test_every_crossed_change_is_judged(edits, reason):
+    reasons = judge(*restore(*deploy(*edits)))
     assert reason in reasons if reason else not reasons
 
 
 def test_a_release_that_was_withdrawn_by_re_creation_does_not_come_back():
-    assert "rolled back earlier" in judge(*restore(*deploy(OLD, NEW, OLD), start=1), LENIENT)
+    assert "rolled back earlier" in judge(*restore(*deploy(OLD, NEW, OLD), start=1))
 
 
 @pytest.mark.parametrize(
@@ -126,25 +121,25 @@ def test_revision_records_apply_to_a_restore(index, observed, reason):
     objects = deploy(OLD, NEW)
     plan, situation = restore(*objects)
     records = {identify_template(objects[index]["spec"]["template"]).digest: observed}
-    assert reason in judge(plan, replace(situation, related=roll_out(*IMAGE)[1], revision_records=records), LENIENT)
+    assert reason in judge(plan, replace(situation, related=roll_out(*IMAGE)[1], revision_records=records))
 
 
 def test_a_logged_migration_applies_to_a_restore():
     plan, situation = restore(*deploy(OLD, NEW))
-    assert "may have migrated" in judge(plan, situation, LENIENT, migrationUnknown="the log is gone")
+    assert "may have migrated" in judge(plan, situation, migrationUnknown="the log is gone")
     with pytest.raises(Refusal, match="has migrated"):
-        require_data_kept(plan, blame(migrated="applied V7"), {str(plan.object): situation}, LENIENT)
+        require_data_kept(plan, blame(migrated="applied V7"), {str(plan.object): situation})
 
 
 def test_a_restore_whose_history_is_gone_needs_approval():
     plan, situation = restore(*deploy(OLD, NEW))
-    assert "journals lack" in judge(plan, replace(situation, versions=None), LENIENT)
+    assert "journals lack" in judge(plan, replace(situation, versions=None))
 
 
 def test_a_service_is_not_exposed_again_automatically():
     states = (service() | {"spec": service()["spec"] | {"type": name}} for name in ("LoadBalancer", "ClusterIP"))
     plan, situation = restore(*states, path="type")
-    assert "access control" in judge(plan, replace(situation, related=pods(app="stock", tier="backend")), EDITS)
+    assert "access control" in judge(plan, replace(situation, related=pods(app="stock", tier="backend")))
 
 
 def build_caller(created, *, is_restart=False):
@@ -170,12 +165,5 @@ def test_a_caller_that_was_released_since_makes_a_rollback_wait(caller, has_serv
     target, related = roll_out(*IMAGE)
     if not has_served:
         related["pods"] = [pod(owner=related["replicasets.apps"][1], ready=False, phase="Pending")]
-    reasons = judge(derive_revert(target, related, LENIENT), Situation(target, related, callers=[caller]), LENIENT)
+    reasons = judge(derive_revert(target, related, policy()), Situation(target, related, callers=[caller]))
     assert "the caller Deployment/shop/front" in reasons if waits else not reasons
-
-
-def test_a_policy_can_put_only_rollbacks_on_measured_harm_behind_approval():
-    rules, situation = policy(approval={"forMeasuredHarm": True}, userEdits="Override"), Situation(*roll_out(*IMAGE))
-    plan = derive_revert(*roll_out(*IMAGE), rules)
-    assert "forMeasuredHarm" in judge(plan, situation, rules)
-    assert judge(plan.model_copy(update={"cause": Cause.CRASH_AFTER_ROLLOUT}), situation, rules) == ""

@@ -1,9 +1,11 @@
 """No plan loses or spoils data, however sure the diagnosis is."""
 
+import copy
+
 import pytest
 
 from incident_commander._facts.snapshot.evidence import build_target_ref
-from tests.unit.fixes.planning.case import FACTS, deployment, find, hypothesis, policy, runbook, situation, situations
+from tests.unit.fixes.planning.case import FACTS, deployment, find, hypothesis, runbook, situation, situations
 from tests.unit.fixes.planning.test_stakes import ANY, RESTART, ROLL_BACK
 
 
@@ -23,6 +25,13 @@ def with_folder(folder, kind="Deployment", replicas=3):
     return target
 
 
+def declare_disposable(target, names):
+    declared = copy.deepcopy(target)
+    metadata = declared["spec"]["template"].setdefault("metadata", {})
+    metadata["annotations"] = {"incidentcommander.io/disposable-volumes": names}
+    return declared
+
+
 def refusals(target, **more):
     sure = hypothesis(confidence=97, object=build_target_ref(target))
     found = find(runbook("r", RESTART, **ANY), hypotheses=[sure], situations=situations(situation(target)), **more)
@@ -35,9 +44,10 @@ def refusals(target, **more):
     [with_folder("/srv", "StatefulSet"), with_folder("/var/spool/mail"), with_folder("/data", replicas=1)],
     ids=["a StatefulSet", "work under way", "a lone pod"],
 )
-def test_pods_with_the_only_copy_of_data_are_restarted_only_where_the_policy_says_so(target):
+def test_pods_with_the_only_copy_of_data_are_restarted_only_where_their_owner_allows_it(target):
     assert refusals(target) == ["LocalData"]
-    assert refusals(target, policy=policy(limits={"deleteEmptyDirData": True})) == []
+    assert refusals(declare_disposable(target, "other")) == ["LocalData"]
+    assert refusals(declare_disposable(target, "d")) == []
 
 
 @pytest.mark.parametrize(
@@ -64,12 +74,18 @@ def test_nothing_is_tried_against_what_only_a_provider_can_change(step):
 
 
 @pytest.mark.parametrize("allowed", [False, True])
-def test_discarding_data_that_may_be_replicated_needs_approval_unless_the_policy_allows_it(allowed):
-    target = with_folder("/data")
+def test_discarding_data_that_may_be_replicated_needs_approval_unless_it_is_disposable(allowed):
+    target = declare_disposable(with_folder("/data"), "d" if allowed else "other")
     (plan,) = find(
         runbook("r", RESTART, **ANY),
         hypotheses=[hypothesis(confidence=97, object=build_target_ref(target))],
         situations=situations(situation(target)),
-        policy=policy(limits={"deleteEmptyDirData": allowed}),
     ).plans
-    assert (plan.blast_radius.local_data, plan.approval_reason is None) == (["/data"], allowed)
+    assert (bool(plan.blast_radius.local_data), plan.needs_approval) == (not allowed, not allowed)
+
+
+@pytest.mark.parametrize(("names", "reasons"), [("other", ["LocalData"]), ("other,d", [])])
+def test_a_rollback_replaces_pods_with_local_data_only_if_it_is_disposable(names, reasons):
+    target = declare_disposable(with_folder("/var/spool/mail"), names)
+    found = find(runbook("r", ROLL_BACK, **ANY), situations=situations(situation(target)))
+    assert ([one.reason for one in found.declined], bool(found.plans)) == (reasons, not reasons)

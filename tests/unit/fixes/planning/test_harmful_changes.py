@@ -18,11 +18,12 @@ from incident_commander._fixes.planning.provenance import require_provenance
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.plan import ActionName
-from incident_commander.api.policy import Mode, UserEdits
+from incident_commander.api.policy import Mode
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Citation, CitationKind, Diagnosis, Hypothesis
 from incident_commander.errors import Refusal
 from incident_rehearsal._simulator.system import build_policy
+from tests.unit.core.consensus.answers import build_answer
 from tests.unit.fixes.actions.test_revert_spec import edited, pods, service
 from tests.unit.fixes.actions.workloads import NOW
 from tests.unit.fixes.guards.scene import scene
@@ -40,7 +41,7 @@ SERVICES = [
         ("partner", 80, {}),
     )
 ]
-OPT_IN = build_policy(Mode.AUTO, revert_harmful_edits=True)
+AUTO = build_policy(Mode.AUTO)
 
 
 def env(**values):
@@ -66,36 +67,34 @@ LIMIT = tuple({"resources": {"limits": {"cpu": cpu}}} for cpu in ("1", "50m"))
 
 
 @pytest.mark.parametrize(
-    ("versions", "by_default", "with_opt_in"),
+    ("versions", "is_automatic"),
     [
-        (IMAGE, True, True),
-        ((env(STORE="db:5432"), env(STORE="bd:5432")), True, True),
-        (LIMIT, False, True),
-        ((env(WORKERS="8"), env(WORKERS="1")), False, True),
-        ((IMAGE[0] | env(DB_HOST="a"), IMAGE[1] | env(DB_HOST="b")), False, False),
-        (({}, {"securityContext": {"runAsNonRoot": True}}), False, False),
+        (IMAGE, True),
+        ((env(STORE="db:5432"), env(STORE="bd:5432")), True),
+        (LIMIT, True),
+        ((env(WORKERS="8"), env(WORKERS="1")), True),
+        ((IMAGE[0] | env(DB_HOST="a"), IMAGE[1] | env(DB_HOST="b")), False),
+        (({}, {"securityContext": {"runAsNonRoot": True}}), False),
     ],
 )
-def test_planner_and_executor_grant_the_same_autonomy(versions, by_default, with_opt_in):
+def test_planner_and_executor_grant_the_same_autonomy(versions, is_automatic):
     target, related = roll_out(*versions)
-    for policy, is_automatic in ((build_policy(Mode.AUTO), by_default), (OPT_IN, with_opt_in)):
-        plan = derive_revert(target, related, policy)
-        assert (plan.approval_reason is None) is is_automatic, plan.approval_reason
-        forged = plan.model_copy(update={"approval_reason": None})
-        inputs = replace(scene(), plan=forged, step=plan.steps[0], target=target, related=related, policy=policy)
-        assert check_approval(inputs).allowed is is_automatic
+    plan = derive_revert(target, related, AUTO)
+    assert plan.needs_approval is not is_automatic, plan.approval_reason
+    forged = plan.model_copy(update=build_answer())
+    inputs = replace(scene(), plan=forged, step=plan.steps[0], target=target, related=related, policy=AUTO)
+    assert check_approval(inputs).allowed is is_automatic
 
 
 @pytest.mark.parametrize(("confidence", "measured"), [(50, False), (65, False), (95, False), (55, True)])
 def test_doubtful_suspect_gets_the_same_steps_but_always_needs_approval(confidence, measured):
-    policy = build_policy(Mode.AUTO, revert_harmful_edits=True, user_edits=UserEdits.OVERRIDE)
-    plan = derive_revert(*roll_out(*IMAGE), policy, confidence=confidence, measured=measured)
-    assert plan.approval_reason
-    assert plan.steps == derive_revert(*roll_out(*IMAGE), policy).steps
+    plan = derive_revert(*roll_out(*IMAGE), AUTO, confidence=confidence, measured=measured)
+    assert plan.needs_approval
+    assert plan.steps == derive_revert(*roll_out(*IMAGE), AUTO).steps
 
 
 def test_voter_never_adopts_a_reported_measurement():
-    plan = derive_revert(*roll_out(*IMAGE), OPT_IN)
+    plan = derive_revert(*roll_out(*IMAGE), AUTO)
     own = Hypothesis(cause=plan.cause, object=plan.object, confidence=60, summary="")
     logged = Citation(kind=CitationKind.LOG, ref="Pod/shop/web-1", path="web", value="ERROR")
     reported = Diagnosis(hypotheses=[own.model_copy(update={"facts": {"measuredHarm": "true"}, "evidence": [logged]})])
@@ -104,7 +103,7 @@ def test_voter_never_adopts_a_reported_measurement():
 
 
 def test_step_outside_the_namespace_does_not_match_the_runbook():
-    plan = derive_revert(*roll_out(*IMAGE), OPT_IN)
+    plan = derive_revert(*roll_out(*IMAGE), AUTO)
     foreign = {"name": "roll-back 2", "target": plan.object.model_copy(update={"namespace": "bank"})}
     forged = plan.model_copy(update={"steps": [*plan.steps, plan.steps[0].model_copy(update=foreign)]})
     with pytest.raises(Refusal, match="outside the namespace"):
@@ -129,12 +128,12 @@ def reroute(kind, old, new):
 
 @pytest.mark.parametrize("kind", ["Ingress", "HTTPRoute"])
 def test_route_returns_to_a_backend_that_still_exists(kind):
-    plan = derive_revert(*reroute(kind, "api", "next"), OPT_IN)
+    plan = derive_revert(*reroute(kind, "api", "next"), AUTO)
     (operation,) = plan.steps[0].operations
     assert (plan.approval_reason, json.loads(operation.value)) == (None, reroute(kind, "", "api")[0]["spec"]["rules"])
-    assert "maintenance" in derive_revert(*reroute(kind, "api", "maintenance-page"), OPT_IN).approval_reason
+    assert "maintenance" in derive_revert(*reroute(kind, "api", "maintenance-page"), AUTO).approval_reason
     with pytest.raises(Refusal, match="does not exist"):
-        derive_revert(*reroute(kind, "retired", "next"), OPT_IN)
+        derive_revert(*reroute(kind, "retired", "next"), AUTO)
 
 
 FORMS = {
@@ -223,11 +222,11 @@ def test_a_renamed_config_map_involves_a_database_only_if_its_address_differs(re
     target, related = roll_out(*({"envFrom": [{"configMapRef": {"name": name}}]} for name in ("db-1", "db-2")))
     switched = {"db-1": {"DB_HOST": "main"}} | ({"db-2": renamed} if renamed else {})
     missing = [] if renamed else ["ConfigMap/db-2"]
-    plan = derive_revert(target, related, OPT_IN, switched_config=switched, missing_objects=missing)
+    plan = derive_revert(target, related, AUTO, switched_config=switched, missing_objects=missing)
     assert ("a database address" in (plan.approval_reason or "")) is is_sensitive
 
 
 def test_a_rollback_to_pods_that_cannot_start_is_refused():
     target, related = roll_out(*({"envFrom": [{"configMapRef": {"name": name}}]} for name in ("old", "new")))
     with pytest.raises(Refusal, match="could not start without ConfigMap/old"):
-        derive_revert(target, related, OPT_IN, missing_objects=["ConfigMap/old"])
+        derive_revert(target, related, AUTO, missing_objects=["ConfigMap/old"])

@@ -20,13 +20,9 @@ from incident_commander.api.policy import (
     NamespaceGroup,
     NetworkPolicies,
     PolicyMatch,
-    ReleaseAnalysis,
     RemediationPolicy,
     RemediationPolicySpec,
-    SafeFixes,
-    UserEdits,
     VerificationPolicy,
-    WorkerPolicy,
 )
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Severity
@@ -46,10 +42,6 @@ specs = st.builds(
     ),
     consensus=st.builds(ConsensusPolicy, min_quorum=st.none() | st.integers(3, 6)),
     git_ops=st.sampled_from(list(GitOps)),
-    user_edits=st.sampled_from(list(UserEdits)),
-    revert_harmful_edits=st.booleans(),
-    restore_last_working_state=st.booleans(),
-    approval=st.builds(ApprovalPolicy, for_measured_harm=st.booleans()),
     detection=st.sampled_from(list(Detection)),
 )
 
@@ -78,10 +70,6 @@ def test_adding_a_policy_never_allows_more(found: list[RemediationPolicySpec], a
     assert (after.spec.consensus.min_quorum or 0) >= (before.spec.consensus.min_quorum or 0)
     assert not (before.spec.git_ops is GitOps.PROPOSE and after.spec.git_ops is GitOps.PATCH)
     assert before.spec.detection is Detection.WATCH or after.spec.detection is Detection.ALERTS
-    assert before.spec.user_edits is UserEdits.OVERRIDE or after.spec.user_edits is UserEdits.REQUIRE_APPROVAL
-    assert before.spec.revert_harmful_edits or not after.spec.revert_harmful_edits
-    assert before.spec.restore_last_working_state or not after.spec.restore_last_working_state
-    assert after.spec.approval.for_measured_harm or not before.spec.approval.for_measured_harm
 
 
 @given(st.permutations(["a", "b", "c"]), st.lists(specs, min_size=3, max_size=3))
@@ -144,10 +132,8 @@ EVERY_FIELD = RemediationPolicySpec(
     auto_proposers=["system:serviceaccount:shop:ci"],
     auto_runbooks=["defragment-etcd@" + "0" * 32],
     min_confidence=80,
-    safe_fixes=SafeFixes(enabled=True, wait_seconds=120),
-    prevention=Mode.APPROVE,
+    prevention=Mode.AUTO,
     namespace_groups=[NamespaceGroup(name="shop", namespaces=["shop", "bank"])],
-    workers=WorkerPolicy(detection=True, automatic_fixes=True),
     limits=Limits(
         max_attempts=4,
         cooldown_seconds=7,
@@ -159,7 +145,6 @@ EVERY_FIELD = RemediationPolicySpec(
         max_memory="9Gi",
         max_cpu="9",
         max_volume="9Ti",
-        delete_empty_dir_data=True,
     ),
     freeze_windows=[FreezeWindow(name="nights", schedule="0 20 * * *", duration_minutes=600)],
     verification=VerificationPolicy(
@@ -168,15 +153,10 @@ EVERY_FIELD = RemediationPolicySpec(
         poll_seconds=11,
         promql=[PromQLCheck(name="up", query="up", operator="==", threshold="1")],
     ),
-    approval=ApprovalPolicy(expires_after_seconds=77, for_measured_harm=True),
-    restore_last_working_state=True,
-    consensus=ConsensusPolicy(min_quorum=5, required_roles=[Role.DIAGNOSIS], round_seconds=77, max_rounds=4),
+    approval=ApprovalPolicy(expires_after_seconds=77),
+    consensus=ConsensusPolicy(min_quorum=5, required_roles=[Role.DIAGNOSIS], round_seconds=77),
     git_ops=GitOps.PATCH,
-    user_edits=UserEdits.OVERRIDE,
-    revert_harmful_edits=True,
-    escalate_severe_harm=True,
-    detection=Detection.WATCH,
-    release_analysis=ReleaseAnalysis.ENABLED,
+    detection=Detection.ALERTS,
     release_grace_seconds=45,
     network_policies=NetworkPolicies.ENFORCED,
 )

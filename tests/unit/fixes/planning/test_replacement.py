@@ -19,6 +19,7 @@ from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.plan import ActionName
 from incident_commander.api.runbook import Precondition
 from incident_commander.errors import Refusal
+from tests.unit.core.consensus.answers import build_answer
 from tests.unit.fixes.actions.workloads import pod, workload
 from tests.unit.fixes.guards.scene import NOW, PDBS, pod_scene, scene
 from tests.unit.fixes.guards.test_disruption_budget import budget
@@ -92,9 +93,7 @@ def test_a_ready_pod_is_not_stopped_below_the_floor_even_if_others_have_recovere
 )
 def test_an_approval_covers_only_the_declared_disruption(reason, declared, allowed):
     given = restart("DRR", **PARALLEL)
-    plan = given.plan.model_copy(
-        update={"approval_reason": reason, "blast_radius": BlastRadius(min_ready_pods=declared)}
-    )
+    plan = given.plan.model_copy(update={**build_answer(reason), "blast_radius": BlastRadius(min_ready_pods=declared)})
     assert check_min_healthy(replace(given, plan=plan)).allowed is allowed
 
 

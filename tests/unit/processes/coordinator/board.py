@@ -32,6 +32,7 @@ from incident_commander.api.plan import ActionName, Op, Operation, Plan, Risk, S
 from incident_commander.api.policy import Mode, RemediationPolicy, RemediationPolicySpec
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Body, Decision, Diagnosis, Hypothesis, Proposal, Statement, Vote
+from tests.unit.core.consensus.answers import build_answer
 
 NOW = datetime(2026, 1, 1, 12, 0, tzinfo=UTC)
 TARGET = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name="web", uid="u-web", generation=3)
@@ -65,7 +66,7 @@ def a_plan(runbook: str = "restart", *steps: Step, **values: Any) -> Plan:
             steps=list(steps) or [a_step()],
             risk=Risk.LOW,
             summary=f"{runbook} web",
-            **values,
+            **build_answer() | values,
         )
     )
 

@@ -32,9 +32,7 @@ def test_the_severity_is_measured_again_for_a_step_that_pages(phase, read):
     view = board.view()
     identity = FailureIdentity(observed_at=NOW, mode=OutageMode.DOWN, severity=Severity.WARNING)
     spec = view.incident.spec.model_copy(update={"severity": Severity.WARNING})
-    status = view.incident.status.model_copy(
-        update={"escalate_severe_harm": True, "failure": CurrentFailure(identity=identity)}
-    )
+    status = view.incident.status.model_copy(update={"failure": CurrentFailure(identity=identity)})
     incident = view.incident.model_copy(update={"spec": spec, "status": status})
     view = replace(view, incident=incident, policy=None, target_object={})
     step = Draft(incident, NOW).set(phase=phase).build()

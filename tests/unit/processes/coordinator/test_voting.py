@@ -186,12 +186,12 @@ class TestVoting:
         assert (board.status.phase, board.status.outcome) == (Phase.CLOSED, Outcome.RECOMMENDED)
 
     def test_a_required_role_that_rejects_stops_a_quorum(self) -> None:
-        board = Board(policy_values={"consensus": {"requiredRoles": ["communication"], "maxRounds": 1}})
+        board = Board(policy_values={"consensus": {"requiredRoles": ["communication"]}})
         board.voting()
         votes = {r.value: board.vote(r, Decision.APPROVE) for r in Role if r is not Role.COMMUNICATION}
         votes["communication"] = board.vote(Role.COMMUNICATION, Decision.REJECT, reason="FreezeWindow")
         board.step(vote_envelopes=votes)
-        assert board.status.phase is Phase.ESCALATED
+        assert (board.status.phase, board.status.consensus.certificate) == (Phase.PLANNING, None)
         assert "FreezeWindow" in board.status.message
 
 

@@ -27,6 +27,7 @@ from incident_commander.api.role import Role
 from incident_commander.api.statement import Decision, Statement, Vote
 from incident_commander.errors import AlreadyExists
 from incident_rehearsal._simulator.world import World
+from tests.unit.core.consensus.answers import build_answer
 
 EXECUTOR = "system:serviceaccount:incident-commander:executor"
 
@@ -118,6 +119,7 @@ class Stage:
                 object=step.target,
                 steps=[step],
                 risk=step.risk,
+                **build_answer(),
             )
         )
 

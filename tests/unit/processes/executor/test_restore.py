@@ -22,6 +22,7 @@ from incident_commander.api.meta import TargetRef, format_time
 from incident_commander.api.names import LABEL_MANAGED
 from incident_commander.api.plan import ActionName, Plan, Risk
 from incident_commander.errors import Refusal
+from tests.unit.core.consensus.answers import build_answer
 from tests.unit.fixes.actions.recorded import HIDDEN, STORIES, History, config, get_settings, service, workload
 from tests.unit.processes.executor.stage import EXECUTOR
 from tests.unit.processes.executor.test_executor import carry_out
@@ -66,7 +67,7 @@ class Restoring(Site):
             object=self.target,
             steps=steps,
             risk=Risk.MEDIUM,
-            approval_reason="unproven",
+            **build_answer("unproven"),
         )
         radius = compute_blast_radius(plan, self.situations).model_copy(update={"min_ready_pods": 0})
         plan = with_digest(plan.model_copy(update={"blast_radius": radius}))

@@ -7,6 +7,7 @@ import pytest
 
 from incident_commander._core.consensus.digest import with_digest
 from incident_commander._core.ports import PatchType
+from incident_commander._core.tables.autonomy.facts import Author
 from incident_commander._facts.collect.situation import read_situation
 from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander._fixes.actions.action import Bounds
@@ -25,6 +26,7 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.runbook import Runbook
 from incident_commander.errors import Refusal
+from tests.unit.core.consensus.answers import build_answer
 from tests.unit.processes.executor.stage import EXECUTOR, Stage
 from tests.unit.processes.executor.test_executor import Crash, carry_out
 
@@ -87,6 +89,7 @@ class Site(Stage):
             "incident_uid": (await self.incident()).metadata.uid,
             "runbook": "r",
             "cause": Cause.APP_NOT_ANSWERING,
+            **build_answer(author=Author.TEAM),
         }
         symptom = build_symptom(Runbook.model_validate(self.runbook()), (await self.incident()).spec.alerts[0], "shop")
         return with_digest(

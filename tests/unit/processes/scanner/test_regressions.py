@@ -12,7 +12,7 @@ from incident_commander._facts.metrics.requests.counts import Interval
 from incident_commander._facts.metrics.requests.sources import RequestSignal
 from incident_commander._facts.metrics.symptoms.recovery import assess_recovery
 from incident_commander._facts.metrics.symptoms.regressions import measure_regressions
-from incident_commander._fixes.planning.policy import select_release_analysis
+from incident_commander._fixes.planning.policy import is_detection_enabled
 from incident_commander._processes.scanner.detection.regressions import Regression
 from incident_commander._processes.scanner.detection.rollbacks import has_canary_analysis
 from incident_commander.api import kinds
@@ -65,24 +65,27 @@ def test_a_rollout_with_an_analysis(strategy, expected):
     assert has_canary_analysis(kinds.ROLLOUT.body(spec={"strategy": strategy}), []) is expected
 
 
-@pytest.mark.parametrize("setting", ["Disabled", "Report", "Enabled"])
-def test_the_strictest_policy_applies(setting):
+@pytest.mark.parametrize("severity", ["Warning", "Critical"])
+def test_detection_is_on_until_a_matching_policy_turns_it_off(severity):
     target = kinds.DEPLOYMENT.body(metadata={"name": "web", "namespace": "shop"})
-    critical = build_policy(Mode.AUTO, name="critical", release_analysis=setting, match={"severities": ["Critical"]})
-    assert select_release_analysis(target, [build_policy(Mode.AUTO, release_analysis="Enabled"), critical]) == setting
-    assert select_release_analysis(target, [critical]) == "Disabled"
+    watching = build_policy(Mode.AUTO, detection="Watch")
+    off = build_policy(Mode.AUTO, name="off", detection="Alerts", match={"severities": [severity]})
+    elsewhere = build_policy(Mode.AUTO, name="bank", detection="Alerts", match={"namespaces": ["bank"]})
+    assert is_detection_enabled(target, [])
+    assert is_detection_enabled(target, [watching, elsewhere])
+    assert not is_detection_enabled(target, [watching, off])
 
 
 @pytest.mark.parametrize(
-    ("setting", "sources", "alerts"), [("Enabled", 1, ["DetectedRegression"]), ("Enabled", 0, []), ("Report", 1, [])]
+    ("setting", "sources", "is_covered"), [("Watch", 1, True), ("Watch", 0, False), ("Alerts", 1, False)]
 )
-async def test_the_preview_counts_release_analysis_as_coverage(monkeypatch, setting, sources, alerts):
+async def test_the_preview_counts_release_analysis_as_coverage(monkeypatch, setting, sources, is_covered):
     coverage = RequestCoverage([SourceSummary("http/pod", "http_requests_total", ["errors"], True)] * sources, "")
     monkeypatch.setattr(gather, "read_request_coverage", AsyncMock(return_value=[coverage]))
     monkeypatch.setattr(gather, "_read_coverage", AsyncMock(return_value=Mock(rules=defaultdict(set), unevaluated=[])))
     objects = {kinds.DEPLOYMENT.resource: [build_detector()]}
-    (entry,) = (await preview(deploy(workload(), releaseAnalysis=setting), objects=objects)).workloads
-    assert entry.alerts == alerts
+    (entry,) = (await preview(deploy(workload(), detection=setting), objects=objects)).workloads
+    assert ("DetectedRegression" in entry.alerts) is is_covered
 
 
 @pytest.mark.parametrize("rate", [2, 5, 200])

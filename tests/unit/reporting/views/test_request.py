@@ -10,9 +10,7 @@ from incident_commander._adapters.destinations.content import Stage as PageStage
 from incident_commander._adapters.destinations.content import build_content
 from incident_commander._core.consensus.digest import with_digest
 from incident_commander._fixes.guards.blockers import describe_approval
-from incident_commander._fixes.planning.approval.table import RULES
 from incident_commander._processes.notifier.messages import build_notice
-from incident_commander._reporting.history.switches import WAIVERS, list_obstacles
 from incident_commander._reporting.summary import summarise
 from incident_commander._reporting.views.brief import build_brief
 from incident_commander._reporting.views.detail import build_detail
@@ -32,15 +30,14 @@ from tests.unit.reporting.views.test_summary_texts import CRASH, escalate, rende
 QUOTE = "Applying schema deltas for v72"
 REASON = f'the release may have changed its data: "{QUOTE}"'
 NEWER_CALLER = Concern(code="NewerCaller", message="Deployment/shop/cart was released since", warns=True)
-EDIT = Concern(code="HarmfulEdit", message="reverting a valid edit needs spec.revertHarmfulEdits")
+EDIT = Concern(code="HarmfulEdit", message="the plan reverts an edit, which may be deliberate")
 UNDO = "kubectl incident undo web-crash -n shop"
 DAY = timedelta(days=1)
 
 
 def decide(decision="Ask", of=PLAN, **fields):
     facts = {"harm": "Down", "link": "Fitting", "way_back": "Unknown", "intent": "Ordinary", "disruption": "None"}
-    defaults = {"with_safe_fixes": decision, "rule": "Row", "reason": REASON, "author": "Operator"}
-    defaults["safe_fixes"] = decision == "AskThenApply"
+    defaults = {"rule": "Row", "reason": REASON, "author": "Operator"}
     autonomy = Autonomy(decision=decision, **facts | defaults | fields)
     reason = None if decision == "Apply" else "; ".join([REASON, *(c.message for c in autonomy.concerns)])
     return with_digest(of.model_copy(update={"autonomy": autonomy, "approval_reason": reason}))
@@ -86,7 +83,7 @@ def test_a_request_has_one_reason_the_warnings_the_write_and_the_default():
     assert "the plan expires and nothing is written.\nPlan: " in page
     approval = words(Stage.of(waiting).run("approve", "web-crash", answer="n\n").out)
     for text in (page, show(waiting), approval, str(build_brief(build_detail(waiting)) | {"hypotheses": []})):
-        assert (text.count(QUOTE), "cart was released" in text, "spec.revert" in text) == (1, True, False)
+        assert (text.count(QUOTE), "cart was released" in text, "may be deliberate" in text) == (1, True, False)
 
 
 @pytest.mark.parametrize("ending", ["", ", but the policy requires 1 (51 %, spec.limits.minHealthyPercent)"])
@@ -107,11 +104,11 @@ def test_an_expired_plan_is_advised_only_with_its_risk():
     assert ("cart was released" in summary.caution, summary.next.startswith("If you accept that risk")) == (True, True)
 
 
-def test_the_wide_output_has_the_row_the_facts_and_the_waivers():
+def test_the_wide_output_has_the_row_the_facts_and_the_rules():
     text = show(request(decide(concerns=[EDIT])), "-o", "wide")
     assert "by the rule Row" in text
     assert "Harm Down; Link Fitting; Way back Unknown; Intent Ordinary; Disruption None; Author Operator" in text
-    assert "spec.revertHarmfulEdits: true" in text
+    assert f"HarmfulEdit: {EDIT.message}" in text
 
 
 def test_many_long_warnings_are_all_named():
@@ -125,26 +122,16 @@ def test_show_says_what_the_preset_auto_would_do(mode, is_shown):
     assert ("would apply this fix without a page" in show(request(decide("Apply"), mode=mode))) is is_shown
 
 
-def test_mode_approve_is_the_reason_for_a_safe_fix_and_never_counts_down():
+def test_mode_approve_is_the_reason_for_a_safe_fix():
     assert "requires an approval of every fix" in summarise(request(decide("Apply"), mode="Approve")).reason
-    assert "nothing is written" in summarise(request(decide("AskThenApply", wait_seconds=300), mode="Approve")).next
 
 
-@pytest.mark.parametrize(
-    ("update", "title", "expected"),
-    [
-        ({}, "Will fix unless stopped", "applied 5 min after this page. To stop it, run `kubectl incident claim web"),
-        ({"applies_at": NOW + timedelta(minutes=6)}, "Will fix", f"at {NOW + timedelta(minutes=6):%H:%M} UTC. To stop"),
-        ({"wait_cancelled": "ann snoozed it"}, "Approval needed", "without a response: ann snoozed it"),
-    ],
-)
-def test_a_request_says_when_it_is_applied_and_how_to_stop_that(update, title, expected):
-    approval = incident().status.approval.model_copy(update=update)
-    waiting = request(decide("AskThenApply", wait_seconds=300), approval=approval)
-    page = render(waiting)
-    assert (page.stage, page.verdict.startswith(title), expected in page.next_step) == (PageStage.CALL, True, True)
-    assert ("nothing is written" in page.next_step) is ("wait_cancelled" in update)
-    assert build_detail(waiting).summary.applies_at == update.get("applies_at")
+def test_a_stored_countdown_is_shown_as_an_ordinary_request():
+    approval = incident().status.approval.model_copy(update={"applies_at": NOW + timedelta(minutes=6)})
+    plan = decide("AskThenApply", with_safe_fixes="AskThenApply", safe_fixes=True, wait_seconds=300)
+    page = render(request(plan, approval=approval))
+    assert (page.stage, page.verdict.startswith("Approval needed")) == (PageStage.CALL, True)
+    assert "nothing is written" in page.next_step
 
 
 def test_a_fix_for_mild_harm_is_offered_once_without_a_page():
@@ -233,27 +220,6 @@ def test_a_quoted_migration_cannot_pose_as_a_command():
 def test_an_earlier_rejection_is_shown_beside_another_reason():
     rejection = Concern(code="EarlierRejection", message="ann rejected this fix")
     assert summarise(request(decide(concerns=[rejection]))).caution == "Ann rejected this fix."
-
-
-def test_the_advised_waivers_are_those_of_the_rules():
-    pairs = {(rule.code, f"spec.{waiver.setting}") for rule in RULES for waiver in rule.waivers}
-    advised = {pair for pair in pairs if not pair[1].startswith(("spec.userEdits", "spec.safeFixes"))}
-    assert {(code, switch.name) for code, switch in WAIVERS.items()} == advised
-
-
-@pytest.mark.parametrize(
-    ("plan", "expected"),
-    [
-        (decide(concerns=[EDIT.model_copy(update={"message": "any wording"})]), ["spec.revertHarmfulEdits"]),
-        (decide(concerns=[EDIT, NEWER_CALLER]), []),
-        (decide(concerns=[Concern(code="Unproven", message="")], with_safe_fixes="Apply"), ["spec.safeFixes.enabled"]),
-        (PLAN.model_copy(update={"approval_reason": EDIT.message}), ["spec.revertHarmfulEdits"]),
-        (PLAN.model_copy(update={"approval_reason": f"{EDIT.message}; {REASON}"}), []),
-    ],
-)
-def test_a_switch_is_advised_only_if_it_removes_the_approval(plan, expected):
-    approval = incident().status.approval.model_copy(update={"plan_digest": plan.digest})
-    assert [s.key for o in list_obstacles(request(plan, approval=approval)) for s in o.switches] == expected
 
 
 @pytest.mark.parametrize(

@@ -7,10 +7,8 @@ from incident_commander._fixes.guards.undone_by_person import find_manual_revert
 from incident_commander._reporting.formatting.citations import describe_source
 from incident_commander._reporting.history.current import list_blocking_reasons, list_rejected_plans
 from incident_commander.api import stored_text
-from incident_commander.api.approval_reason import LOG_APPROVAL_REASON, format_approval_reason
 from incident_commander.api.incident import Check, Incident, IncidentStatus
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Citation, CitationKind
 
 OLD = (
@@ -46,23 +44,10 @@ def test_incident_names_are_removed_from_a_stored_breaker_reason() -> None:
     assert stored_text.strip_incident_names(f"{reason}: shop/web (Undone)") == reason
 
 
-def test_a_released_plan_that_rests_on_logs_is_recognised() -> None:
-    reason = "the plan rests on logs that only the diagnosis agent can read; it deletes emptyDir data"
-    assert Plan.model_construct(approval_reason=reason).rests_on_logs
-
-
 def test_quarantine_entries_keep_the_released_format() -> None:
     stored = "prediction: false citation: Pod/shop/web"
     assert stored_text.format_quarantine("prediction", "false citation: Pod/shop/web") == stored
     assert stored_text.parse_quarantined_agent(stored) == "prediction"
-
-
-def test_approval_reasons_round_trip() -> None:
-    stored = "ann rejected this fix"
-    first = format_approval_reason(None, LOG_APPROVAL_REASON, stored)
-    last = format_approval_reason(stored, LOG_APPROVAL_REASON)
-    assert first == f"{LOG_APPROVAL_REASON}; {stored}"
-    assert [Plan.model_construct(approval_reason=text).rests_on_logs for text in (first, last)] == [True, False]
 
 
 def test_check_names_round_trip() -> None:
