@@ -460,6 +460,17 @@ class Plan(Model):
         return not self.only_asks and (autonomy is None or autonomy.decision is not AutonomyDecision.APPLY)
 
     @property
+    def is_signed_request(self) -> bool:
+        """Whether the voters signed a plan that only an approval executes.
+
+        ``needs_approval`` is also true for plans that an earlier release executed without one. Before that release
+        signed the table's answer, it signed the reason.
+        """
+        if (autonomy := self.signed_autonomy) is None:
+            return self.approval_reason is not None
+        return autonomy.decision not in (AutonomyDecision.APPLY, AutonomyDecision.ASK_THEN_APPLY)
+
+    @property
     def rests_on_logs(self) -> bool:
         """Whether the plan needs approval because only the diagnosis agent can check its evidence."""
         concerns = self.autonomy.concerns if self.autonomy else ()

@@ -35,7 +35,7 @@ def explain_missing_readers(plan: Plan, approvals: Sequence[Statement], members:
     if confirmed > faults or (not missing and len(readers) > faults):
         return ""
     may_have_access = confirmed + len(missing)
-    if may_have_access <= 2 * faults and (plan.needs_approval or plan.only_asks):
+    if may_have_access <= 2 * faults and (plan.is_signed_request or plan.only_asks):
         return ""
     detail = f"; missing approval from {', '.join(missing)}" if missing else ""
     return f"{faults + 1} approvals must come from agents that read the logs, but the plan has {confirmed}{detail}"
@@ -43,4 +43,4 @@ def explain_missing_readers(plan: Plan, approvals: Sequence[Statement], members:
 
 def mark_unconfirmed(plan: Plan, reason: str = UNCONFIRMED_REASON, rule: LateRule = VOTER_DOUBT) -> Plan:
     """Return the plan as one that a user must approve. An existing reason for that is kept."""
-    return with_digest(plan) if plan.needs_approval else add_evidence(plan, rule, reason)
+    return with_digest(plan) if plan.is_signed_request else add_evidence(plan, rule, reason)

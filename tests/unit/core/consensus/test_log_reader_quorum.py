@@ -5,9 +5,11 @@ from datetime import timedelta
 import pytest
 
 from incident_commander._core.consensus.certificate import issue
+from incident_commander._core.consensus.digest import with_digest
 from incident_commander._core.consensus.log_readers import mark_unconfirmed
 from incident_commander._core.consensus.membership import list_members
 from incident_commander._core.consensus.tally import require_log_readers, tally
+from tests.unit.core.consensus.answers import build_answer
 from tests.unit.core.consensus.council import NOW, UID
 from tests.unit.core.consensus.test_certificate import COUNCIL, PLAN, refusal, verify
 
@@ -35,7 +37,8 @@ def approve(plan, claims, **changes):
     ],
 )
 def test_certificate_validity(claims, automatic, with_approval, now):
-    for plan, is_valid in ((PLAN, automatic), (mark_unconfirmed(PLAN), with_approval)):
+    plans = PLAN, with_digest(PLAN.model_copy(update=build_answer()))  # Earlier releases signed no answer.
+    for plan, is_valid in [*((p, automatic) for p in plans), *((mark_unconfirmed(p), with_approval) for p in plans)]:
         votes = approve(plan, OTHERS | claims)
         result = require_log_readers(tally(votes, MEMBERS, 4), plan, votes, MEMBERS)
         assert result.decision == ("Certified" if is_valid else "Open")
