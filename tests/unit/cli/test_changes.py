@@ -118,7 +118,7 @@ def test_who_is_away_is_named_and_what_the_other_says_is_marked():
 
 @pytest.mark.parametrize("since", ["soon", "2", "-1h", ""])
 def test_a_time_that_is_none_is_refused_with_an_example(since):
-    assert "--since 30m, 2h or 1d" in Night().says("--since", since, code=2)
+    assert "--since 30m, 1h30m or 1d" in Night().says("--since", since, code=2)
 
 
 def test_an_incident_shows_what_was_changed_before_it():

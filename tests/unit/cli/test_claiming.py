@@ -116,7 +116,7 @@ class TestSnooze:
         assert stage.run("snooze", "web-crash", "--for", "0").code == 0
         assert written(stage) == {"snooze": None}
 
-    @pytest.mark.parametrize(("length", "said"), [("soon", "30m, 2h or 1d"), ("8d", "longer than 7 days")])
+    @pytest.mark.parametrize(("length", "said"), [("soon", "30m, 1h30m or 1d"), ("8d", "longer than 7 days")])
     def test_of_no_length_is_an_error(self, length: str, said: str) -> None:
         stage = Stage.of(incident())
         ran = stage.run("snooze", "web-crash", "--for", length)

@@ -13,6 +13,7 @@ import yaml
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Incident
 from incident_commander.api.policy import RemediationPolicy
+from incident_commander.api.removed_settings import list_removed_settings
 
 HERE = Path(__file__).parent
 DATA = HERE / "data"
@@ -43,6 +44,7 @@ def test_what_is_stored_in_the_cluster_opens_whole(file: str, model: Any) -> Non
     for stored in yaml.safe_load((DATA / file).read_text(encoding="utf-8"))["items"]:
         opened = model.model_validate(stored).to_json()
         lost = {path for path in paths(stored) if not path.startswith(".metadata")} - set(paths(opened))
+        lost -= {f".spec.{path}" for path in list_removed_settings(stored["spec"])}  # These only decide the mode.
         assert {path for path in lost if value_at(stored, path)} == set()
 
 

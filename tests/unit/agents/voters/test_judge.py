@@ -16,7 +16,7 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason, VoteReason
 from incident_commander.api.statement import Decision
 from tests.unit.agents.voters.board import a_case
-from tests.unit.fixes.planning.case import NOW, find, hypothesis, incident, policy, situation, situations
+from tests.unit.fixes.planning.case import FACTS, NOW, find, hypothesis, incident, policy, situation, situations
 
 RUNBOOKS = builtin_runbooks()
 
@@ -53,7 +53,8 @@ def test_the_same_steps_measured_in_another_way_are_not_the_same_plan() -> None:
 def test_a_plan_may_tell_people_besides_and_may_not_keep_it_from_them() -> None:
     leak = hypothesis(Cause.DATABASE_CONNECTIONS_EXHAUSTED, facts={"ownPool": "true", "dependency": "db"})
     told = find(*(book for book in RUNBOOKS if book.metadata.name == "restart-connection-leak"), hypotheses=[leak])
-    silent = found(Cause.APP_NOT_ANSWERING, "restart-unresponsive-workload")
+    hung = hypothesis(Cause.APP_NOT_ANSWERING, facts={**FACTS, "changedSinceStart": "true"})
+    silent = find(*(b for b in RUNBOOKS if b.metadata.name == "restart-unresponsive-workload"), hypotheses=[hung])
     assert (said(told.plans[0], silent), said(silent.plans[0], told)) == (None, VoteReason.OTHER_PLAN)
 
 

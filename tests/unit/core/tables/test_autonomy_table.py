@@ -30,7 +30,7 @@ CASES = [
     (Decision.ASK, WayBack.UNSAFE),
     (Decision.ASK, WayBack.UNKNOWN),
     (Decision.ASK, Intent.PROTECTIVE),
-    (Decision.ASK, Link.SHARED),
+    (Decision.ASK, Link.SHARED, Author.TEAM),
     (Decision.ASK, Disruption.SERVING),
     (Decision.ASK, Author.PROPOSER),
     (Decision.ASK, Consent.REQUIRED),

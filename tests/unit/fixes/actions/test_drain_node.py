@@ -3,13 +3,16 @@
 import pytest
 
 from incident_commander._core.ports import Object
+from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.action import Bounds
 from incident_commander._fixes.actions.drain_node import MAX_PODS, pods_to_evict
+from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Op, Risk
 from incident_commander.errors import Refusal
 from tests.unit.fixes.actions.test_evict_pod import declare_disposable, with_volume
 from tests.unit.fixes.actions.workloads import node, plan, pod, refusal, workload
+from tests.unit.fixes.planning.case import find, hypothesis, incident, runbook, situations
 
 DRAIN = ActionName.DRAIN_NODE
 SET, DAEMON = workload("StatefulSet"), workload("DaemonSet")
@@ -63,7 +66,15 @@ def test_a_node_that_cannot_be_drained_whole_is_refused(pods: list[Object], reas
     assert refused.value.reason == reason
 
 
-def test_a_pod_with_an_empty_dir_is_moved_only_if_the_volume_is_disposable() -> None:
-    assert moved(declare_disposable(with_volume(emptyDir={}), "scratch")) == ["web-0"]
-    with pytest.raises(Refusal, match=r"incidentcommander\.io/disposable-volumes"):
-        moved(declare_disposable(with_volume(emptyDir={}), "cache"))
+@pytest.mark.parametrize(("names", "reasons"), [("scratch", []), ("cache", ["LocalData"])])
+def test_a_pod_with_an_empty_dir_is_moved_only_if_the_volume_is_disposable(names: str, reasons: list[str]) -> None:
+    holder = declare_disposable(with_volume(emptyDir={}), names)
+    related = around(holder, *(pod(f"web-{n}", SET) for n in (1, 2))) | {"statefulsets.apps": [SET]}
+    found = find(
+        runbook("drain", {"action": "DrainNode", "actOn": "Object"}, match={"causes": ["NodePressure"]}),
+        incident=incident(node()),
+        hypotheses=[hypothesis(Cause.NODE_PRESSURE, 97, object=build_target_ref(node()), facts={"node": "n1"})],
+        situations=situations(Situation(node(), around(holder)), Situation(holder, related)),
+        policy=None,
+    )
+    assert ([declined.reason for declined in found.declined], bool(found.plans)) == (reasons, not reasons)

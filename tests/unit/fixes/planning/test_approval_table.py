@@ -28,7 +28,7 @@ from incident_commander.errors import Refusal
 from tests.unit.fixes.actions.test_revert_spec import pods, service
 from tests.unit.fixes.actions.workloads import NOW, container, pod, replica_set, template, workload
 from tests.unit.fixes.guards.scene import policy, scene
-from tests.unit.fixes.planning.test_harmful_changes import IMAGE, LIMIT, RUNBOOK, derive_revert, env
+from tests.unit.fixes.planning.test_harmful_changes import IMAGE, LIMIT, RUNBOOK, WATCHED_JOBS, derive_revert, env
 from tests.unit.fixes.planning.test_intent import roll_out
 
 OLD, NEW = IMAGE
@@ -40,6 +40,7 @@ def blame(**facts):
 
 def judge(plan, situation, **facts):
     """Return the planner's reasons. Unless facts of the diagnosis decide, the executor must agree."""
+    situation = replace(situation, job_history=WATCHED_JOBS)
     derivation = Derivation(Incident(), blame(**facts), RUNBOOK, {str(plan.object): situation}, policy(), plan)
     reasons = [concern.message for concern in decide_autonomy(derivation).autonomy.concerns]
     if not facts:
@@ -127,6 +128,8 @@ def test_revision_records_apply_to_a_restore(index, observed, reason):
 def test_a_logged_migration_applies_to_a_restore():
     plan, situation = restore(*deploy(OLD, NEW))
     assert "may have migrated" in judge(plan, situation, migrationUnknown="the log is gone")
+    assert "has migrated" in judge(plan, situation, migrated="applied V7")
+    situation.target["metadata"]["annotations"] = {"example.com/note": "Do not roll back"}
     with pytest.raises(Refusal, match="has migrated"):
         require_data_kept(plan, blame(migrated="applied V7"), {str(plan.object): situation})
 

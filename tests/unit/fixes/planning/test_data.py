@@ -5,15 +5,23 @@ import copy
 import pytest
 
 from incident_commander._facts.snapshot.evidence import build_target_ref
+from tests.unit.fixes.actions.workloads import pod
 from tests.unit.fixes.planning.case import FACTS, deployment, find, hypothesis, runbook, situation, situations
 from tests.unit.fixes.planning.test_stakes import ANY, RESTART, ROLL_BACK
 
+MIGRATED = hypothesis(confidence=97, facts={**FACTS, "migrated": "Batch 9 run: 2 migrations"})
 
-@pytest.mark.parametrize(("step", "reasons"), [(ROLL_BACK, ["DataMigrated"]), (RESTART, [])])
-def test_nobody_is_sure_enough_to_go_back_behind_a_migration(step, reasons):
-    sure = hypothesis(confidence=97, facts={**FACTS, "migrated": "Batch 9 run: 2 migrations"})
-    found = find(runbook("r", step, **ANY), hypotheses=[sure])
-    assert ([one.reason for one in found.declined], bool(found.plans)) == (reasons, not reasons)
+
+@pytest.mark.parametrize(("step", "way_back"), [(ROLL_BACK, "Unsafe"), (RESTART, "Safe")])
+def test_no_confidence_goes_back_behind_a_migration_without_approval(step, way_back):
+    (plan,) = find(runbook("r", step, **ANY), hypotheses=[MIGRATED]).plans
+    assert (plan.autonomy.way_back, plan.needs_approval) == (way_back, step is ROLL_BACK)
+
+
+def test_a_rollback_behind_a_migration_is_not_offered_if_its_owner_forbids_it():
+    banned = situations(situation(deployment(annotations={"example.com/note": "Do not roll back"})))
+    found = find(runbook("r", ROLL_BACK, **ANY), hypotheses=[MIGRATED], situations=banned)
+    assert ([one.reason for one in found.declined], bool(found.plans)) == (["DataMigrated"], False)
 
 
 def with_folder(folder, kind="Deployment", replicas=3):
@@ -87,5 +95,8 @@ def test_discarding_data_that_may_be_replicated_needs_approval_unless_it_is_disp
 @pytest.mark.parametrize(("names", "reasons"), [("other", ["LocalData"]), ("other,d", [])])
 def test_a_rollback_replaces_pods_with_local_data_only_if_it_is_disposable(names, reasons):
     target = declare_disposable(with_folder("/var/spool/mail"), names)
-    found = find(runbook("r", ROLL_BACK, **ANY), situations=situations(situation(target)))
+    serving = pod(owner=situation(target).related["replicasets.apps"][0])
+    serving["spec"] |= target["spec"]["template"]["spec"]
+    serving["metadata"]["annotations"] = target["spec"]["template"]["metadata"]["annotations"]
+    found = find(runbook("r", ROLL_BACK, **ANY), situations=situations(situation(target, pods=[serving])))
     assert ([one.reason for one in found.declined], bool(found.plans)) == (reasons, not reasons)

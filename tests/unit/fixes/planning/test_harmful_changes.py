@@ -2,12 +2,14 @@
 
 import json
 from dataclasses import replace
+from datetime import timedelta
 from pathlib import Path
 
 import pytest
 import yaml
 
 from incident_agents._voters.log_evidence import add_reported_facts, find_logged_hypothesis
+from incident_commander._core.ports.job_runs import JobHistory
 from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.guards.approval import check_approval
@@ -26,7 +28,7 @@ from incident_rehearsal._simulator.system import build_policy
 from tests.unit.core.consensus.answers import build_answer
 from tests.unit.fixes.actions.test_revert_spec import edited, pods, service
 from tests.unit.fixes.actions.workloads import NOW
-from tests.unit.fixes.guards.scene import scene
+from tests.unit.fixes.guards.scene import incident, scene
 from tests.unit.fixes.planning.test_intent import roll_out
 
 RUNBOOK = Runbook.model_validate(
@@ -42,6 +44,7 @@ SERVICES = [
     )
 ]
 AUTO = build_policy(Mode.AUTO)
+WATCHED_JOBS = JobHistory(complete_since=NOW - timedelta(days=365))
 
 
 def env(**values):
@@ -57,7 +60,8 @@ def derive_revert(target, related, policy, *, confidence=90, measured=True, **kn
     )
     facts = encode_reversals([write]) | {"previousHealthy": "true"} | ({"measuredHarm": "true"} if measured else {})
     hypothesis = Hypothesis(cause=Cause.HARMFUL_CHANGE, object=ref, confidence=confidence, summary="", facts=facts)
-    plan = derive(Incident(), hypothesis, RUNBOOK, {str(ref): Situation(target, related, **known)}, policy, NOW)
+    situation = Situation(target, related, job_history=WATCHED_JOBS, **known)
+    plan = derive(incident(), hypothesis, RUNBOOK, {str(ref): situation}, policy, NOW)
     require_provenance(Incident(), plan, RUNBOOK)
     return plan
 
@@ -83,7 +87,8 @@ def test_planner_and_executor_grant_the_same_autonomy(versions, is_automatic):
     assert plan.needs_approval is not is_automatic, plan.approval_reason
     forged = plan.model_copy(update=build_answer())
     inputs = replace(scene(), plan=forged, step=plan.steps[0], target=target, related=related, policy=AUTO)
-    assert check_approval(inputs).allowed is is_automatic
+    situation = Situation(target, related, job_history=WATCHED_JOBS)
+    assert check_approval(replace(inputs, situation=situation)).allowed is is_automatic
 
 
 @pytest.mark.parametrize(("confidence", "measured"), [(50, False), (65, False), (95, False), (55, True)])
@@ -110,10 +115,9 @@ def test_step_outside_the_namespace_does_not_match_the_runbook():
         require_provenance(Incident(), forged, RUNBOOK)
 
 
-def test_service_without_backends_needs_no_opt_in():
-    ready, policy = pods(app="stock"), build_policy(Mode.AUTO)
-    assert derive_revert(service(), ready, policy).approval_reason is None
-    assert derive_revert(service(), pods(app="stock", tier="backend"), policy).approval_reason
+def test_only_the_edit_of_a_service_without_backends_is_invalid():
+    plans = (derive_revert(service(), pods(app="stock", **labels), AUTO) for labels in ({}, {"tier": "backend"}))
+    assert [(plan.reverts_invalid_edit, plan.needs_approval) for plan in plans] == [(True, False), (None, False)]
 
 
 def reroute(kind, old, new):
@@ -130,7 +134,8 @@ def reroute(kind, old, new):
 def test_route_returns_to_a_backend_that_still_exists(kind):
     plan = derive_revert(*reroute(kind, "api", "next"), AUTO)
     (operation,) = plan.steps[0].operations
-    assert (plan.approval_reason, json.loads(operation.value)) == (None, reroute(kind, "", "api")[0]["spec"]["rules"])
+    assert json.loads(operation.value) == reroute(kind, "", "api")[0]["spec"]["rules"]
+    assert [concern.code for concern in plan.autonomy.concerns] == ["Cutover"]
     assert "maintenance" in derive_revert(*reroute(kind, "api", "maintenance-page"), AUTO).approval_reason
     with pytest.raises(Refusal, match="does not exist"):
         derive_revert(*reroute(kind, "retired", "next"), AUTO)

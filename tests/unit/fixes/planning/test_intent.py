@@ -8,6 +8,7 @@ from incident_agents._diagnosis.reasons.config_errors import find_config_error
 from incident_commander._core.ports import Object
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.guards.approval import check_approval
+from incident_commander._fixes.planning.approval.intent import explain_overridden_edit
 from incident_commander._fixes.planning.approval.invalid_edits import is_rejected
 from incident_commander._fixes.planning.config_values import ValueChange
 from incident_commander.api.causes import Cause
@@ -31,6 +32,12 @@ def is_automatic(action: ActionName, target: Object, related: Related, /, **para
     return check_approval(replace(given, plan=issued, step=step, target=target, related=related)).allowed
 
 
+def overrides_edit(action: ActionName, target: Object, related: Related, /, **parameters: str) -> bool:
+    """Return True if the step takes back or counteracts a valid edit, which then needs evidence of harm."""
+    step = plan(action, target, related, bounds=None, resize=False, **parameters)
+    return explain_overridden_edit(step, Situation(target, related), NOW) is not None
+
+
 def roll_out(old: Object, new: Object) -> tuple[Object, Related]:
     before, after = template(container() | old), template(container() | new)
     target = workload(spec={"template": after})
@@ -38,28 +45,28 @@ def roll_out(old: Object, new: Object) -> tuple[Object, Related]:
     return target, {"replicasets.apps": history, "services": list(SERVICES), "pods": [pod(owner=history[1])]}
 
 
-def test_service_is_reverted_automatically_only_if_it_routes_nowhere() -> None:
+def test_the_edit_of_a_service_is_invalid_only_if_it_routes_nowhere() -> None:
     ready = spec.pods(app="stock")
-    assert is_automatic(REVERT, spec.service(), ready)
-    assert is_automatic(REVERT, spec.readdressed(8080, 3000), spec.serving(probed=8080))
+    assert not overrides_edit(REVERT, spec.service(), ready)
+    assert not overrides_edit(REVERT, spec.readdressed(8080, 3000), spec.serving(probed=8080))
     starting = spec.pods("False", app="stock", tier="backend")
-    assert not is_automatic(REVERT, spec.service(), {"pods": ready["pods"] + starting["pods"]})
-    assert not is_automatic(REVERT, spec.renumbered(), ready)
+    assert overrides_edit(REVERT, spec.service(), {"pods": ready["pods"] + starting["pods"]})
+    assert overrides_edit(REVERT, spec.renumbered(), ready)
 
 
-def test_lowered_hpa_maximum_needs_approval_for_either_action() -> None:
-    assert not is_automatic(REVERT, spec.autoscaler(), {})
-    assert not is_automatic(ActionName.PATCH_HPA, spec.autoscaler(), {}, maxReplicas="4")
-    assert is_automatic(ActionName.PATCH_HPA, spec.autoscaler(most=14), {}, maxReplicas="16")
-    assert is_automatic(ActionName.PATCH_HPA, hpa(), {}, maxReplicas="8")
+def test_lowered_hpa_maximum_is_overridden_by_either_action() -> None:
+    assert overrides_edit(REVERT, spec.autoscaler(), {})
+    assert overrides_edit(ActionName.PATCH_HPA, spec.autoscaler(), {}, maxReplicas="4")
+    assert not overrides_edit(ActionName.PATCH_HPA, spec.autoscaler(most=14), {}, maxReplicas="16")
+    assert not overrides_edit(ActionName.PATCH_HPA, hpa(), {}, maxReplicas="8")
 
 
-@pytest.mark.parametrize(("applied", "automatic"), [(6, False), (1, True)])
-def test_scaling_up_after_a_scale_down_needs_approval(applied: int, automatic: bool) -> None:
+@pytest.mark.parametrize(("applied", "overrides"), [(6, True), (1, False)])
+def test_scaling_up_after_a_scale_down_overrides_it(applied: int, overrides: bool) -> None:
     annotations = {"kubectl.kubernetes.io/last-applied-configuration": f'{{"spec": {{"replicas": {applied}}}}}'}
     target = workload(spec={"replicas": 2}, annotations=annotations)
     related: Related = {"horizontalpodautoscalers.autoscaling": []}
-    assert is_automatic(ActionName.SCALE_WORKLOAD, target, related, replicas="4") is automatic
+    assert overrides_edit(ActionName.SCALE_WORKLOAD, target, related, replicas="4") is overrides
 
 
 def test_uncordoning_after_a_user_needs_approval() -> None:
@@ -78,16 +85,17 @@ def test_an_edit_that_was_never_ready_is_rolled_back_unless_it_has_an_endpoint(e
     target, related = roll_out({}, edit)
     related["pods"] = [pod(owner=related["replicasets.apps"][1], ready=False, phase="Pending")]
     assert is_automatic(ActionName.ROLLBACK_ROLLOUT, target, related) is automatic
+    assert overrides_edit(ActionName.ROLLBACK_ROLLOUT, target, related) is not automatic
     target["status"]["conditions"] = [{"type": "Progressing", "reason": "NewReplicaSetAvailable"}]
-    assert not is_automatic(ActionName.ROLLBACK_ROLLOUT, target, related)
+    assert overrides_edit(ActionName.ROLLBACK_ROLLOUT, target, related)
 
 
-def test_lowered_limit_that_served_is_rolled_back_automatically_only_with_a_new_image() -> None:
+def test_a_lowered_limit_that_served_is_an_edit_unless_it_came_with_a_new_image() -> None:
     lowered = {"resources": {"limits": {"memory": "64Mi"}}}
-    assert not is_automatic(ActionName.SET_RESOURCES, *roll_out({}, lowered), memory="128Mi")
-    assert not is_automatic(ActionName.ROLLBACK_ROLLOUT, *roll_out({}, lowered))
-    assert is_automatic(ActionName.ROLLBACK_ROLLOUT, *roll_out({"image": "web:1"}, lowered))
-    assert is_automatic(ActionName.SET_RESOURCES, *roll_out(lowered, {}), memory="256Mi")
+    assert overrides_edit(ActionName.SET_RESOURCES, *roll_out({}, lowered), memory="128Mi")
+    assert overrides_edit(ActionName.ROLLBACK_ROLLOUT, *roll_out({}, lowered))
+    assert not overrides_edit(ActionName.ROLLBACK_ROLLOUT, *roll_out({"image": "web:1"}, lowered))
+    assert not overrides_edit(ActionName.SET_RESOURCES, *roll_out(lowered, {}), memory="256Mi")
 
 
 @pytest.mark.parametrize(

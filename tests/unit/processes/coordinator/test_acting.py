@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from incident_commander._core.tables.page.facts import POLL_INTERVAL
 from incident_commander._facts.workloads.health.course import RolloutProgress
 from incident_commander._processes.coordinator.view import TargetState
 from incident_commander._processes.notifier.policies import build_default_policy
@@ -353,7 +354,7 @@ class TestActing:
             before = board.incident
             again = board.step(now=later(3600 * hour))
             assert again.status == before.status, "nothing is written, so nobody is told again"
-            assert again.requeue_seconds == 60
+            assert again.requeue_seconds == POLL_INTERVAL.total_seconds()
         executed(board, StepOutcome.UNDONE, "Undone")
         board.step(now=later(200_000), undo_seen=True)
         assert (board.status.phase, board.status.outcome) == (Phase.CLOSED, Outcome.ROLLED_BACK)

@@ -4,6 +4,7 @@ import pytest
 
 from incident_commander._cli.render.incident import without_repeats
 from incident_commander._core.consensus.digest import with_digest
+from incident_commander._core.tables.page.facts import POLL_INTERVAL
 from incident_commander.api.agent import Offence
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType, find_condition
@@ -54,7 +55,7 @@ class TestDiagnosing:
         board.step()
         waiting = board.step(now=later(30))
         assert waiting.requeue_seconds == 30
-        assert board.step(now=later(60)).requeue_seconds == 60
+        assert board.step(now=later(60)).requeue_seconds == POLL_INTERVAL.total_seconds()
         assert (board.status.phase, board.status.message) == (
             Phase.DIAGNOSING,
             "waiting for the diagnosis agent to start",
@@ -75,7 +76,7 @@ class TestDiagnosing:
         board = Board()
         board.step()
         diagnosed = board.diagnosed(at=later(55))
-        assert board.step(diagnosed, now=later(55)).requeue_seconds == 60
+        assert board.step(diagnosed, now=later(55)).requeue_seconds == POLL_INTERVAL.total_seconds()
         assert board.step(diagnosed, now=later(110)).requeue_seconds == 5
         board.step(diagnosed, now=later(115))
         assert board.status.proposer == "verification"

@@ -10,7 +10,7 @@ from incident_commander._fixes.planning.planner import derive_candidates, list_d
 from incident_commander._fixes.planning.runbooks import builtin_runbooks
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Phase, StepOutcome
+from incident_commander.api.incident import Alert, IncidentSpec, Phase, StepOutcome
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import LABEL_MANAGED, OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName, Plan
@@ -55,7 +55,10 @@ class Node(Stage):
         about = Hypothesis(
             cause=Cause.NODE_PRESSURE, object=self.target, confidence=95, summary="it is full", facts=facts
         )
-        incident = await self.incident()
+        alert = Alert(
+            fingerprint="f", status="firing", labels={"alertname": "NodeFull"}, starts_at=self.world.clock.now()
+        )
+        incident = (await self.incident()).model_copy(update={"spec": IncidentSpec(alerts=[alert])})
         found = {str(self.target): await read_situation(self.admin, self.target)}
         for ref in list_drained_pods(incident, [about], RUNBOOKS, (), found):
             found[str(ref)] = await read_situation(self.admin, ref)

@@ -40,7 +40,7 @@ def test_a_plan_that_waits_says_the_cause_what_to_decide_until_when_and_who_agre
     assert notice.votes == "6 of 6 approve, 4 needed"
     assert notice.decisions == ("Approve", "Reject", "Claim", "Snooze")
     later = told(board.incident, "Reminder", minutes=10)
-    assert later.wanted.startswith("No response for 10m. Approve or reject by")
+    assert later.wanted.startswith("The policy requires an approval of every fix. No response for 10m. Approve or")
 
 
 def test_a_message_that_comes_late_says_what_was_true_then_and_offers_nothing() -> None:

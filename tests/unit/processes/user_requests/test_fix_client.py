@@ -115,8 +115,8 @@ async def test_secret_reference_is_accepted_and_the_reason_redacted() -> None:
     ("error", "advice"),
     [
         (None, "verification agent"),
-        (NotFound("the server could not find the requested resource"), "fixProposals.enabled"),
-        (Forbidden("denied request: set fixProposals.enabled=true"), "fixProposals.enabled"),
+        (NotFound("the server could not find the requested resource"), "preset approve or auto"),
+        (Forbidden("denied request: proposed fixes are off"), "preset approve or auto"),
         (Forbidden('User "ann" cannot create resource "fixproposals"'), "incident-proposer"),
     ],
 )

@@ -40,6 +40,7 @@ from incident_rehearsal._simulator.scenarios.scenario import Service
 from incident_rehearsal._simulator.store import Store
 from incident_rehearsal._simulator.system import build_policy
 from incident_rehearsal._simulator.world import World
+from tests.unit.core.consensus.answers import build_answer
 
 EACH_KIND = pytest.mark.parametrize("kind", [kinds.DEPLOYMENT, kinds.STATEFUL_SET], ids=lambda kind: kind.kind)
 NOW = datetime(2026, 1, 5, tzinfo=UTC)
@@ -194,7 +195,7 @@ async def plan_rollback(app, cause, *, recorded=True, others=(), **facts):
     """Return the approval reason of a rollback, and whether the grace period allows it."""
     situation, now = await app.read(recorded=recorded), app.world.clock.now()
     step = CATALOGUE[ActionName.ROLLBACK_ROLLOUT].plan(situation, {}, bounds=Bounds(), issued_at=now, step_name="back")
-    plan = Plan.model_construct(steps=[step], issued_at=now, cause=cause)
+    plan = Plan.model_construct(steps=[step], issued_at=now, cause=cause, **build_answer())
     hypothesis = Hypothesis.model_construct(cause=cause, facts=facts)
     incident = Incident.model_construct(status=IncidentStatus.model_construct(hypotheses=[hypothesis, *others]))
     inputs = GuardInput(now, incident, plan, step, situation.target, build_policy(Mode.AUTO), related=situation.related)
