@@ -16,7 +16,7 @@ from incident_commander._fixes.guards.disruption_budget import check_disruption_
 from incident_commander._fixes.guards.enabled import check_action_enabled
 from incident_commander._fixes.guards.freeze import check_freeze_windows
 from incident_commander._fixes.guards.gitops import check_gitops
-from incident_commander._fixes.guards.guard import Guard, GuardInput, GuardVerdict, allow
+from incident_commander._fixes.guards.guard import Guard, GuardInput, GuardVerdict
 from incident_commander._fixes.guards.hourly_budget import check_hourly_budget
 from incident_commander._fixes.guards.loop import check_loop
 from incident_commander._fixes.guards.min_healthy import check_min_healthy
@@ -83,18 +83,11 @@ AFTER_UNDO: tuple[tuple[str, Guard], ...] = tuple(
 """The guards for removing the failing pods of an undone fix, which is neither a new attempt nor a new decision."""
 
 
-_UNDO_GUARDS = frozenset(
-    {check_action_enabled, check_opt_in, check_scope, check_deny_list, check_policy, check_target_lock}
-)
-"""The guards that apply to an undo. The others could be triggered by the change that is being undone."""
-
-
 def evaluate(inputs: GuardInput, guards: Sequence[tuple[str, Guard]] = CHAIN) -> list[GuardVerdict]:
     """Evaluate every guard. A step that writes nothing (Escalate) is always allowed."""
     if inputs.step.verb is Verb.NONE:
         return [GuardVerdict(allowed=True, reason="NothingWritten", guard="nothing-written")]
-    skipped = () if not inputs.undoing else {guard for _, guard in guards} - _UNDO_GUARDS
-    return [replace(allow("Undoing") if guard in skipped else guard(inputs), guard=name) for name, guard in guards]
+    return [replace(guard(inputs), guard=name) for name, guard in guards]
 
 
 def first_denial(verdicts: Sequence[GuardVerdict]) -> GuardVerdict | None:

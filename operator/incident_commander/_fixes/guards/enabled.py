@@ -14,9 +14,7 @@ def check_action_enabled(inputs: GuardInput) -> GuardVerdict:
     SetField also needs its field in ``customResourceFields``.
     Undoing a change made while the action was enabled is still allowed.
     """
-    problem = (
-        "" if inputs.undoing else explain_disabled_action(inputs.step, inputs.disabled_actions, inputs.reverts_objects)
-    )
+    problem = explain_disabled_action(inputs.step, inputs.disabled_actions, inputs.reverts_objects)
     is_custom = inputs.step.action is ActionName.SET_FIELD and not problem
     if is_custom and (unlisted := inputs.custom_fields.explain_unlisted(inputs.step.target, inputs.step.parameters)):
         return deny("FieldNotListed", unlisted)

@@ -83,8 +83,6 @@ class GuardInput:
     operator_namespace: str = "incident-commander"
     disabled_actions: Collection[ActionName] = ()
     """Actions that this installation does not enable."""
-    undoing: bool = False
-    """True for an undo, which is exempt from attempt limits, cooldowns, budgets and freeze windows."""
     versions: Sequence[Version] | None = None
     """The target's versions from the change journals, newest first; None if they are unavailable."""
     impact: StepImpact = field(default_factory=StepImpact)

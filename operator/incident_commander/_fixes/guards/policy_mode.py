@@ -7,8 +7,6 @@ from incident_commander.api.policy import Mode
 def check_policy(inputs: GuardInput) -> GuardVerdict:
     """Require a policy in Approve or Auto mode that lists the action. Without a policy, fixes are only recommended."""
     policy, action = inputs.policy, inputs.step.action
-    if inputs.undoing:
-        return allow("Undoing", "an undo is allowed under any policy")
     if policy is None:
         return deny("NoPolicy", f"no RemediationPolicy matches {inputs.step.target}, so it is only observed")
     name = f"RemediationPolicy {policy.metadata.name}"

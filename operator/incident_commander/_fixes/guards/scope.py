@@ -41,7 +41,7 @@ def check_scope(inputs: GuardInput) -> GuardVerdict:
             f"{reference(target)} is {location}, but Incident {inputs.incident.key} may only act in "
             f"{incident_namespace}; create the Incident in {inputs.operator_namespace} instead",
         )
-    if inputs.plan.is_proposed_fix and not inputs.undoing:
+    if inputs.plan.is_proposed_fix:
         situation = inputs.situation or Situation(target, inputs.related, versions=inputs.versions)
         try:
             require_restorable(inputs.incident, Write(inputs.plan, step, situation, inputs.now))

@@ -10,7 +10,7 @@ RETRY_INTERVAL = timedelta(seconds=30)
 
 
 def check_target_lock(inputs: GuardInput) -> GuardVerdict:
-    """Deny a write or an undo while another open Incident is changing or verifying the same object."""
+    """Deny a write while another open Incident is changing or verifying the same object."""
     incident_uid, uids = inputs.incident.metadata.uid, target_uids(inputs)
     holder = next(
         (

@@ -1,6 +1,5 @@
 """The chain: all are asked, the first denial is the reason, waiting helps only if it helps with every one."""
 
-from dataclasses import replace
 from datetime import timedelta
 
 import pytest
@@ -11,7 +10,7 @@ from incident_commander._fixes.guards.chain import CHAIN, evaluate, first_denial
 from incident_commander._fixes.guards.guard import Breaker, GuardVerdict
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.plan import ActionName
-from tests.unit.fixes.guards.scene import NAMESPACE, NOW, past, pod_scene, policy, scene
+from tests.unit.fixes.guards.scene import NOW, past, pod_scene, scene
 
 NAMES = [
     "enabled", "opt-in", "scope", "deny-list", "policy", "prevention", "blast-radius", "undone",
@@ -42,27 +41,6 @@ def test_all_denials_are_recorded_and_the_first_is_the_reason() -> None:
 def test_an_escalation_is_held_up_by_nothing() -> None:
     judged = evaluate(scene(ActionName.ESCALATE, policy=None, namespace=None, breaker=Breaker(True)))
     assert [(j.guard, j.allowed) for j in judged] == [("nothing-written", True)]
-
-
-def test_undoing_is_not_trapped_by_what_our_own_change_brought_about() -> None:
-    own = past(uid="uid-inc", number=1, terminal=False, minutes_ago=0)
-    more = [past(uid="uid-inc", number=n, minutes_ago=1) for n in range(2, 9)]
-    frozen = {"name": "always", "schedule": "* * * * *", "durationMinutes": 5}
-    strict = policy(mode="Observe", actions=[], limits={"maxAttempts": 1, "maxPerHour": 1}, freezeWindows=[frozen])
-    given = scene(undoing=True, policy=strict, breaker=Breaker(True, "x"), history=[own, *more])
-    given.target["status"]["readyReplicas"] = 0
-    assert first_denial(evaluate(given)) is None
-    assert first_denial(evaluate(replace(given, undoing=False))) is not None
-
-
-def test_undoing_still_respects_the_deny_list_the_scope_and_an_opt_out() -> None:
-    given = scene(undoing=True)
-    other = {**given.target, "metadata": {**given.target["metadata"], "uid": "replaced"}}
-    assert [j.guard for j in evaluate(replace(given, target=other)) if not j.allowed] == ["scope"]
-    own_namespace = evaluate(replace(given, operator_namespace="shop"))
-    assert [j.guard for j in own_namespace if not j.allowed] == ["deny-list"]
-    opted_out = {**NAMESPACE, "metadata": {**NAMESPACE["metadata"], "labels": {}}}
-    assert [j.guard for j in evaluate(replace(given, namespace=opted_out)) if not j.allowed] == ["opt-in"]
 
 
 @given(st.lists(st.tuples(st.booleans(), st.none() | st.integers(0, 900)), max_size=6))

@@ -19,9 +19,5 @@ def test_other_actions_are_none_of_its_business() -> None:
     assert check_action_enabled(scene(disabled_actions={ActionName.DELETE_POD})).allowed
 
 
-def test_what_was_done_before_it_was_disabled_may_be_taken_back() -> None:
-    assert check_action_enabled(scene(disabled_actions=RESTART, undoing=True)).allowed
-
-
 def test_the_executor_asks_it_first() -> None:
     assert CHAIN[0] == ("enabled", check_action_enabled)

@@ -30,7 +30,3 @@ def test_it_is_free_otherwise() -> None:
     assert check_target_lock(scene(history=[past(terminal=False, target_uid="another")])).allowed
     assert check_target_lock(scene(history=[past(terminal=False, uid="uid-inc")])).allowed
     assert check_target_lock(scene(history=[past(terminal=False, verb=Verb.NONE)])).allowed
-
-
-def test_undoing_waits_for_the_lock_as_well() -> None:
-    assert not check_target_lock(scene(undoing=True, history=[past(StepOutcome.APPLIED, terminal=False)])).allowed
