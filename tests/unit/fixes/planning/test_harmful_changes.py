@@ -13,7 +13,7 @@ from incident_commander._core.ports.job_runs import JobHistory
 from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.guards.approval import check_approval
-from incident_commander._fixes.planning.approval.sensitive_edits import find_sensitive_edit, switches_data
+from incident_commander._fixes.planning.approval.sensitive_edits import iter_sensitive_edits, switches_data
 from incident_commander._fixes.planning.change_steps import Reversal, encode_reversals
 from incident_commander._fixes.planning.planner import derive
 from incident_commander._fixes.planning.provenance import require_provenance
@@ -150,6 +150,10 @@ FORMS = {
 }
 
 
+def find_category(before, after, services):
+    return next((category for category, _ in iter_sensitive_edits(before, after, services)), None)
+
+
 @pytest.mark.parametrize("form", FORMS)
 @pytest.mark.parametrize(
     ("key", "old", "new", "category"),
@@ -183,7 +187,7 @@ FORMS = {
     ],
 )
 def test_category_does_not_depend_on_where_a_setting_is_stored(form, key, old, new, category):
-    assert find_sensitive_edit(FORMS[form](key, old), FORMS[form](key, new), SERVICES) == category
+    assert find_category(FORMS[form](key, old), FORMS[form](key, new), SERVICES) == category
 
 
 @pytest.mark.parametrize("namespace", ["shop", "team-dbc0", "shop-ca"])
@@ -191,12 +195,12 @@ def test_category_does_not_depend_on_where_a_setting_is_stored(form, key, old, n
 def test_category_does_not_depend_on_the_name_of_the_workloads_namespace(namespace, host, category):
     services = [service | {"metadata": service["metadata"] | {"namespace": namespace}} for service in SERVICES]
     for address in (host, f"{host}.{namespace}.svc", f"{host}.{namespace}.svc.cluster.local."):
-        assert find_sensitive_edit({"API_HOST": "api"}, {"API_HOST": address}, services) == category
+        assert find_category({"API_HOST": "api"}, {"API_HOST": address}, services) == category
 
 
 @pytest.mark.parametrize("text", ["maintenance:\n  enabled: {}\n", "[auth]\nenabled = {}\n", "allow:\n- {}\n"])
 def test_enclosing_section_makes_a_line_sensitive(text):
-    assert find_sensitive_edit({"app.conf": text.format("no")}, {"app.conf": text.format("yes")}, SERVICES)
+    assert find_category({"app.conf": text.format("no")}, {"app.conf": text.format("yes")}, SERVICES)
 
 
 @pytest.mark.parametrize(("previous", "is_switch"), [("web", False), ("store", True), ("old-store", True)])
@@ -217,7 +221,7 @@ def test_a_selector_that_only_grew_around_stateless_pods_is_no_database_switch(p
 )
 def test_an_image_can_be_a_maintenance_switch(old, new, is_switch):
     before, after = ({"containers": [{"name": "web", "image": image}]} for image in (old, new))
-    assert find_sensitive_edit(before, after, SERVICES) == ("a maintenance switch" if is_switch else None)
+    assert find_category(before, after, SERVICES) == ("a maintenance switch" if is_switch else None)
 
 
 @pytest.mark.parametrize(

@@ -68,11 +68,6 @@ _CONFIG_REFERENCES = frozenset({"configMap", "configMapRef", "configMapKeyRef"})
 _MAX_DEPTH = 16
 
 
-def find_sensitive_edit(before: Object, after: Object, services: Sequence[Object]) -> str | None:
-    """Return the category of the first sensitive difference between two versions of an object, or None."""
-    return next((category for category, _ in iter_sensitive_edits(before, after, services)), None)
-
-
 def iter_sensitive_edits(
     before: Object, after: Object, services: Sequence[Object]
 ) -> Iterator[tuple[str, ValueChange]]:
