@@ -35,7 +35,7 @@ def format_yaml(document: Mapping[str, Any], comments: Mapping[str, str]) -> str
     return "".join(lines)
 
 
-def format_comment(text: str, indent: str = "", hanging: str = "") -> str:
-    """Return the text as wrapped comment lines. ``hanging`` indents all but the first."""
-    lines = textwrap.wrap(text, _WIDTH, subsequent_indent=hanging, break_on_hyphens=False, break_long_words=False)
+def format_comment(text: str, indent: str = "") -> str:
+    """Return the text as wrapped comment lines."""
+    lines = textwrap.wrap(text, _WIDTH, break_on_hyphens=False, break_long_words=False)
     return "".join(f"{indent}# {line}\n" for line in lines)
