@@ -7,30 +7,29 @@ metadata:
   labels:
     app.kubernetes.io/part-of: incident-commander
 rules:
-  # Read the objects that a fix can target. No Secrets or logs.
+  # Objects that a fix can target. No Secrets or logs.
   - apiGroups: [""]
     resources: [configmaps, limitranges, persistentvolumeclaims, pods, resourcequotas, services]
     verbs: [get, list]
+  # Objects that a fix can target. No Secrets or logs.
   - apiGroups: ["apps"]
     resources: [daemonsets, deployments, replicasets, statefulsets]
     verbs: [get, list]
+  # Objects that a fix can target. No Secrets or logs.
   - apiGroups: ["argoproj.io"]
     resources: [rollouts]
     verbs: [get, list]
+  # Objects that a fix can target. No Secrets or logs.
   - apiGroups: ["autoscaling"]
     resources: [horizontalpodautoscalers]
     verbs: [get, list]
+  # Objects that a fix can target. No Secrets or logs.
   - apiGroups: ["batch"]
     resources: [cronjobs, jobs]
     verbs: [get, list]
+  # Objects that a fix can target. No Secrets or logs.
   - apiGroups: ["gateway.networking.k8s.io"]
     resources: [httproutes]
-    verbs: [get, list]
-  - apiGroups: ["networking.k8s.io"]
-    resources: [ingresses, networkpolicies]
-    verbs: [get, list]
-  - apiGroups: ["policy"]
-    resources: [poddisruptionbudgets]
     verbs: [get, list]
   # Find a recorded change to revert.
   - apiGroups: [incidentcommander.io]
@@ -44,6 +43,14 @@ rules:
   - apiGroups: [incidentcommander.io]
     resources: [fixproposals]
     verbs: [create, get, list, patch, watch]
+  # Objects that a fix can target. No Secrets or logs.
+  - apiGroups: ["networking.k8s.io"]
+    resources: [ingresses, networkpolicies]
+    verbs: [get, list]
+  # Objects that a fix can target. No Secrets or logs.
+  - apiGroups: ["policy"]
+    resources: [poddisruptionbudgets]
+    verbs: [get, list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

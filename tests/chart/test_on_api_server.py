@@ -22,6 +22,7 @@ from incident_commander._processes.notifier.decisions.decisions import Decisions
 from incident_commander._processes.notifier.decisions.people import parse_user_mapping
 from incident_commander.api.incident import ApprovalState
 from incident_commander.api.names import GROUP, OPERATOR_NAMESPACE, ROLES
+from incident_commander.api.presets import Preset, build_policy
 from tests.chart.conftest import Manifest
 from tests.chart.test_rendered import EXAMPLES, pods
 from tests.controlplane import ApiError, Assets, ControlPlane
@@ -56,7 +57,7 @@ def cluster(control_plane_assets: Assets) -> Iterator[Installed]:
         install(plane)
         for kind, group in FOREIGN.items():
             plane.request("POST", CRD_PATH, foreign(kind, group))
-        for account in ("setup", "all-in-one"):
+        for account in ("setup", "all-in-one", "scanner"):
             path = f"/api/v1/namespaces/{OPERATOR_NAMESPACE}/serviceaccounts"
             plane.request("POST", path, {"metadata": {"name": account}})
         installed = Installed(plane)
@@ -156,6 +157,15 @@ class TestTheHook:
 
     def test_finds_the_crds_as_they_were_installed_up_to_date(self, setup: Setup) -> None:
         assert setup.run("crds").count("up to date") == OUR_CRDS
+
+    def test_refuses_the_preset_approve_under_a_policy_in_mode_auto(self, cluster: Installed, setup: Setup) -> None:
+        policies = f"{GROUP_PATH}/remediationpolicies"
+        cluster.plane.request("POST", policies, build_policy(Preset.AUTO, "automatic", ["shop"]))
+        try:
+            assert "allow the preset auto" in setup.run("preset")
+            assert "found automatic" in Setup(cluster, "--set=preset=approve").run("preset", 1)
+        finally:
+            cluster.plane.request("DELETE", f"{policies}/automatic")
 
     def test_brings_an_old_crd_to_this_version_and_keeps_its_resources(self, cluster: Installed, setup: Setup) -> None:
         setup.run("keys")

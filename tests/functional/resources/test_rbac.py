@@ -17,7 +17,7 @@ pytestmark = pytest.mark.apiserver
 AGENTS = tuple(f"agent-{role}" for role in ROLES)
 JOURNALS = tuple(f"agent-{role.value}" for role in WRITERS)
 """Agents that keep the journal of changes."""
-OURS = ("gateway", "coordinator", "executor", *AGENTS)
+OURS = ("gateway", "detector", "coordinator", "executor", *AGENTS)
 WRITES = ("create", "update", "patch", "delete", "deletecollection")
 INCIDENTS, STATUS = f"incidents.{GROUP}", f"incidents/status.{GROUP}"
 WORKLOADS = ("daemonsets.apps", "deployments.apps", "statefulsets.apps")
@@ -28,9 +28,12 @@ BREAKER = "incident-commander-circuit-breaker"
 PATCHED = (*WORKLOADS, *SCALING, "configmaps", "nodes", "persistentvolumeclaims", "pods", "pods/resize", "services")
 ROUTES = (kinds.INGRESS.resource, kinds.HTTP_ROUTE.resource)
 MADE = ("jobs.batch", "networkpolicies.networking.k8s.io")
+QUOTAS = ("limitranges", "resourcequotas")
+REVERTED = (*QUOTAS, *ROUTES, "configmaps", "horizontalpodautoscalers.autoscaling", "services")
 EXECUTOR_WRITES = (
     {("patch", kind) for kind in (*PATCHED, *ROUTES, "jobs.batch", "replicasets.apps")}
-    | {(verb, kind) for kind in MADE for verb in ("create", "delete")}
+    | {("patch", kind) for kind in (*QUOTAS, "networkpolicies.networking.k8s.io")}
+    | {(verb, kind) for kind in (*MADE, *REVERTED) for verb in ("create", "delete")}
     | {("delete", "pods"), ("create", "pods/eviction")}
 )
 EVENTS = {("create", "events")}
@@ -48,8 +51,9 @@ MAY_WRITE: dict[str, set[tuple[str, str]]] = {
         ("create", "subjectaccessreviews.authorization.k8s.io"),
         ("create", "tokenreviews.authentication.k8s.io"),
     },
+    "detector": EVENTS | {("create", INCIDENTS)},
     "coordinator": EVENTS
-    | {("delete", INCIDENTS), ("patch", INCIDENTS)}
+    | {("create", INCIDENTS), ("delete", INCIDENTS), ("patch", INCIDENTS)}
     | {
         ("patch", f"{plural}/status.{GROUP}")
         for plural in ("agents", "diagnosisrules", "runbooks", "incidents", *POLICIES)
@@ -163,12 +167,12 @@ class TestReading:
         assert watched == remembered | (set() if who == "gateway" else {INCIDENTS})
 
     @pytest.mark.parametrize("who", OURS)
-    def test_three_agents_read_logs_and_agents_alone_list_config_maps(
+    def test_three_agents_read_logs_and_none_who_decides_or_acts_lists_config_maps(
         self, installed_cluster: Installed, who: str
     ) -> None:
         client = installed_cluster.service_account(who)
         assert client.may("get", "pods/log") is (who in ("agent-diagnosis", "agent-resolution", "agent-verification"))
-        assert client.may("list", "configmaps") is (who in AGENTS)
+        assert client.may("list", "configmaps") is (who in (*AGENTS, "detector", "gateway"))
 
     @pytest.mark.parametrize("who", ["coordinator", "executor"])
     def test_who_decides_and_who_acts_read_targets_voters_and_policies(
@@ -187,7 +191,7 @@ class TestReading:
         assert [r for r in named if not client.may("get", r, None)] == []
         indexed = ("pods", "services", "ingresses.networking.k8s.io", "httproutes.gateway.networking.k8s.io")
         assert [r for r in indexed if not client.may("list", r, None)] == []
-        assert not client.may("list", "configmaps", None)
+        assert client.may("list", "configmaps", None)
         assert not client.may("get", f"agents.{GROUP}", None)
 
 
@@ -200,13 +204,23 @@ class TestInTheOperatorsNamespace:
         assert not client.may("patch", leases, OPERATOR_NAMESPACE, "agent-diagnosis")
         assert not client.may("patch", leases, "kube-system", who)
 
-    def test_the_executor_writes_config_maps_and_deletes_none(self, installed_cluster: Installed) -> None:
+    def test_the_executor_writes_config_maps_and_deletes_none_of_the_operators(
+        self, installed_cluster: Installed
+    ) -> None:
         client = installed_cluster.service_account("executor")
         own = (BREAKER, "incident-commander-attempts")
         assert all(client.may(v, "configmaps", OPERATOR_NAMESPACE, name) for v in ("get", "patch") for name in own)
         assert client.may("patch", "configmaps", "default", "settings")
         assert not client.may("list", "configmaps", "default")
-        assert not client.may("delete", "configmaps", OPERATOR_NAMESPACE, BREAKER)
+        installed_cluster.plane.request(
+            "POST", kinds.CONFIG_MAP.path(OPERATOR_NAMESPACE), {"metadata": {"name": BREAKER}}
+        )
+        path = kinds.CONFIG_MAP.path(OPERATOR_NAMESPACE, BREAKER)
+        try:
+            with pytest.raises(ApiError, match="its own ConfigMaps"):
+                client.request("DELETE", f"{path}?dryRun=All")
+        finally:
+            installed_cluster.plane.request("DELETE", path)
 
     def test_the_coordinator_sees_heartbeats(self, installed_cluster: Installed) -> None:
         client = installed_cluster.service_account("coordinator")

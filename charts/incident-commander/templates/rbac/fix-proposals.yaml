@@ -7,12 +7,8 @@ metadata:
   labels:
     {{- include "incident-commander.labels" . | nindent 4 }}
 rules:
-  # Read the objects that a fix can target. No Secrets or logs.
   {{- range $group, $kinds := .Files.Get "files/fix-targets.yaml" | fromYaml }}
-  - apiGroups: [{{ quote $group }}]
-    resources: [{{ values $kinds | sortAlpha | join ", " }}]
-    verbs: [get, list]
-  {{- end }}
+  {{- if eq $group "networking.k8s.io" }}{{/* The rules are sorted by API group. */}}
   # Find a recorded change to revert.
   - apiGroups: [incidentcommander.io]
     resources: [changequeries]
@@ -25,6 +21,12 @@ rules:
   - apiGroups: [incidentcommander.io]
     resources: [fixproposals]
     verbs: [create, get, list, patch, watch]
+  {{- end }}
+  # Objects that a fix can target. No Secrets or logs.
+  - apiGroups: [{{ quote $group }}]
+    resources: [{{ values $kinds | sortAlpha | join ", " }}]
+    verbs: [get, list]
+  {{- end }}
 {{- $readers := list "executor" }}
 {{- range splitList " " (include "incident-commander.roles" .) }}
 {{- $readers = append $readers (printf "agent-%s" .) }}
