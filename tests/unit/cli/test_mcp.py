@@ -220,7 +220,7 @@ async def test_bundle_server_has_typed_tools_and_a_concise_diagnosis() -> None:
         workloads, logs = await call(client, "list_workloads"), await call(client, "read_logs", pod="checkout")
         concise, verbose = await call(client, "diagnose"), await call(client, "diagnose", verbose=True)
         assert "takes pod, container" in (await client.call_tool("read_logs", {"name": "checkout"})).content[0].text
-        assert await call(client, "diagnose", unknown=1) == concise
+        assert "unknown argument" in (await client.call_tool("diagnose", {"unknown": 1})).content[0].text
         invalid = await client.call_tool("query_metrics", {})
     assert invalid.is_error
     assert "Field required; query_metrics takes" in invalid.content[0].text
