@@ -11,5 +11,5 @@ def parse_duration_option(text: str, option: str, operation: str) -> timedelta:
     try:
         return parse_duration(text.strip())
     except ValueError as error:
-        advice = f"use for example {option} 30m, 2h or 1d; the units are s, m, h, d, w and y"
+        advice = f"use for example {option} 30m, 1h30m or 1d; the units are s, m, h, d, w and y"
         raise CommandError(operation, f"{option}: {error}", advice, ExitCode.USAGE) from None
