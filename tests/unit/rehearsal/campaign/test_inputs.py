@@ -146,7 +146,7 @@ def test_one_file_serves_all_options(write):
         ("workloads", DEPLOYMENT + "  strategy: {rollingUpdate: {maxSurge: 12.5%}}", ":13: .*maxSurge: must be"),
         ("policies", DEPLOYMENT, ": no RemediationPolicy"),
         ("policies", POLICY.replace("Auto", "auto"), ":5: .*supported values"),
-        ("policies", POLICY.replace("RollbackRollout", ""), ":5: .*needs spec.actions"),
+        ("policies", POLICY.replace("RollbackRollout", ""), ":5: .*empty spec.actions"),
         ("policies", POLICY + "  limits:\n    maxReplica: 3", ":8: .*expected maxReplicas"),
         ("policies", POLICY + "  limits:\n    maxMemory: 4GB", ":8: .*maxMemory"),
         ("policies", f"{POLICY}---\n{POLICY}", ":8: .*already defined"),
