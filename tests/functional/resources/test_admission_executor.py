@@ -7,8 +7,9 @@ from typing import Any
 
 import pytest
 
+from incident_commander.api.names import ANNOTATION_MADE_BY, LABEL_MANAGED
 from tests.controlplane import ApiError
-from tests.functional.installed import MERGE_PATCH, Installed
+from tests.functional.installed import MERGE_PATCH, Installed, wait
 from tests.functional.resources.incidents import Scene, deployment, refusal
 
 pytestmark = pytest.mark.apiserver
@@ -166,9 +167,20 @@ class TestWhereTheExecutorMayNotWrite:
 
 def test_where_workloads_live_it_may_write_all_of_them(everywhere: Installed, scene: Scene) -> None:
     executor = everywhere.service_account("executor")
+    opt_in = {"metadata": {"labels": {LABEL_MANAGED: "true"}}}
+    everywhere.plane.request("PATCH", f"/api/v1/namespaces/{scene.namespace}", opt_in, MERGE_PATCH)
+    marked = {"metadata": {"name": "web", "annotations": {ANNOTATION_MADE_BY: "1"}}}
+    hpas = f"/apis/autoscaling/v2/namespaces/{scene.namespace}/horizontalpodautoscalers?dryRun=All"
+
+    def sees_label() -> bool:
+        with contextlib.suppress(ApiError):
+            return bool(executor.request("POST", hpas, autoscaler("web") | marked))
+        return False
+
+    wait("admission does not see the namespace's label", sees_label)
     for collection, body in THERE.items():
         path = collection.format(scene.namespace)
-        executor.request("POST", path, body)
+        executor.request("POST", path, body | marked)
         executor.request("PATCH", f"{path}/web", {"metadata": {"labels": {"a": "b"}}}, MERGE_PATCH)
         executor.request("DELETE", f"{path}/web")
 

@@ -5,6 +5,7 @@ from typing import Any
 import pytest
 
 from incident_commander._fixes.journal.watched import WATCHED, WRITERS, store_names
+from incident_commander._processes.scanner.detection.store import WATCHED_KINDS
 from incident_commander._reporting.history.records import NAMES
 from incident_commander.api import kinds
 from incident_commander.api.names import GROUP, OPERATOR_NAMESPACE, ROLES
@@ -157,7 +158,12 @@ class TestReading:
         missing = [k.resource for k in FOR_DIAGNOSIS if not client.may("list", k.resource, None)]
         assert missing == []
 
-    @pytest.mark.parametrize("who", OURS)
+    def test_the_detector_watches_what_it_judges(self, installed_cluster: Installed) -> None:
+        client = installed_cluster.service_account("detector")
+        judged = {kind.resource for kind in (*WATCHED_KINDS, kinds.CONFIG_MAP, kinds.JOB)}
+        assert {r for r in {*RESOURCES, *judged} if client.may("watch", r, None)} == judged
+
+    @pytest.mark.parametrize("who", [who for who in OURS if who != "detector"])
     def test_incidents_are_watched_and_by_the_journals_what_they_remember(
         self, installed_cluster: Installed, who: str
     ) -> None:

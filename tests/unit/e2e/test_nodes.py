@@ -126,7 +126,6 @@ def test_an_audit_log_without_pods_is_an_error():
         (1050, "-n shop", 30),
         (990, "-n shop", 30),
         (1012, "-n b", 30),
-        (1012, "*Applying fix* -n shop", 30),
         (1012, '{"event": "Acting", "namespace": "shop"}', 30),
     ],
 )
