@@ -6,6 +6,7 @@ from dataclasses import asdict, replace
 from incident_commander._fixes.planning.runbooks import builtin_runbooks
 from incident_commander.api.incident import Phase
 from incident_commander.api.plan import ActionName
+from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.presets import Preset, build_policy
 from incident_rehearsal._campaign.families import FAMILIES, ROTATION, safe_fixes
 from incident_rehearsal._campaign.generate import MAX_SERVICES, generate_trial
@@ -74,7 +75,7 @@ def test_every_family_is_crossed_with_every_event():
 
 def test_a_presets_trials_have_its_unmodified_policy_and_reach_its_families_events_and_answers():
     trials = [generate_trial(seed, Inputs(preset=Preset.AUTO)) for seed in range(1000)]
-    spec = build_policy(Preset.AUTO, "auto", ())["spec"]
+    spec = RemediationPolicy.model_validate(build_policy(Preset.AUTO, "auto", ())).spec.to_json()
     assert all({"mode": trial.mode, **trial.policy} == spec and trial.reverts_objects for trial in trials)
     assert all("DrainNode" in trial.disabled_actions for trial in trials)
     assert {fault.family for trial in trials for fault in trial.faults} > {f.name for f in safe_fixes.FAMILIES}
