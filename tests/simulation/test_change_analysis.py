@@ -86,6 +86,7 @@ async def test_a_harmful_change_of_a_dependency_opens_an_incident_on_its_caller(
 
 async def test_a_switched_service_is_reverted_and_verified():
     shop = Shop(mode=Mode.APPROVE)
+    Service(shop.world, "shop", "other", lambda _: Behaviour(error_ratio=1), ("1",), 1, port=None).deploy()
     await shop.wait(380)
     shop.switch_service()
     (incident,) = await shop.wait(MAX_DETECTION_SECONDS + 30)

@@ -56,7 +56,6 @@ class Shop:
         ("StatefulSet", [Release(UNPUBLISHED_TAG)], "DetectedImagePullFailure", 50),
         ("Deployment", [Behave(of_limit={"memory_bytes": 1.2})], "DetectedOOMKills", 80),
         ("Deployment", [Edit({"spec": {"selector": {"app": "wbe"}}}, "Service")], "DetectedNoEndpoints", 50),
-        ("Deployment", [Behave(fail_probes(), scope="running")], "DetectedNoEndpoints", 170),
     ],
 )
 async def test_a_failure_is_fixed_and_verified_without_an_alert_rule(kind, steps, alert, seconds):
@@ -68,19 +67,21 @@ async def test_a_failure_is_fixed_and_verified_without_an_alert_rule(kind, steps
     assert shop.web.count_endpoints() == 2
 
 
+async def test_a_hang_gets_a_request_for_a_restart_without_an_alert_rule():
+    (incident,) = await Shop().inject([Behave(fail_probes(), scope="running")], 170)
+    status = incident.status
+    assert (status.alert, status.phase) == ("DetectedNoEndpoints", Phase.AWAITING_APPROVAL), status.message
+    assert (status.plan.steps[0].action, status.plan.autonomy.rule) == ("RestartRollout", "TimingOnly")
+
+
 @pytest.mark.parametrize(
     "steps",
     [
-        pytest.param([SLOW, Release()], id="slow release"),
         pytest.param([SLOW, SetNode("cordoned"), ReplacePods()], id="drain"),
         pytest.param([SetNode("lost", on="db")], id="lost node"),
         pytest.param([Edit({"spec": {"replicas": 0}})], id="scale to zero"),
         pytest.param([SLOW, Behave(crash(), scope="running")], id="slow restart after one crash"),
         pytest.param([Behave(of_limit={"memory_bytes": 1.2}, scope="running")], id="one OOM kill"),
-        pytest.param(
-            [replace(SLOW, on="db"), ReplacePods(on="db"), Behave(crash(), tag=NEXT_TAG, seconds=150), Release()],
-            id="crashes while a dependency starts",
-        ),
         pytest.param(
             [replace(SLOW, on="db"), ReplacePods(on="db"), Behave(fail_probes(), seconds=160)],
             id="unready while a dependency starts",
@@ -89,6 +90,30 @@ async def test_a_failure_is_fixed_and_verified_without_an_alert_rule(kind, steps
 )
 async def test_routine_churn_opens_nothing(steps):
     assert await Shop("recreate").inject(steps, 420) == []
+
+
+async def test_a_slow_release_opens_nothing_while_old_pods_serve():
+    assert await Shop().inject([SLOW, Release()], 420) == []
+
+
+@pytest.mark.parametrize(
+    "steps",
+    [
+        pytest.param([SLOW, Release()], id="slow start"),
+        pytest.param(
+            [replace(SLOW, on="db"), ReplacePods(on="db"), Behave(crash(), tag=NEXT_TAG, seconds=150), Release()],
+            id="crashes while a dependency starts",
+        ),
+    ],
+)
+async def test_a_release_that_serves_only_after_minutes_of_downtime_is_reported_and_kept(steps):
+    (incident,) = await Shop("recreate").inject(steps, 420)
+    status = incident.status
+    assert (status.alert, status.outcome, status.execution.attempts) == (
+        "DetectedStalledStart",
+        Outcome.SELF_HEALED,
+        [],
+    )
 
 
 @pytest.mark.parametrize("match", [{}, {"severities": ["Critical"]}])

@@ -561,7 +561,7 @@ async def test_template_that_no_pod_works_with_is_restored_instead_of_restarted(
     site = Site()
     status = await site.run(lambda s: s.recreate(ports=[{"name": "http", "containerPort": 9090}]))
     assert status.cause == Cause.APP_NOT_ANSWERING, describe(status)
-    await site.approve(RESTORE)
+    await site.expect_fix(RESTORE)
 
 
 @pytest.mark.parametrize("labels", [{}, {"team": "orders"}], ids=["last edit", "earlier edit"])
