@@ -234,7 +234,7 @@ async def test_recreation_with_a_replica_that_does_not_fit_is_offered_although_o
 async def test_error_that_quotes_a_value_selects_one_of_two_close_changes():
     status = await Site().run(
         lambda s: s.release(env=[{"name": "REGION", "value": "moon-7"}]),
-        lambda s: s.release(workload="web", args=["-q"]),
+        lambda s: s.release(workload="web", manager="another-pipeline", args=["-q"]),
         lambda s: s.fail_requests('ERROR unknown region "moon-7"'),
         pause=8,
     )

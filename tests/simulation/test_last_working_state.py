@@ -80,8 +80,8 @@ class Site:
     def get_container(self, name="api"):
         return self.world.api.get(kinds.DEPLOYMENT, "shop", name)["spec"]["template"]["spec"]["containers"][0]
 
-    def patch(self, kind, name="api", namespace="shop", **patch):
-        self.world.api.change(kind, namespace, name, lambda old: merge(old, patch), manager="kubectl-patch")
+    def patch(self, kind, name="api", namespace="shop", manager="kubectl-patch", **patch):
+        self.world.api.change(kind, namespace, name, lambda old: merge(old, patch), manager=manager)
 
     def create(self, kind, name, **body):
         self.world.apply(kind, "shop" if kind.namespaced else None, {"metadata": {"name": name}, **body})
@@ -89,9 +89,9 @@ class Site:
     def delete(self, kind, name="api"):
         self.world.api.delete(kind, "shop", name)
 
-    def release(self, pod=None, workload="api", **container):
+    def release(self, pod=None, workload="api", manager="kubectl-patch", **container):
         spec = {"containers": [merge(self.get_container(workload), container)], **(pod or {})}
-        self.patch(kinds.DEPLOYMENT, workload, spec={"template": {"spec": spec}})
+        self.patch(kinds.DEPLOYMENT, workload, manager=manager, spec={"template": {"spec": spec}})
 
     def restart(self):
         annotations = {"kubectl.kubernetes.io/restartedAt": self.world.clock.now().isoformat()}
