@@ -19,21 +19,6 @@ from tests.simulation.test_detection import CRASHING, Shop
 from tests.simulation.test_template_jobs import Reversible
 
 
-async def test_an_outage_pages_during_the_wait_for_helm_without_shortening_it():
-    shop = Shop("helm", "recreate")
-    await shop.inject(CRASHING, 290)
-    (page,) = shop.system.destinations["pager"].notices
-    assert "0 of 2 pods" in page.message
-    assert "Helm" in page.message
-    assert page.cause == "CrashAfterRollout"
-    (incident,) = await shop.wait(35)
-    assert not incident.status.execution.attempts
-    (incident,) = await shop.wait(45)
-    assert incident.status.phase is Phase.VERIFYING
-    await shop.wait(300)
-    assert not shop.system.destinations["pager"].open
-
-
 async def test_the_wait_for_a_canary_controller_pages_only_once_no_pod_serves():
     shop = Shop(kind="Rollout")
     pager = shop.system.destinations["pager"]

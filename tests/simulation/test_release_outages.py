@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from incident_commander.api import kinds
-from incident_commander.api.incident import Outcome
+from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.policy import Mode
 from incident_rehearsal._simulator.behaviour import Behaviour
 from incident_rehearsal._simulator.dataplane.traffic import Traffic
@@ -71,8 +71,15 @@ async def test_it_is_rolled_back_and_verified(seen_by, monitoring, max_seconds):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("seen_by", "options"), [({"api", "probe"}, {"status": "404"}), ({"web"}, {"also_web": True})])
-async def test_client_errors_or_a_second_release_authorise_no_write(seen_by, options):
-    system, _ = await release(seen_by, **options)
+async def test_client_errors_that_a_probe_confirms_are_rolled_back_without_proof():
+    system, _ = await release({"api", "probe"}, status="404")
+    await system.engine.run(seconds=150)
+    (incident,) = system.incidents()
+    assert (incident.status.phase, incident.status.plan.autonomy.link) == (Phase.VERIFYING, "Fitting")
+
+
+@pytest.mark.slow
+async def test_a_second_release_authorises_no_write():
+    system, _ = await release({"web"}, also_web=True)
     await system.engine.run(seconds=240)
     assert not any(incident.status.execution.attempts for incident in system.incidents())

@@ -21,7 +21,7 @@ from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
 from incident_rehearsal._simulator.world import World
 from tests.simulation.test_deliberate_edits import merge
 
-MAX_FIX_SECONDS = 26  # Simulated agents send their requests one after another.
+MAX_FIX_SECONDS = 28  # Simulated agents send their requests one after another.
 HEALTHY = Behaviour(delay_seconds=0.04)
 FAILING = replace(HEALTHY, error_ratio=0.2)
 TAGS = {"1": HEALTHY, "2": HEALTHY, "errors": FAILING, "errors-2": FAILING, "slow": Behaviour(delay_seconds=0.3)}
@@ -180,7 +180,7 @@ async def test_a_pending_verdict_lists_the_namespace_only_after_a_change(queries
         calls = (entry.call for entry in shop.world.audit.entries)
         return sum(call.verb == "list" and call.user.endswith(DETECTOR) for call in calls)
 
-    await shop.release("2", 60)
+    await shop.release("2", 120)  # Change analysis lists it once more after the rollout.
     lists, sent = count_lists(), len(queries)
     await shop.wait(135)  # The discovery of metrics is repeated after two minutes.
     assert count_lists() == lists

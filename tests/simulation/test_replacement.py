@@ -3,7 +3,6 @@
 import pytest
 
 from incident_commander.api import kinds
-from incident_commander.api.incident import Phase
 from incident_rehearsal._simulator.behaviour import MIB, Behaviour, Exit
 from tests.simulation.app import App, crash
 
@@ -92,17 +91,18 @@ async def test_a_restart_loads_the_named_setting_unless_another_is_staged(host):
 async def test_a_release_whose_first_migration_log_is_gone_needs_approval():
     failing = crash(after=("Running migrations:", "  No migrations to apply."))
     app = await App(lambda c: Behaviour() if c.tag == "1" else failing, strategy="Recreate").wait()
+    for recorder in app.system.run_recorders.values():
+        recorder.away = True
     app.release()
     await app.expect_request("RollbackRollout", "may have migrated")
 
 
-async def test_schema_errors_in_the_old_pods_forbid_the_rollback():
+async def test_schema_errors_in_the_old_pods_make_the_rollback_need_approval():
     old = Behaviour(periodic_log="django.db.utils.ProgrammingError: column shop_item.title does not exist")
     app = await App(lambda c: old if c.tag == "1" else crash(after=("  No migrations to apply.",))).wait()
     app.release()
-    await app.expect(Phase.ESCALATED)
-    assert "DataMigrated" in {plan.reason for plan in app.status.rejected_plans}
-    assert not app.status.execution.attempts
+    await app.expect_request("RollbackRollout", "column shop_item.title does not exist")
+    assert app.status.plan.autonomy.way_back == "Unsafe"
 
 
 async def test_a_spent_budget_does_not_keep_a_dead_pod():
@@ -128,7 +128,7 @@ async def test_a_limit_that_kills_unprobed_pods_at_startup_is_rolled_back(member
 
 
 @pytest.mark.parametrize("is_replaced", [False, True])
-async def test_a_limit_with_which_an_unprobed_pod_served_needs_approval(is_replaced):
+async def test_a_limit_with_which_an_unprobed_pod_served_is_rolled_back_once_it_kills(is_replaced):
     grown = []
 
     def program(_):
@@ -140,7 +140,7 @@ async def test_a_limit_with_which_an_unprobed_pod_served_needs_approval(is_repla
     grown.append(True)
     if is_replaced:
         app.world.api.delete(kinds.POD, "shop", app.ready()[0])
-    await app.expect_request("RollbackRollout", "lowered memory limit")
+    await app.expect_fix()
 
 
 @pytest.mark.parametrize(
@@ -156,17 +156,17 @@ async def test_the_rollback_of_an_unreachable_new_host_is_offered(members, error
     )
     await app.wait()
     app.edit(env=[{"name": "MQ_HOST", "value": "mq.exmaple.com"}])
-    await app.expect_request("RollbackRollout", "new endpoint in MQ_HOST")
+    await app.expect_request("RollbackRollout", "(MQ_HOST), so it may be a failover")
 
 
-async def test_the_request_names_the_settings_that_the_rollback_discards():
+async def test_the_request_names_a_moved_database_before_other_addresses():
     names = ("DB_HOST", "MQ_HOST")
     app = App(
         lambda c: crash() if "new" in c.env["MQ_HOST"] else Behaviour(), env=dict.fromkeys(names, "a.example.com")
     )
     await app.wait()
     app.edit(env=[{"name": name, "value": "new.example.com"} for name in names])
-    await app.expect_request("RollbackRollout", "a new endpoint in DB_HOST, a new endpoint in MQ_HOST")
+    await app.expect_request("RollbackRollout", "a database address of Deployment/shop/app (DB_HOST)")
 
 
 async def test_the_revert_of_a_mistyped_host_in_a_config_map_is_offered():
@@ -174,7 +174,7 @@ async def test_the_revert_of_a_mistyped_host_in_a_config_map_is_offered():
     app = await App(lambda c: failing if "bleu" in c.env["DB_HOST"] else Behaviour()).wait()
     app.world.set_config("shop", "app", {"DB_HOST": "bleu.db.example.com", "DB_USER": "app-1"})
     app.world.api.delete(kinds.POD, "shop", app.ready()[0])
-    await app.expect_request("RevertChange", "may be deliberate")
+    await app.expect_request("RevertChange", "(DB_HOST), so it may be a failover")
 
 
 async def test_a_release_that_deadlocks_after_two_minutes_is_rolled_back():
@@ -189,14 +189,12 @@ async def test_a_release_that_deadlocks_after_two_minutes_is_rolled_back():
     await app.expect_fix()
 
 
-async def test_the_rollback_of_a_silently_unready_single_member_is_offered():
+async def test_a_silently_unready_single_member_is_rolled_back():
     app = await App(lambda c: Behaviour(accepts_probes=lambda: c.tag == "1"), replicas=1, members="OrderedReady").wait()
     app.release()
     await app.wait(240)
     app.report()
-    await app.expect_request("RollbackRollout", "automatic rollback of a stateful workload")
-    app.decide("Approve")
-    assert await app.system.engine.run(seconds=240, until=app.ready)
+    await app.expect_fix()
 
 
 async def test_a_security_context_with_which_unprobed_pods_briefly_served_needs_approval():

@@ -100,7 +100,7 @@ async def test_a_failover_or_a_deliberate_block_is_never_reverted_alone(setting,
 
 async def test_the_policy_of_another_reader_keeps_its_approval():
     shop = PresetShop(if_edited(CRASH), **SINGLE)
-    spec = {"mode": "Auto", "match": {"kinds": ["ConfigMap"]}, "actions": ["RevertChange"]}
+    spec = {"mode": "Approve", "match": {"kinds": ["ConfigMap"]}, "actions": ["RevertChange"]}
     shop.world.apply(kinds.REMEDIATION_POLICY, None, {"metadata": {"name": "settings"}, "spec": spec})
     edit_mode(await shop.settle())
     autonomy = await shop.decide()

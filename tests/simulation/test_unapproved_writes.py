@@ -1,6 +1,5 @@
 """A policy with only a mode and its namespaces has every approval rule, and an unanswered page authorises nothing."""
 
-
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from tests.simulation.preset_shop import PresetShop

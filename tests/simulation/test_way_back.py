@@ -31,10 +31,10 @@ async def test_a_schema_change_that_has_left_the_tail_is_quoted():
     await app.expect_request("RollbackRollout", "container app logged: Bringing the schema to level 9")
 
 
-async def test_a_finished_migration_that_has_left_the_tail_refuses_the_rollback():
+async def test_a_finished_migration_that_has_left_the_tail_is_quoted():
     app = await release_unready(MIGRATED, *CHATTER)
-    await app.expect(Phase.ESCALATED)
-    assert "DataMigrated" in {plan.reason for plan in app.status.rejected_plans}
+    await app.expect_request("RollbackRollout", MIGRATED)
+    assert app.status.plan.autonomy.way_back == "Unsafe"
 
 
 async def test_a_long_log_without_a_migration_leaves_the_rollback_automatic():

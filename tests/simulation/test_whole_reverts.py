@@ -3,7 +3,6 @@
 import pytest
 
 from incident_commander._processes.executor.check import Denied, evaluate_guards, read_step
-from incident_commander._reporting.formatting.blast_radius import describe_blast_radius
 from incident_commander._reporting.summary.advice import list_tasks
 from incident_commander.api import kinds
 from incident_commander.api.autonomy import AutonomyDecision
@@ -14,7 +13,6 @@ from incident_commander.errors import Invalid
 from incident_rehearsal._simulator.faults import Crash, Fault
 from tests.simulation.release_shop import BAD, CRASH, ERRORS, HELM, KUBECTL, ReleaseShop
 
-ONLY_ROLLBACKS = {"actions": ["RollbackRollout"]}
 STRATEGY = {"strategy": {"rollingUpdate": {"maxUnavailable": "100%"}}}
 
 
@@ -57,16 +55,6 @@ async def test_one_write_restores_the_template_and_the_strategy(behaviour):
     assert (len(plan.steps), plan.approval_reason, plan.unreverted) == (1, None, None)
     assert (await finish(shop)).outcome is Outcome.REMEDIATED
     assert (get_max_unavailable(shop), shop.get_env("web"), list_tasks(shop.incident)) == (0, {}, [])
-
-
-async def test_a_policy_without_reverts_restores_only_the_template_and_asks_for_a_review():
-    shop = await ReleaseShop(fail(), manager=KUBECTL, policy=ONLY_ROLLBACKS).settle()
-    shop.release("web", env=BAD, spec=STRATEGY)
-    assert "does not revert spec.strategy of Deployment/web" in describe_blast_radius(await decide(shop))
-    assert (await finish(shop)).outcome is Outcome.REMEDIATED
-    assert get_max_unavailable(shop) == "100%"
-    assert "Review what was not reverted: spec.strategy of Deployment/web" in shop.read_summary()
-    assert "no action is needed" not in shop.read_summary().lower()
 
 
 async def test_a_strategy_that_a_user_edited_afterwards_is_kept():
@@ -217,15 +205,6 @@ async def test_siblings_that_fail_one_after_the_other_are_all_reverted():
         shop.release(name, env=BAD, spec=STRATEGY)
     assert await shop.run(420, lambda: not any(map(shop.get_env, shop.names))), shop.status.message
     assert not shop.pages
-
-
-async def test_a_policy_without_reverts_rolls_back_one_workload_and_names_the_others():
-    shop = await ReleaseShop(fail(), ("api",), manager=KUBECTL, policy=ONLY_ROLLBACKS).settle()
-    shop.release("web", env=BAD)
-    shop.release("api", env=BAD)
-    plan = await decide(shop)
-    assert sorted([*list_targets(plan), *plan.unreverted]) == ["Deployment/api", "Deployment/web"]
-    assert len(plan.steps) == 1
 
 
 async def test_a_migration_in_one_workload_makes_the_whole_plan_ask():

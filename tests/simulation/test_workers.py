@@ -176,8 +176,9 @@ async def test_without_detection_a_backlog_alert_leads_to_the_rollback():
 async def test_an_edit_that_renames_the_queue_is_reverted():
     shop = await start()
     shop.worker.roll_out(env=shop.env | {"QUEUE_NAME": "order"})
-    await shop.approve("RollbackRollout")
-    assert_remediated(await shop.finish())
+    incident = await shop.finish()
+    assert incident.status.action == "RollbackRollout"
+    assert_remediated(incident)
 
 
 async def test_a_harmful_config_map_edit_is_reverted():
