@@ -42,16 +42,23 @@ def is_auto_withheld(spec: Mapping[str, Any]) -> bool:
     )
 
 
+def list_unmet_choices(spec: Mapping[str, Any]) -> list[str]:
+    """Return each way in which the policy does less than its author chose, because of its removed settings."""
+    unmet = []
+    if is_auto_withheld(spec):
+        unmet.append("the policy runs in mode Approve, because mode Auto now applies fixes that it did not allow")
+    had_analysis = _read(spec, "releaseAnalysis") in ("Enabled", "Report") or _read(spec, "workers.detection")
+    if had_analysis and spec.get("detection") == "Alerts":
+        unmet.append("releases and queue workers are no longer judged; set detection: Watch")
+    return unmet
+
+
 def describe_removed_settings(spec: Mapping[str, Any]) -> str:
     """Name the spec's removed settings and their effect. Return an empty string if it has none."""
     if not (paths := list_removed_settings(spec)):
         return ""
-    effect = (
-        "the policy runs in mode Approve, because mode Auto now applies fixes that it did not allow"
-        if is_auto_withheld(spec)
-        else "they have no effect"
-    )
-    return f"these settings were removed: {', '.join(paths)}; {effect}"
+    effects = "; ".join(list_unmet_choices(spec)) or "they have no effect"
+    return f"these settings were removed: {', '.join(paths)}; {effects}"
 
 
 def advise_removal(name: str, spec: Mapping[str, Any]) -> str:

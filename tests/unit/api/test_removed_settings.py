@@ -134,6 +134,7 @@ async def test_the_advised_patch_deletes_every_removed_setting_and_nothing_else(
     [
         (DEFAULT, "False", "RemovedSettings", "the policy runs in mode Approve"),
         (PRESET, "True", "RemovedSettings", "they have no effect"),
+        (PRESET | {"detection": "Alerts"}, "False", "RemovedSettings", "are no longer judged; set detection: Watch"),
         (MINIMAL, "True", "Accepted", "mode Auto"),
     ],
 )

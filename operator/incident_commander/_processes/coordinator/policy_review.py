@@ -21,7 +21,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import GitOps, Mode, PolicyMatch, RemediationPolicy
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.api.reasons import PolicyReason
-from incident_commander.api.removed_settings import advise_removal, describe_removed_settings, is_auto_withheld
+from incident_commander.api.removed_settings import advise_removal, describe_removed_settings, list_unmet_choices
 
 _CHARACTER_CLASS = re.compile(r"\[!?[^\[\]]+\]")
 _GLOB_CHARACTERS = frozenset("abcdefghijklmnopqrstuvwxyz0123456789-*?")
@@ -89,11 +89,11 @@ def _update_conditions(
 
 
 def _check_settings(policy: RemediationPolicy, stored_spec: Mapping[str, Any]) -> Verdict:
-    """Accept the policy, unless its removed settings keep it from its mode."""
+    """Accept the policy, unless its removed settings make it do less than its author chose."""
     if not (removed := describe_removed_settings(stored_spec)):
         return True, PolicyReason.ACCEPTED, _summarize(policy)
     message = f"{removed}; {advise_removal(policy.metadata.name, stored_spec)}"
-    return not is_auto_withheld(stored_spec), PolicyReason.REMOVED_SETTINGS, message
+    return not list_unmet_choices(stored_spec), PolicyReason.REMOVED_SETTINGS, message
 
 
 def _summarize(policy: RemediationPolicy) -> str:
