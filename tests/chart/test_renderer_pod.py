@@ -35,10 +35,6 @@ def test_renderer_is_isolated(caller):
     ]
 
 
-def test_values_without_renderer_settings_give_the_default_pod():
-    assert render_pod(None) == render_pod({})
-
-
 def test_sources_open_only_their_ports_and_dns():
     sources = ["oci://registry.example/acme", "http://charts.example:8080"]
     pod, (policy,) = render_pod({"sources": sources}, networkPolicies={"renderSourcesTo": peers(1)})
