@@ -4,26 +4,20 @@ from collections.abc import Iterator
 
 import pytest
 
-from e2e.harness.api import path_of
 from e2e.harness.scanner import render_detector_rbac
 from incident_commander.api import kinds
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.settings import PREFIX
-from tests.controlplane.server import ApiError
 from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.house import House
+from tests.functional.installed import apply_manifests
 from tests.functional.operator.case import Case, remedied_once
 from tests.ports import free_port
 
 
 @pytest.fixture
 def detector(house: House, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
-    for manifest in render_detector_rbac(read_helm_releases=True):
-        try:
-            house.plane.request("POST", path_of(manifest).rpartition("/")[0], manifest)
-        except ApiError as error:
-            if error.reason != "AlreadyExists":  # Tests share the API server.
-                raise
+    apply_manifests(house.plane, render_detector_rbac(read_helm_releases=True))
     request = house.plane.request("POST", kinds.SERVICE_ACCOUNT.path(OPERATOR_NAMESPACE, "detector") + "/token", {})
     (token := house.folder / "detector.token").write_text(request["status"]["token"])
     monkeypatch.setitem(house.settings, f"{PREFIX}SCANNER_GATEWAY_URL", f"http://127.0.0.1:{house.ports['gateway']}")
