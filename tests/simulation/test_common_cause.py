@@ -160,16 +160,17 @@ async def test_simultaneous_bad_releases_are_rolled_back_without_waiting() -> No
     assert all(entry.reason != Reason.CORRELATING for one in incidents for entry in one.status.timeline)
 
 
-@pytest.mark.parametrize(("peer_lead_seconds", "restarts"), [(0, False), (200, True)])
-async def test_peers_count_before_their_alerts_arrive(peer_lead_seconds: int, restarts: bool) -> None:
+@pytest.mark.parametrize(("peer_lead_seconds", "is_alone"), [(0, False), (200, True)])
+async def test_peers_count_before_their_alerts_arrive(peer_lead_seconds: int, is_alone: bool) -> None:
     tenants = Tenants([""] * 3)
     tenants.system.engine.receiver = tenants.deliver_first_team
     await tenants.run_outage([], 700)
     await tenants.run_outage(TEAMS[1:], peer_lead_seconds)
     await tenants.run_outage(TEAMS, 300)
     (incident,) = tenants.system.incidents()
-    assert bool(incident.status.execution.attempts) == restarts
-    assert ("also began failing" in str(tenants.inboxes["chat"].notices)) != restarts
+    plan = incident.status.plan
+    assert (bool(plan) and plan.autonomy.rule == "TimingOnly", incident.status.execution.attempts) == (is_alone, [])
+    assert ("also began failing" in str(tenants.inboxes["chat"].notices)) != is_alone
 
 
 def use_recreate(deployment):

@@ -37,9 +37,9 @@ class MigratingShop(Shop):
         return {"target": {"kind": "Deployment", "name": "web"}, "patch": patch}
 
 
-async def test_only_an_earlier_image_is_refused_after_a_migration():
+async def test_only_an_earlier_image_is_refused_after_a_migration_that_must_not_be_rolled_back():
     shop = await MigratingShop().wait(660)
-    shop.web.roll_out(tag="1.1")
+    shop.web.roll_out(tag="1.1", change="do not roll back")
     await shop.until(lambda: shop.system.incidents() and shop.system.settled())
     assert "DataMigrated" in {plan.reason for plan in shop.incident.status.rejected_plans}
 
@@ -51,6 +51,15 @@ async def test_only_an_earlier_image_is_refused_after_a_migration():
     assert "migrated" in shop.incident.status.plan.approval_reason
     shop.decide("Approve")
     assert ((await shop.finish("forward")).verdict, shop.tag) == (FixVerdict.REMEDIATED, "1.2")
+
+
+async def test_an_earlier_image_is_marked_as_unsafe_after_a_migration():
+    shop = await MigratingShop().wait(660)
+    shop.web.roll_out(tag="1.1")
+    await shop.until(lambda: shop.system.incidents() and shop.system.settled())
+    await shop.propose(shop.set_image("1.0"))
+    plan = shop.incident.status.plan
+    assert (plan.autonomy.way_back, "0042_drop_total" in plan.approval_reason, shop.tag) == ("Unsafe", True, "1.1")
 
 
 @pytest.mark.parametrize(("lines", "tag"), [(MIGRATION, "1.1"), (("starting",), "1.0")])

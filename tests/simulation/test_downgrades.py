@@ -68,16 +68,22 @@ async def test_the_rollback_past_a_release_whose_logs_are_gone_needs_approval(st
     await app.expect_request("RollbackRollout", "also discards revision 2")
 
 
-async def test_a_restart_of_a_bad_release_does_not_delay_its_rollback():
+async def test_a_restart_of_a_bad_release_loses_its_first_log_so_the_rollback_needs_approval():
     app = await App(lambda c: Behaviour() if c.tag == "1" else crash()).wait()
     app.release()
     await app.wait(20)
     app.restart()
-    await app.expect_fix()
+    await app.expect_request("RollbackRollout", "its log is gone")
 
 
-async def test_the_change_cause_of_a_skipped_release_forbids_the_rollback():
+async def test_a_migration_in_the_change_cause_of_a_skipped_release_makes_the_rollback_unsafe():
     app = await release_twice(crash(), "v2 with database migration")
+    await app.expect_request("RollbackRollout", "v2 with database migration")
+    assert app.status.plan.autonomy.way_back == "Unsafe"
+
+
+async def test_the_change_cause_of_a_skipped_release_can_forbid_the_rollback():
+    app = await release_twice(crash(), "v2 with database migration, do not roll back")
     await app.expect(Phase.ESCALATED)
     assert "DataMigrated" in {plan.reason for plan in app.status.rejected_plans}
 
@@ -86,7 +92,7 @@ async def test_a_later_edit_does_not_lift_the_rejection_of_a_rollback():
     app = App(lambda c: crash() if "new" in c.env["MQ_HOST"] else Behaviour(), env={"MQ_HOST": "mq.example.com"})
     await app.wait()
     app.edit(env=[{"name": "MQ_HOST", "value": "new.example.com"}])
-    await app.expect_request("RollbackRollout", "new endpoint")
+    await app.expect_request("RollbackRollout", "an external address")
     app.decide("Reject")
     await app.wait(60)
     app.release("2x")
@@ -100,8 +106,9 @@ async def test_an_unready_release_that_migrated_is_not_restarted():
     unready = Behaviour(accepts_probes=lambda: False, start_lines=lines)
     app = await App(lambda c: Behaviour() if c.tag == "1" else unready, replicas=1, strategy="Recreate").wait()
     app.release()
-    await app.expect(Phase.ESCALATED)
-    assert not list_attempts(app)
+    await app.expect_request("RollbackRollout", "0042_drop_title")
+    await app.wait(1000)
+    assert (app.status.phase, list_attempts(app)) == (Phase.ESCALATED, [])
 
 
 async def test_a_second_edit_does_not_hide_that_pods_served_with_a_security_context():
@@ -117,24 +124,24 @@ async def test_a_second_edit_does_not_hide_that_pods_served_with_a_security_cont
     faults.append(Exit(1, ("panic: nil map",)))
     await app.wait(15)
     app.edit(securityContext={"runAsUser": 1001})
-    await app.expect_request("RollbackRollout", "securityContext")
+    await app.expect_request("RollbackRollout", "runAsUser")
 
 
 @pytest.mark.parametrize(
-    ("edit", "action", "reason"),
+    ("edit", "action"),
     [
-        ({"resources": {"limits": {"memory": "300Mi"}}}, "RevertChange", "an external address"),
-        ({"image": "registry.example/shop/app:2x"}, "RollbackRollout", "new endpoint"),
+        ({"resources": {"limits": {"memory": "300Mi"}}}, "RevertChange"),
+        ({"image": "registry.example/shop/app:2x"}, "RollbackRollout"),
     ],
 )
-async def test_a_second_edit_does_not_hide_a_new_endpoint(edit, action, reason):
+async def test_a_second_edit_does_not_hide_a_new_endpoint(edit, action):
     refused = crash("FATAL: dial tcp new.example.com:5672: connect: connection refused")
     app = App(lambda c: refused if "new" in c.env["MQ_HOST"] else Behaviour(), env={"MQ_HOST": "mq.example.com"})
     await app.wait()
     app.edit(env=[{"name": "MQ_HOST", "value": "new.example.com"}])
     await app.wait(15)
     app.edit(**edit)
-    await app.expect_request(action, reason)
+    await app.expect_request(action, "an external address")
 
 
 @pytest.mark.parametrize("edit", [{"env": [{"name": "SCHEMA", "value": "v2"}]}, {"args": ["--schema=v2"]}])
@@ -154,4 +161,4 @@ async def test_a_request_names_the_credential_that_was_rotated_after_a_bad_relea
     app.release()
     await app.wait(15)
     app.edit(env=[{"name": "DB_PASSWORD", "value": "rotated"}])
-    await app.expect_request("RollbackRollout", "new credential in DB_PASSWORD")
+    await app.expect_request("RollbackRollout", "DB_PASSWORD")

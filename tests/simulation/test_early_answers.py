@@ -4,7 +4,6 @@ from datetime import timedelta
 
 from incident_agents._voters.evidence_source import EvidenceSource
 from incident_commander.api.incident import Outcome, Phase
-from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Diagnosis, Hypothesis
 from tests.simulation.test_common_cause import Tenants
 from tests.simulation.test_ready_pod_outages import Teams
@@ -33,7 +32,7 @@ async def test_a_blip_still_pages_nobody():
     assert not any(e.phase is Phase.ESCALATED for e in teams.system.incidents()[0].status.timeline)
 
 
-async def test_a_cause_that_shows_after_the_page_still_leads_to_a_fix(monkeypatch):
+async def test_a_cause_that_shows_after_the_page_still_leads_to_a_plan(monkeypatch):
     tenants, diagnose = Tenants([""]), EvidenceSource.diagnosis
 
     async def miss_cause_until_page(*arguments, **options):
@@ -47,4 +46,4 @@ async def test_a_cause_that_shows_after_the_page_still_leads_to_a_fix(monkeypatc
     await tenants.run_outage(["alpha"], 280)
     (incident,) = tenants.system.incidents()
     assert measure_wait(incident) < timedelta(seconds=12)
-    assert Reason.APPLIED in [entry.reason for entry in incident.status.timeline]
+    assert (incident.status.phase, incident.status.plan.steps[0].action) == (Phase.AWAITING_APPROVAL, "RestartRollout")
