@@ -54,12 +54,12 @@ async def run_printed_command(shop, message, folder):
     return shop.world.api.get(kinds.DEPLOYMENT, "shop", "web")["spec"]
 
 
-async def test_a_rollback_names_the_strategy_and_a_command_that_reverts_it(tmp_path):
-    shop = await break_release(STRATEGY)
+async def test_a_rollback_names_the_replicas_and_a_command_that_reverts_them(tmp_path):
+    shop = await break_release({"replicas": 3})
     message = await read_final_message(shop)
-    assert f"{REMAINDER}. To revert the rest" in message
+    assert "Deployment/web was only partly reverted. Still changed: spec.replicas. To revert the rest" in message
     spec = await run_printed_command(shop, message, tmp_path)
-    assert spec["strategy"]["rollingUpdate"]["maxUnavailable"] == 0
+    assert spec["replicas"] == shop.web.replicas
     assert spec["template"]["spec"]["containers"][0]["image"].endswith(":1.0")
 
 

@@ -13,7 +13,7 @@ from tests.simulation.test_detection import Shop
 from tests.unit.cli.stage import Stage, words
 from tests.unit.processes.console.rest.harness import Identity, connect, fetch
 
-POOLER = "[pgbouncer]\npool_mode = session\nignore_startup_parameters = {}\nadmin_users = unrelated\n"
+POOLER = "[pgbouncer]\npool_mode = session\nignore_startup_parameters = {}\nadmin_users = bystander\n"
 OLD, NEW = "extra_float_digits", "search_path"
 
 
@@ -54,7 +54,7 @@ async def test_the_lines_of_a_reverted_configmap_are_shown_only_to_its_readers()
     (incident,) = await shop.inject(steps, 200)
     assert (incident.status.phase, incident.status.plan.steps[0].target.kind) == (Phase.AWAITING_APPROVAL, "ConfigMap")
     for view in await read_views(shop, incident, may_read=True):
-        assert (OLD in view, NEW in view, "unrelated" in view) == (True, True, False)
+        assert (OLD in view, NEW in view, "bystander" in view) == (True, True, False)
     hidden = [*await read_views(shop, incident, may_read=False), *map(repr, shop.system.destinations["pager"].notices)]
     assert not [view for view in hidden if OLD in view or NEW in view]
 

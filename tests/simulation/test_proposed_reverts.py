@@ -86,7 +86,7 @@ def test_a_shared_object_is_reverted_by_the_approver_and_verified(monkeypatch):
     assert "MixedWriters" in explain(mixed)
     assert asyncio.run(bot.propose(step)).phase is FixPhase.AWAITING_APPROVAL, bot.status.message
     plan = user.status.plan
-    assert (plan.fix_proposal.name, plan.steps[0].action, plan.unanswered_seconds) == ("fix", "RevertAsApprover", None)
+    assert (plan.fix_proposal.name, plan.steps[0].action, plan.needs_approval) == ("fix", "RevertAsApprover", True)
     assert f"- {ENFORCE}: baseline" in user.run("approve")
     asyncio.run(bot.wait_for(FixPhase.FINISHED))
     assert (bot.status.verdict, is_enforced(site)) == (FixVerdict.REMEDIATED, False), bot.status.message

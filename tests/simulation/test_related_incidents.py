@@ -119,7 +119,7 @@ async def test_late_alerts_join_an_escalation_and_page_only_if_more_severe():
 
 
 @pytest.mark.parametrize("blog_calls", ["http://sso.login.svc", "http://web.shop:8080"], ids=["direct", "chain"])
-async def test_a_hung_shared_service_is_restarted_and_its_callers_wait(blog_calls):
+async def test_a_hung_shared_service_is_restarted_after_one_page_and_its_callers_wait(blog_calls):
     platform, hung = Platform(), set()
     platform.deploy("sso", lambda c: Behaviour(accepts_probes=lambda: c.pod["metadata"]["name"] not in hung), "login")
     caller = Behaviour(accepts_probes=lambda: bool(platform.list_ready("sso", "login")))
@@ -127,9 +127,14 @@ async def test_a_hung_shared_service_is_restarted_and_its_callers_wait(blog_call
         platform.deploy("web", lambda _: caller, namespace, env={"UPSTREAM_URL": url})
     await platform.run(seconds=700)
     hung |= platform.list_ready("sso", "login")
-    await platform.run(seconds=360)
+    await platform.run(seconds=240)
+    (request,) = (i for i in platform.system.incidents() if i.status.phase is Phase.AWAITING_APPROVAL)
+    approval = {"planDigest": request.status.plan.digest, "decision": "Approve", "approver": "kim"}
+    spec = request.spec.to_json() | {"approval": approval}
+    platform.world.edit(kinds.INCIDENT, "login", request.metadata.name, spec=spec)
+    await platform.run(seconds=180)
     assert platform.list_changed() == ["Deployment/login/sso"]
-    assert Stage.CALL not in platform.list_stages()
+    assert platform.list_stages().count(Stage.CALL) == 1
 
 
 async def test_two_teams_that_release_the_same_delayed_crash_are_both_rolled_back():

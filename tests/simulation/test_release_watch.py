@@ -1,11 +1,13 @@
 """Release analysis in the detector. No alert rule fires unless a test says so."""
 
 from dataclasses import replace
+from unittest.mock import AsyncMock
 
 import pytest
 from rich.console import Console
 
 from incident_commander._cli.render.incident import render_incident_page
+from incident_commander._processes.scanner.detection.queue_watch import QueueWatch
 from incident_commander._reporting.reports.surroundings import read_report_context
 from incident_commander.api import kinds
 from incident_commander.api.incident import AlertStatus, Outcome, Phase
@@ -173,14 +175,15 @@ async def test_a_verdict_is_one_event_and_ends_the_queries(queries, rate, verdic
     assert len(queries) == count > 0
 
 
-async def test_a_pending_verdict_lists_the_namespace_only_after_a_change(queries):
+async def test_a_pending_verdict_lists_the_namespace_only_after_a_change(queries, monkeypatch):
+    monkeypatch.setattr(QueueWatch, "reconcile", AsyncMock())  # Its discovery lists the namespace on a timer.
     shop = Shop(rate=0.05)
 
     def count_lists():
         calls = (entry.call for entry in shop.world.audit.entries)
         return sum(call.verb == "list" and call.user.endswith(DETECTOR) for call in calls)
 
-    await shop.release("2", 120)  # Change analysis lists it once more after the rollout.
+    await shop.release("2", 60)
     lists, sent = count_lists(), len(queries)
     await shop.wait(135)  # The discovery of metrics is repeated after two minutes.
     assert count_lists() == lists

@@ -30,15 +30,14 @@ async def test_a_migration_is_quoted_once_and_the_second_vote_sends_nothing():
     assert (request.count(MIGRATION), "spec." in request) == (1, False)
 
 
-async def test_an_unanswered_restart_is_announced_once_and_keeps_the_advice():
+async def test_an_unanswered_restart_escalates_and_promises_no_write():
     shop = await PresetShop(lambda _: {}).settle()
     shop.change_running_pods(accepts_probes=lambda: False)
     await shop.decide()
-    events, (request, announcement, _) = await finish(shop)
-    assert events == ["ApprovalRequired", "Acting", "Ended"]
-    assert "5 min after this page. To stop it, run `kubectl incident claim" in request
-    assert "do not rely on it" in announcement
-    assert ("kubectl incident undo" in announcement, "rollout restart" in announcement) == (True, False)
+    events, (request, escalation) = await finish(shop, Outcome.EXPIRED)
+    assert events == ["ApprovalRequired", "Escalated"]
+    assert ("kubectl incident approve" in request, "after this page" in request) == (True, False)
+    assert "not approved in time" in escalation
 
 
 async def test_mild_harm_gets_one_message():

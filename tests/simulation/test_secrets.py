@@ -8,6 +8,7 @@ import string
 from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import replace
 from datetime import timedelta
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -37,6 +38,7 @@ from incident_commander.api.names import LABEL_MANAGED, OPERATOR_NAMESPACE
 from incident_commander.api.policy import Mode
 from incident_commander.log_level import LogLevel
 from incident_rehearsal._campaign.invariants.leaks import check_leaks, find_leaks
+from incident_rehearsal._campaign.users import decide
 from incident_rehearsal._simulator.behaviour import Behaviour, Context, Exit
 from incident_rehearsal._simulator.prometheus.recorded import RecordedPrometheus
 from incident_rehearsal._simulator.scenarios.scenario import Service
@@ -164,6 +166,15 @@ class Outage:
         self.bad = self.template
 
     async def settle(self) -> None:
+        """Run to the end. In mode Auto a user approves, because a change of credentials needs that."""
+
+        def is_requested() -> bool:
+            statuses = (incident.status for incident in self.system.incidents())
+            return any((status.mode, status.phase) == (Mode.AUTO, Phase.AWAITING_APPROVAL) for status in statuses)
+
+        await self.system.engine.run(seconds=1800, until=lambda: self.system.settled() or is_requested())
+        if is_requested():
+            decide(None, SimpleNamespace(world=self.world), "approve", self.incident.to_json())
         await self.system.engine.run(seconds=1800, until=self.system.settled)
         await self.system.engine.run(seconds=30)
 

@@ -39,8 +39,8 @@ async def test_rotated_credential_needs_approval() -> None:
     assert "credential" in await shop.expect_approval_request()
 
 
-async def test_hardened_security_context_that_never_worked_is_rolled_back() -> None:
+async def test_hardened_security_context_needs_approval_even_if_it_never_worked() -> None:
     shop = Shop(program=lambda c: CRASHING if c.pod["spec"]["containers"][0].get("securityContext") else Behaviour())
     await shop.system.engine.run(seconds=900)
     shop.web.roll_out(container={"securityContext": {"readOnlyRootFilesystem": True}})
-    await shop.expect_fix("rollback-bad-rollout")
+    assert "access control (readOnlyRootFilesystem)" in await shop.expect_approval_request()
