@@ -63,6 +63,17 @@ class Site(Store):
     def is_past(self, seconds):
         return self.world.clock.elapsed() > QUIET_SECONDS + seconds
 
+    async def approve_request(self):
+        def list_requests():
+            stored = self.world.api.store.scan(kinds.INCIDENT)
+            return [i["metadata"]["name"] for i in stored if i.get("status", {}).get("phase") == "AwaitingApproval"]
+
+        assert await self.system.engine.run(seconds=2400, until=list_requests), "no approval was requested"
+        incident = next(incident for incident in self.system.incidents() if incident.metadata.name in list_requests())
+        self.decide(
+            incident, approval={"approver": "ana", "decision": "Approve", "planDigest": incident.status.plan.digest}
+        )
+
     async def await_verdict(self):
         """Return the status of the Incident whose fix is judged first, once its undo and messages are through."""
 
@@ -149,6 +160,7 @@ async def test_a_restart_whose_pods_wait_for_a_node_is_not_undone():
     hung = {pod["metadata"]["name"] for pod in site.list_pods("api")}
     steer(site.world, "api", answer_status=lambda pod: 503 if pod["metadata"]["name"] in hung else 200)
     site.cordon()
+    await site.approve_request()
     status = await site.await_verdict()
     assert (status.phase, status.execution.attempts[0].outcome) == ("Escalated", "Applied"), status.message
     assert "wait for a node" in status.message
@@ -218,7 +230,9 @@ async def test_a_restart_gets_no_credit_for_a_database_that_returns():
 
     site.deploy("api", lambda context: replace(IDLE, answer_status=read_status(context)))
     steer(site.world, "api", answer_status=read_status)
-    assert_closed_without_credit(site, await site.await_verdict(), "before it became Ready")
+    await site.approve_request()
+    stages = (Stage.CALL, Stage.OVER)
+    assert_closed_without_credit(site, await site.await_verdict(), "before it became Ready", stages)
 
 
 async def slow_down_one_pod(rate):
@@ -246,7 +260,7 @@ async def test_an_eviction_gets_credit_only_if_the_other_pods_carry_the_load(mon
     site = await slow_down_one_pod(rate)
     status = await site.await_verdict()
     if rate == 30:
-        assert_closed_without_credit(site, status, "first made it worse")
+        assert (status.phase, "made the service worse" in status.message) == ("Escalated", True), status.message
     else:
         assert status.outcome == "Remediated", status.message
 
