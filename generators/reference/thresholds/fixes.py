@@ -156,7 +156,7 @@ def _describe_journal() -> Section:
 def _describe_scorecard() -> Section:
     return Section(
         "Scorecard",
-        "See the [criteria for Auto](scorecard.md#criteria-for-auto) and the [switches](scorecard.md#switches).",
+        "See the [criteria for Auto](scorecard.md#criteria-for-auto).",
         [
             ("Lower end of the agreement's interval", f"At least {percent(tally._MIN_AGREEMENT)}"),
             ("Days with an agreement", f"At least {tally._MIN_DAYS}"),
