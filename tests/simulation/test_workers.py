@@ -153,6 +153,8 @@ async def test_a_harmful_release_is_detected_and_rolled_back(tag, broker):
     shop = await start(broker=broker)
     released_at = shop.world.clock.now()
     shop.worker.roll_out(tag=tag)
+    if tag == "slow":  # The worker may have begun to batch.
+        await shop.approve("RollbackRollout")
     incident = await shop.finish()
     assert_remediated(incident)
     (alert,), top = incident.spec.alerts, incident.status.hypotheses[0]
