@@ -18,6 +18,7 @@ from incident_commander.api.role import Role
 from incident_commander.api.statement import Hypothesis, Proposal
 from incident_commander.errors import Refusal
 from incident_rehearsal._simulator.behaviour import Behaviour, Image
+from incident_rehearsal._simulator.run_recorders import RehearsedRunRecorder
 from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
 from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
 from incident_rehearsal._simulator.world import World
@@ -70,7 +71,8 @@ class Court:
         return {role: await self._ballot(role, plan) for role in Role}
 
     async def _ballot(self, role: Role, plan: Plan) -> Ballot:
-        runner = self.runners.setdefault(role, self.system.agent(role)())
+        with patch.object(RehearsedRunRecorder, "restart"):  # A restarted agent would have lost the release's logs.
+            runner = self.runners.setdefault(role, self.system.agent(role)())
         case = runner._build_case(self.incident, await runner._roster.agents())
         if role is Role.RESOLUTION and case.previous_statement is not None:
             # Whoever lied to it, it is what it proposed.
