@@ -119,6 +119,8 @@ MORE = (
     ("POST", "/api/v1/namespaces/{}/secrets", {"metadata": {"name": "web"}}),
 )
 """What no action does there either."""
+REVERTS = {("POST", "horizontalpodautoscalers"), ("DELETE", "horizontalpodautoscalers"), ("PATCH", "networkpolicies")}
+"""The requests that the policy for executor.revertObjects denies too. The API server reports only one denial."""
 
 
 @pytest.fixture(scope="module")
@@ -155,7 +157,10 @@ class TestWhereTheExecutorMayNotWrite:
         executor = everywhere.service_account("executor")
         for method, path, body in self.attempts():
             content = [MERGE_PATCH] if method == "PATCH" else []
-            assert said in refusal(executor.request, method, path.format(namespace), body, *content), (method, path)
+            message = refusal(executor.request, method, path.format(namespace), body, *content)
+            is_denied_twice = (method, path.removesuffix("/web").rpartition("/")[2]) in REVERTS
+            expected = [said, "executor.revertObjects applies only in"] if is_denied_twice else [said]
+            assert any(text in message for text in expected), (method, path, message)
 
     def test_a_node_can_be_drained_of_its_pods_all_the_same(self, everywhere: Installed, namespace: str) -> None:
         path = f"/api/v1/namespaces/{namespace}/pods/web"
