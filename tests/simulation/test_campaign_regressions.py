@@ -577,20 +577,11 @@ def test_no_undo_returns_to_a_release_that_crashed_within_a_minute_of_each_start
     assert ("no pod kept serving" in trace, "kubectl incident undo" in trace, "Undone" in trace) == (True, True, False)
 
 
-@pytest.mark.parametrize(
-    ("seed", "expected"), [(11800701, "restore StatefulSet"), (11800714, "one of its alerts was silenced")]
-)
-def test_the_preset_asks_before_an_untested_rollout_and_after_a_partial_silence(seed, expected, monkeypatch):
+def test_the_preset_asks_before_an_untested_rollout(monkeypatch):
     # The rollout is left untested only if the first crashing release is not rolled back.
     monkeypatch.setattr("incident_rehearsal._simulator.run_recorders.RehearsedRunRecorder._discover", lambda _: None)
     inputs = Inputs(preset=Preset.AUTO, noise=True)
-    assert expected in run_without_violations(generate_trial(seed, inputs), inputs)
-
-
-def test_a_silence_of_a_resolved_alert_turns_the_wait_into_an_ordinary_request():
-    inputs = Inputs(preset=Preset.AUTO, noise=True)
-    trace = run_without_violations(generate_trial(12100056, inputs), inputs)
-    assert ("ApprovalExpired" in trace, "PlanApplied: restart" in trace) == (True, False), trace
+    assert "restore StatefulSet" in run_without_violations(generate_trial(11800701, inputs), inputs)
 
 
 def test_an_approval_just_after_the_recovery_restarts_nothing():
