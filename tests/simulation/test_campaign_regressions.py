@@ -135,7 +135,9 @@ def test_a_rollback_whose_pod_was_in_a_crash_loop_too_gets_no_credit():
 def test_the_page_for_a_remaining_cause_does_not_cover_the_next_outage(monkeypatch, seed):
     finding = Hypothesis(cause="ApplicationError", confidence=70, summary="errors", analyser=ONGOING_ERRORS)
     monkeypatch.setattr("incident_agents._voters.diagnosis.aftermath.find_ongoing_errors", lambda *_: finding)
-    trace = run_without_violations(generate_trial(seed, Inputs()))
+    trial = generate_trial(seed, Inputs())
+    approval = Activity("approve", trial.faults[0].service, 0)
+    trace = run_without_violations(replace(trial, activities=(*trial.activities, approval)))
     assert trace.index("CauseRemains") < trace.index("FailureChanged"), trace
 
 
