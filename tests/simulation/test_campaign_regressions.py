@@ -40,7 +40,10 @@ def run_without_violations(trial, inputs=None):
 
 
 def test_a_release_during_a_vote_neither_uses_up_the_rounds_nor_counts_as_a_recovery():
-    trace = run_without_violations(generate_trial(940070, Inputs()))
+    trial = generate_trial(940070, Inputs())
+    # The release must remove the pod before a quorum has approved its eviction.
+    release = replace(trial.second_events[0], phase="Diagnosing", delay_seconds=1.5)
+    trace = run_without_violations(replace(trial, second_events=(release,)))
     assert ("QuorumRejected" in trace, "FailureChanged" in trace, "SelfHealed" in trace) == (True, True, False), trace
 
 
