@@ -460,7 +460,8 @@ def test_the_undo_of_a_restart_is_no_further_restart():
     trial = generate_trial(930019, Inputs())
     downtime, *others = trial.disruptions  # It must end so late that the next deadlock falls into the verification.
     downtime = replace(downtime, params={**downtime.params, "seconds": 480})
-    trace = run_without_violations(replace(trial, disruptions=(downtime, *others)))
+    activities = (*trial.activities, Activity("approve", trial.faults[0].service, 0))
+    trace = run_without_violations(replace(trial, disruptions=(downtime, *others), activities=activities))
     assert "nothing to undo, because the restart has replaced every pod" in trace, trace
 
 
