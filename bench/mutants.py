@@ -10,6 +10,7 @@ from typing import Any
 
 from incident_commander._core.consensus import certificate
 from incident_commander._core.consensus.autonomy.recency import needs_recent_votes
+from incident_commander._core.tables.autonomy.facts import WayBack
 from incident_commander._facts.redaction import outbound, redactor, tenancy
 from incident_commander._fixes.actions import withholding
 from incident_commander._fixes.actions.patch.effects import is_low_risk
@@ -18,7 +19,8 @@ from incident_commander._fixes.guards import enabled
 from incident_commander._fixes.guards.chain import CHAIN
 from incident_commander._fixes.guards.claim import require_unclaimed
 from incident_commander._fixes.planning import blast_radius, data, planner, prevention
-from incident_commander._fixes.planning.approval import harmful_changes, intent, onset, permissions
+from incident_commander._fixes.planning.approval import onset, permissions
+from incident_commander._fixes.planning.autonomy import way_back
 from incident_commander._fixes.planning.replacement import availability, differences
 from incident_commander._fixes.verification import bystanders
 from incident_commander._processes.coordinator import problem
@@ -84,12 +86,7 @@ MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
     "blast-radius/pending-config": (Mutation(blast_radius.explain_pending_config),),
     "blast-radius/verification": (Mutation(bystanders.check_bystanders, _pass_check),),
     "replacement/differences": (_DIFFERENCES,),
-    "intent/user-edits": (
-        Mutation(intent.explain_user_edit),
-        Mutation(intent.explain_accepted_edit),
-        Mutation(harmful_changes.explain_sensitive_edit),
-        Mutation(harmful_changes.explain_valid_edit),
-    ),
+    "autonomy/proofs": (Mutation(way_back.look_up, lambda answer, *_: answer._replace(way_back=WayBack.SAFE)),),
     "common-cause/correlation": (Mutation(peers.iter_peer_links, lambda *_: ()),),
     "common-cause/onset": (Mutation(onset.find_onset_conflict),),
     "common-cause/dependency": (Mutation(onset.find_dependency_conflict),),

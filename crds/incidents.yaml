@@ -1186,10 +1186,20 @@ spec:
                               maxLength: 256
                             wayBack:
                               description: >-
-                                Whether the state that the plan leads to works with today's data and callers: Safe, Unknown
-                                or Unsafe.
+                                Whether the state that the plan leads to works with today's data and callers: Safe (proven),
+                                Declared, Undeclared, Unknown, Doubtful or Unsafe.
                               type: string
                               maxLength: 256
+                            proof:
+                              description: >-
+                                The row of the table of proofs for the least safe write, such as NeverServed, Declared or
+                                Undeclared.
+                              type: string
+                              maxLength: 256
+                            declareCommand:
+                              description: If the plan lacks only the owner's declaration, the command that gives it.
+                              type: string
+                              maxLength: 1024
                             intent:
                               description: 'Whether the reverted change may protect something: Ordinary or Protective.'
                               type: string
@@ -2718,10 +2728,19 @@ spec:
                           maxLength: 256
                         wayBack:
                           description: >-
-                            Whether the state that the plan leads to works with today's data and callers: Safe, Unknown or
-                            Unsafe.
+                            Whether the state that the plan leads to works with today's data and callers: Safe (proven), Declared,
+                            Undeclared, Unknown, Doubtful or Unsafe.
                           type: string
                           maxLength: 256
+                        proof:
+                          description: >-
+                            The row of the table of proofs for the least safe write, such as NeverServed, Declared or Undeclared.
+                          type: string
+                          maxLength: 256
+                        declareCommand:
+                          description: If the plan lacks only the owner's declaration, the command that gives it.
+                          type: string
+                          maxLength: 1024
                         intent:
                           description: 'Whether the reverted change may protect something: Ordinary or Protective.'
                           type: string
@@ -3727,10 +3746,20 @@ spec:
                               maxLength: 256
                             wayBack:
                               description: >-
-                                Whether the state that the plan leads to works with today's data and callers: Safe, Unknown
-                                or Unsafe.
+                                Whether the state that the plan leads to works with today's data and callers: Safe (proven),
+                                Declared, Undeclared, Unknown, Doubtful or Unsafe.
                               type: string
                               maxLength: 256
+                            proof:
+                              description: >-
+                                The row of the table of proofs for the least safe write, such as NeverServed, Declared or
+                                Undeclared.
+                              type: string
+                              maxLength: 256
+                            declareCommand:
+                              description: If the plan lacks only the owner's declaration, the command that gives it.
+                              type: string
+                              maxLength: 1024
                             intent:
                               description: 'Whether the reverted change may protect something: Ordinary or Protective.'
                               type: string

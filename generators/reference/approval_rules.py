@@ -1,14 +1,16 @@
-"""The reference of the autonomy table and its approval rules."""
+"""The reference of everything that may happen without an approval."""
 
+from collections.abc import Iterable
 from enum import Flag
 
 from generators.reference.decision_tables import format_conditions, format_facts
-from incident_commander._core.consensus.autonomy.late_rules import LATE_RULES
 from incident_commander._core.consensus.autonomy.recency import MAX_VOTE_AGE, REVOTE_AFTER
 from incident_commander._core.consensus.autonomy.record import format_name
-from incident_commander._core.tables.autonomy.facts import AutonomyFacts
+from incident_commander._core.tables.autonomy.facts import AutonomyFacts, WayBack
+from incident_commander._core.tables.autonomy.proofs import PROOF_TABLE
+from incident_commander._core.tables.autonomy.rules import ApprovalRule, Caution, Condition, LateRule, Permission, Veto
 from incident_commander._core.tables.autonomy.table import AUTONOMY_TABLE
-from incident_commander._fixes.planning.approval.table import RULES, PlanRule, WriteRule
+from incident_commander._core.tables.autonomy.way_back_facts import WayBackFacts
 from incident_commander.api.autonomy import AutonomyDecision
 
 _DECISIONS = {
@@ -17,37 +19,65 @@ _DECISIONS = {
     AutonomyDecision.ASK: "ask",
     AutonomyDecision.APPLY: "**apply**",
 }
-_PAGE = r"""\# Autonomy table and approval rules
+_PAGE = r"""\# What runs without approval
 
 <!-- Made by `make generate` from operator/incident_commander/_core/tables/autonomy/; change that. -->
 
-One table decides who applies a plan in mode Auto. The planner reduces the plan to the [facts](#facts) below, and **the
-first row that matches decides**. Mode Approve asks where the table would apply, and mode Observe only recommends.
-[Policies](../policies.md#what-it-does-by-itself) explains the four answers. `status.plan.autonomy` holds the row's
-code and the facts.
+**In mode Auto, a write is automatic only if it has a [proof](#proofs), or the workload's owner has
+[declared](../rollbacks.md#declare-that-a-rollback-is-safe) its deployments safe to roll back.** It must also meet the
+[conditions](#conditions), and no [veto](#vetoes) may apply. Everything else asks, and nothing is written because nobody
+answered. No setting waives anything on this page.
+
+Every voting agent derives the answer for itself. Immediately before it writes, the executor checks again everything
+that the objects show. It reads no logs or metrics, and relies on the votes for those. [Guards](guards.md), budgets,
+freeze windows and GitOps ownership apply as well.
+
+## Proofs
+
+Each write of a plan is reduced to [a few facts](#facts-of-a-write), and **the first row that matches decides**. The
+least safe write decides for the plan, and `status.plan.autonomy.proof` holds its row. A restart that only loads what
+the same plan restores belongs to that revert.
+
+| Code | Reason | When | Way back |
+|---|---|---|---|
+{proofs}
+
+## Conditions
+
+The harm must be measured, or a rollout must have failed. The plan also asks if any of these applies:
+
+{conditions}
+
+## Vetoes
+
+A declaration replaces missing evidence, but never overrides evidence. Addresses, credentials and notes are recognised
+by English names and common ports, so use `ask` or `never` for a deployment that must stay.
+
+{vetoes}
+
+## Permissions
+
+{permissions}
+
+These rules need the attempt history, other Incidents or the vote. The executor repeats the first two.
+
+{late_rules}
+
+## Cautions
+
+A request also quotes these doubts. They do not override a declaration.
+
+{cautions}
+
+## The autonomy table
+
+The proofs and rules give the [facts of a plan](#facts-of-a-plan), and the first row that matches decides. Mode Approve
+asks where the table would apply, and mode Observe only recommends. [Policies](../policies.md#what-it-does-by-itself)
+explains the four answers. `status.plan.autonomy` holds the row's code and the facts.
 
 | When | Decision | Code | Reason |
 |---|---|---|---|
 {rows}
-
-Every voting agent derives the answer for itself, and objects to a plan that is more automatic than its own.
-[Guards](guards.md), budgets, freeze windows and GitOps ownership apply to every answer.
-
-## Approval rules
-
-Each rule that applies is evidence for one fact, and can only make that fact worse. Every rule applies under
-every policy, and no setting waives one. The executor repeats the rules that need only the objects,
-immediately before each write.
-
-| Rule | Applies when | Evidence for | Repeated by the executor |
-|---|---|---|---|
-{rules}
-
-These rules need the attempt history, other Incidents or the vote. The executor repeats the first two.
-
-| Rule | Applies when | Evidence for |
-|---|---|---|
-{late_rules}
 
 ## Writes that have waited
 
@@ -62,31 +92,47 @@ ended or become mild, or if the way back has a doubt that the request did not sh
 plan that is still needed is then requested again. An automatic undo that has waited for more than {max_age} seconds
 follows a new [verdict](verdicts.md) in the same way.
 
-## Facts
+## Facts of a write
 
-{facts}"""
+{write_facts}
+## Facts of a plan
+
+{plan_facts}"""
 
 
 def page() -> str:
     """Render the page."""
+    proofs = (
+        f"| `{format_name(row.rule)}` | {row.rule.value} | {format_conditions(row)} | {_format_answer(row.decision)} |"
+        for row in PROOF_TABLE
+    )
     rows = (
         f"| {format_conditions(row)} | {_DECISIONS[row.decision]} | `{format_name(row.rule)}` | {row.rule.value} |"
         for row in AUTONOMY_TABLE
     )
     return _PAGE.format(
+        proofs="\n".join(proofs),
+        conditions=_format_rules(Condition),
+        vetoes=_format_rules(Veto),
+        permissions=_format_rules(Permission),
+        late_rules=_format_rules(LateRule),
+        cautions="\n".join(f"- `{format_name(rule)}`: {rule.value.description}" for rule in Caution),
         rows="\n".join(rows),
-        rules="\n".join(map(_format_rule, RULES)),
-        late_rules="\n".join(f"| {r.code} | {r.description} | {_format_value(r.value)} |" for r in LATE_RULES),
         revote=REVOTE_AFTER.seconds,
         max_age=MAX_VOTE_AGE.seconds,
-        facts=format_facts(AutonomyFacts),
+        write_facts=format_facts(WayBackFacts),
+        plan_facts=format_facts(AutonomyFacts),
     )
 
 
-def _format_rule(rule: WriteRule | PlanRule) -> str:
-    evidence = " ".join((rule.weigh.__doc__ or "").split()).split(". ", 1)[-1] if rule.weigh else ""
-    cells = (evidence or _format_value(rule.value), "yes" if isinstance(rule, WriteRule) else "no")
-    return f"| {rule.code} | {rule.description} | {' | '.join(cells)} |"
+def _format_answer(way_back: WayBack) -> str:
+    name = format_name(way_back).lower()
+    return f"**{name}**" if way_back in WayBack.SAFE | WayBack.DECLARED else name
+
+
+def _format_rules(rules: Iterable[ApprovalRule]) -> str:
+    rows = (f"| `{format_name(r)}` | {r.value.description} | {_format_value(r.value.value)} |" for r in rules)
+    return "\n".join(["| Rule | Applies when | Evidence for |", "|---|---|---|", *rows])
 
 
 def _format_value(value: Flag) -> str:

@@ -41,7 +41,7 @@ class ChartShop(PresetShop):
             destinations={"pager": self},
             reverts_objects=True,
         )
-        world.add_namespace("shop", managed=True)
+        world.add_namespace("shop", managed=True, rollback="safe")
         world.add_node("node-1", cpu="32", memory="64Gi")
         Traffic(world, RequestMonitoring(for_seconds=300, is_proxy=True, window="2m").with_known_names())
 

@@ -19,7 +19,7 @@ class Shop:
         self.notices: list[Notice] = []
         self.world = World(3)
         self.system = RehearsedSystem(self.world, policies=[build_policy(mode)], destinations={"pager": self})
-        self.world.add_namespace("shop", managed=True)
+        self.world.add_namespace("shop", managed=True, rollback="safe")
         self.world.add_node("node-1")
         self.web = Service(self.world, "shop", "web", self._behave, ("1.0", "1.1"), 2)
         self.web.deploy()

@@ -38,7 +38,7 @@ class PresetShop:
             reverts_objects=True,
             fix_proposals=True,
         )
-        world.add_namespace("shop", managed=True)
+        world.add_namespace("shop", managed=True, rollback="safe")
         world.add_node("node-1", cpu="32", memory="64Gi")
         world.set_config("shop", "web", SETTINGS)
         Traffic(world, RequestMonitoring(for_seconds=300, is_proxy=True, window="2m").with_known_names())

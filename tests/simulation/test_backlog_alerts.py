@@ -26,7 +26,7 @@ async def test_a_backlog_pages_about_its_consumer(workers, group, namespace, tar
     policy = build_policy(Mode.AUTO, namespaceGroups=[{"name": "shop", "namespaces": group}])
     system = RehearsedSystem(world, policies=[policy])
     for name in ("shop", "mq"):
-        world.add_namespace(name, managed=True)
+        world.add_namespace(name, managed=True, rollback="safe")
     world.add_node("node-1", cpu="16")
     Service(world, "mq", "rabbitmq", lambda _: Behaviour(), ("1",), 1, port=5672).deploy()
     env = {"AMQP_URL": "amqp://rabbitmq.mq.svc:5672/", "QUEUE": "mail"}

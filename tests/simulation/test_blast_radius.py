@@ -44,7 +44,7 @@ class Shop:
         self.world = World(3, **world)
         self.system = RehearsedSystem(self.world, policies=[build_policy(mode)])
         self.monitor = InvariantMonitor(self.system)
-        self.world.add_namespace("shop", managed=True)
+        self.world.add_namespace("shop", managed=True, rollback="safe")
         self.world.add_node("node", cpu="32", memory="64Gi")
         self.set_timeout("5")
 

@@ -26,7 +26,7 @@ class Shop:
         world = self.world = World(1, target_labels=True)
         policy = build_policy(mode, **{"detection": "Watch", "verification": {"windowSeconds": 180}, **spec})
         self.system = RehearsedSystem(world, policies=[policy])
-        world.add_namespace("shop", managed=True)
+        world.add_namespace("shop", managed=True, rollback="safe")
         world.add_node("node", cpu="32", memory="64Gi")
         Traffic(world, replace(monitoring, is_lazy=True))
         calling = Behaviour(upstreams=("api",))

@@ -51,7 +51,7 @@ class Tenants:
         self.world.add_node("node-1", cpu="32", memory="64Gi")
         self.services = [Service(self.world, team, "api", self._behave, ("1", "2", "bad"), 2) for team in self.errors]
         for service in self.services:
-            self.world.add_namespace(service.namespace, managed=True)
+            self.world.add_namespace(service.namespace, managed=True, rollback="safe")
             service.deploy()
 
     def _behave(self, context: Context) -> Behaviour:

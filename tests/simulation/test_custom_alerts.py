@@ -29,7 +29,7 @@ async def fire(expression: str, *, bad_release: bool = False) -> tuple[Incident,
     system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
     world.add_node("node-1")
     for namespace in ("shop", "bank"):
-        world.add_namespace(namespace, managed=True)
+        world.add_namespace(namespace, managed=True, rollback="safe")
     services = [
         Service(world, "bank" if name == "ledger" else "shop", name, behave, ("1", "bad"), 1) for name in METRICS
     ]

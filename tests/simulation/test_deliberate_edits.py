@@ -36,7 +36,7 @@ class Shop:
     def __init__(self, *, applied: bool = False, program: Program = application, **spec: Any) -> None:
         self.world = World(1)
         self.system = RehearsedSystem(self.world, policies=[build_policy(Mode.AUTO, **spec)])
-        self.world.add_namespace("shop", managed=True)
+        self.world.add_namespace("shop", managed=True, rollback="safe")
         self.world.add_node("node", cpu="32", memory="64Gi")
         create = self.world.kubectl_apply if applied else self.world.apply
         create(kinds.CONFIG_MAP, "shop", {"metadata": {"name": "web"}, "data": SETTINGS})

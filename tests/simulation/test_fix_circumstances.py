@@ -34,7 +34,7 @@ class Site(Store):
         self.world, self.proposals, self.notices, self.rates = World(5), 0, [], {"api": 30}
         options = {"destinations": {"team": self}, "fix_proposals": True, "reverts_objects": True}
         self.system = RehearsedSystem(self.world, policies=[build_policy(mode)], **options)
-        self.world.add_namespace("shop", managed=True)
+        self.world.add_namespace("shop", managed=True, rollback="safe")
         for zone in "abcd":
             self.world.add_node(zone, cpu="16", memory="32Gi")
         Traffic(self.world, monitoring)

@@ -52,7 +52,7 @@ class Shop:
             fix_proposals=True,
         )
         self.world.add_node("node")
-        self.world.add_namespace("shop", managed=True)
+        self.world.add_namespace("shop", managed=True, rollback="safe")
         self.world.set_config("shop", "settings", {"COLOUR": "red"})
         self.web = Service(self.world, "shop", "web", self._run, self.tags, 2, env={"MODE": "fast"}, config="settings")
         self.web.deploy()

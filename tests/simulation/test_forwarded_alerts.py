@@ -25,7 +25,7 @@ async def test_a_dependencys_release_is_rolled_back_on_the_callers_series():
     system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
     world.add_node("node-1")
     for name, consent in {"shop": {FORWARD_ALERTS_TO: "bank"}, "bank": {ACCEPT_ALERTS_FROM: "shop"}}.items():
-        metadata = world.add_namespace(name, managed=True)["metadata"]
+        metadata = world.add_namespace(name, managed=True, rollback="safe")["metadata"]
         world.edit(kinds.NAMESPACE, None, name, metadata={**metadata, "annotations": consent})
 
     async def receive_only_shop(payload):

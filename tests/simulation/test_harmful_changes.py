@@ -41,7 +41,7 @@ class Shop:
     def __init__(self, kind=kinds.DEPLOYMENT, monitoring=CallerMonitoring):
         world = self.world = World(1)
         self.kind, self.system = kind, RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
-        world.add_namespace("shop", managed=True)
+        world.add_namespace("shop", managed=True, rollback="safe")
         for number in range(3):
             world.add_node(f"node-{number}")
         Traffic(world, monitoring())

@@ -28,7 +28,7 @@ async def release_failing_version(labels):
     world = World(1, rules=())
     system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
     world.add_node("node-1")
-    world.add_namespace("shop", managed=True)
+    world.add_namespace("shop", managed=True, rollback="safe")
     settings = GatewaySettings(cluster_labels={"cluster": "east"})
     gateway = Receiver(world.cluster(service_account("gateway")), world.clock, settings, GatewayMetrics())
 
@@ -74,7 +74,7 @@ async def test_a_fault_of_the_alerted_service_loses_no_confidence_in_its_workloa
     world = World(1, rules=())
     system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
     world.add_node("node-1")
-    world.add_namespace("shop", managed=True)
+    world.add_namespace("shop", managed=True, rollback="safe")
     Service(world, "shop", "web", lambda _: Behaviour(), ("1",), 2).deploy()
     await system.engine.run(seconds=1000)
     spec = world.api.get(kinds.SERVICE, "shop", "web")["spec"]

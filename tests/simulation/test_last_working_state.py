@@ -65,7 +65,7 @@ class Site:
         policy["verification"] = {"windowSeconds": 240}
         policies = [build_policy(Mode.AUTO, release_grace_seconds=0, **policy)]
         self.system = RehearsedSystem(world, policies=policies, reverts_objects=reverts_objects)
-        world.add_namespace("shop", managed=True)
+        world.add_namespace("shop", managed=True, rollback="safe")
         world.add_node("a", cpu="32", memory="64Gi")
         Traffic(world, CallerMonitoring())
         world.set_config("shop", "api", {"LAYOUT": "rows", **(settings or {})})

@@ -61,7 +61,7 @@ class Estate:
         self.system = system = RehearsedSystem(world, policies=policies, destinations={"chat": self.inbox})
         world.add_node("node-1")
         for name in ("shop", "pay", "bank"):
-            world.add_namespace(name, managed=True)
+            world.add_namespace(name, managed=True, rollback="safe")
 
         async def receive(payload: dict[str, Any]) -> None:
             if alerts := [alert for alert in payload["alerts"] if alert["labels"]["namespace"] in alerting]:

@@ -40,7 +40,7 @@ class Shop:
         self.world, self.kind = World(1, rules=STOCK_RULES, target_labels=True), kind
         self.system = RehearsedSystem(self.world, policies=[build_policy(policy.pop("mode", Mode.AUTO), **policy)])
         self.monitor = InvariantMonitor(self.system, ())
-        self.world.add_namespace("shop", managed=True)
+        self.world.add_namespace("shop", managed=True, rollback="safe")
         self.world.add_node("node", cpu="32", memory="64Gi")
         self.world.kubectl_apply(kinds.CONFIG_MAP, "shop", {"metadata": {"name": "web"}, "data": GOOD})
         self.web = Service(self.world, "shop", "web", program, ("1", "2"), replicas)

@@ -32,7 +32,7 @@ class Shop:
         self.system = RehearsedSystem(self.world, policies=[build_policy(mode)], destinations={"pager": self.pager})
         self.world.add_node("node-1")
         for name in sorted({"shop", namespace}):
-            self.world.add_namespace(name, managed=True)
+            self.world.add_namespace(name, managed=True, rollback="safe")
         Service(self.world, "shop", "web", lambda _: Behaviour(), ("1",), 1).deploy()
         self.prices = Service(self.world, namespace, "prices", crash_in_release_2, ("1", "2"), 1)
         self.prices.deploy()

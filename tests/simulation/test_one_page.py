@@ -49,7 +49,7 @@ class Frontend:
         policy = build_policy(Mode.AUTO, release_grace_seconds=0)
         self.system = RehearsedSystem(world, policies=[policy], destinations={"pager": self.pager})
         self.run = self.system.engine.run
-        world.add_namespace("shop", managed=True)
+        world.add_namespace("shop", managed=True, rollback="safe")
         world.add_node("node", cpu="32", memory="64Gi")
         Traffic(world, RequestMonitoring(for_seconds=300, window="5m").with_known_names())
         programs = {"1": Behaviour(), "2": Behaviour(exit_after=1, exit=Exit(1, ("panic: nil map",)))}

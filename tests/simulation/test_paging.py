@@ -44,7 +44,7 @@ class Outage:
         self.world.add_node("node", cpu="32", memory="64Gi")
         self.services = []
         for number in range(workloads):
-            self.world.add_namespace(f"team-{number}", managed=True)
+            self.world.add_namespace(f"team-{number}", managed=True, rollback="safe")
             self.services.append(Service(self.world, f"team-{number}", "web", self._program, ("1.0", "1.1", "1.2"), 1))
             self.services[-1].deploy()
 

@@ -49,7 +49,7 @@ class Store(Shop):
         self.system = RehearsedSystem(
             world, policies=[build_policy(Mode.APPROVE, limits={"maxAttempts": 3})], fix_proposals=True
         )
-        world.add_namespace("shop", managed=True)
+        world.add_namespace("shop", managed=True, rollback="safe")
         world.add_node("node", cpu="32", memory="64Gi")
         Traffic(world, monitoring or RequestMonitoring().with_known_names())
         world.set_config("shop", "api", {"MODE": mode})

@@ -56,7 +56,7 @@ class Shop:
         policy = build_policy(mode, release_grace_seconds=0, auto_proposers=["bot"])
         self.system = RehearsedSystem(world, policies=[policy], fix_proposals=True)
         self.history = Memory(world.cluster(), world.clock.now, "incident-commander")
-        world.add_namespace("shop", managed=True)
+        world.add_namespace("shop", managed=True, rollback="safe")
         world.add_node("node", cpu="32", memory="64Gi")
         for name, callee in {"proxy": "web", "web": "db", "db": "", "ledger": ""}.items():
             world.set_config("shop", name, {"MODE": "fast"})

@@ -36,7 +36,7 @@ class Teams:
         monitoring = monitoring or RequestMonitoring(for_seconds=for_seconds, is_proxy=True)
         Traffic(self.world, monitoring.with_known_names() if has_known_metrics else monitoring)
         for team, host in upstreams.items():
-            self.world.add_namespace(team, managed=True)
+            self.world.add_namespace(team, managed=True, rollback="safe")
             env = {"UPSTREAM_URL": f"http://{host}"} if host else {}
             self.apis[team] = Service(self.world, team, "api", self._behave, ("1", "2", "bad"), 1, env=env)
             self.apis[team].deploy()

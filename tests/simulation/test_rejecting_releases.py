@@ -35,7 +35,7 @@ class Shop:
         world = self.world = World(1, target_labels=True)
         policy = build_policy(Mode.AUTO, detection=detection, verification={"windowSeconds": 240})
         self.system, self.keeps_rejecting = RehearsedSystem(world, policies=[policy]), False
-        world.add_namespace("shop", managed=True)
+        world.add_namespace("shop", managed=True, rollback="safe")
         world.add_node("node", cpu="32", memory="64Gi")
         Traffic(world, replace(monitoring, is_lazy=True))
         scrape = world.prometheus.exporters["http"]

@@ -29,7 +29,7 @@ class Platform:
         self.run = self.system.engine.run
         self.world.add_node("node", cpu="32", memory="64Gi")
         for namespace in ("shop", "blog", "login"):
-            self.world.add_namespace(namespace, managed=True)
+            self.world.add_namespace(namespace, managed=True, rollback="safe")
 
     def deploy(self, name, program=lambda _: HEALTHY, namespace="shop", **options):
         service = Service(self.world, namespace, name, program, ("1", "2"), 2, **options)

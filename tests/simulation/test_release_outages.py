@@ -20,7 +20,7 @@ async def release(seen_by, monitoring=APPLICATION, status="503", also_web=False)
     world = World(1, target_labels=True)
     policy = build_policy(Mode.AUTO, detection="Watch", verification={"windowSeconds": 180})
     system = RehearsedSystem(world, policies=[policy])
-    world.add_namespace("shop", managed=True)
+    world.add_namespace("shop", managed=True, rollback="safe")
     world.add_node("node", cpu="32", memory="64Gi")
     Traffic(world, replace(monitoring, is_lazy=True))
     scrape_all = world.prometheus.exporters["http"]

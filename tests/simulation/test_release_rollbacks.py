@@ -24,7 +24,7 @@ class Team:
         self.world, self.crashing, self.events = World(4, rules=STOCK_RULES, target_labels=True), {}, []
         policy = build_policy(Mode.AUTO, detection="Watch")
         self.system = RehearsedSystem(self.world, policies=[policy], destinations={"chat": self})
-        self.world.add_namespace("shop", managed=True)
+        self.world.add_namespace("shop", managed=True, rollback="safe")
         self.world.add_node("a", cpu="32", memory="64Gi")
         self.api = Service(
             self.world, "shop", "api", lambda c: self.crashing.get(c.tag, Behaviour()), ("1", "2", "3"), 2, **options

@@ -45,7 +45,7 @@ class Shop:
         world = self.world = World(1)
         spec = {"detection": "Watch", "verification": {"windowSeconds": 180}, **spec}
         self.system = RehearsedSystem(world, policies=[build_policy(mode, **spec)])
-        world.add_namespace("shop", managed=True)
+        world.add_namespace("shop", managed=True, rollback="safe")
         for number in range(3):
             world.add_node(f"node-{number}")
         Traffic(world, monitoring)

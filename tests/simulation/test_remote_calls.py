@@ -40,7 +40,7 @@ async def test_the_notification_names_the_service(
         "shop": {ANNOTATION_FOLLOW_CALLS_TO: follow},
         "bank": {ANNOTATION_SHARE_HEALTH_WITH: share},
     }.items():
-        metadata = world.add_namespace(name, managed=True)["metadata"]
+        metadata = world.add_namespace(name, managed=True, rollback="safe")["metadata"]
         world.edit(kinds.NAMESPACE, None, name, metadata={**metadata, "annotations": consent})
 
     def call(_: Context) -> Behaviour:

@@ -30,7 +30,7 @@ class Release:
         self.system = RehearsedSystem(world, policies=[build_policy(mode)])
         recorder = ImpactRecorder(world.cluster(), None, world.clock, OPERATOR_NAMESPACE)
         self.system.engine.add("accounts", lambda: recorder, interest=recorder.interest)
-        world.add_namespace("shop", managed=True)
+        world.add_namespace("shop", managed=True, rollback="safe")
         world.add_node("node-1")
         self.web = Service(world, "shop", "web", self._behave, ("1.0", "1.1", "1.2"), 1)
         self.web.deploy()

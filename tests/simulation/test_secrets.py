@@ -112,7 +112,7 @@ class Outage:
     async def _deploy(self, config: str = "", replicas: int = 2) -> Service:
         self.world.add_node("node-1")
         for namespace in ("shop", "bank"):
-            self.world.add_namespace(namespace, managed=True)
+            self.world.add_namespace(namespace, managed=True, rollback="safe")
         self._rotate_files()
         env = self._plant(VARIABLES)
         if config:

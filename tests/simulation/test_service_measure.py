@@ -38,7 +38,7 @@ class Store(Shop):
         system = self.system = RehearsedSystem(world, policies=[build_policy(mode)], destinations={"chat": self})
         ports = world.cluster(service_account(COORDINATOR)), world.clock
         system.engine.add("insights", lambda: InsightDelivery("chat", self, *ports, lambda: system.rules, is_chat=True))
-        world.add_namespace("shop", managed=True)
+        world.add_namespace("shop", managed=True, rollback="safe")
         world.add_node("node", cpu="32", memory="64Gi")
         Traffic(world, RequestMonitoring().with_known_names() if has_known_metrics else RequestMonitoring())
         self.api = Service(world, "shop", "api", lambda c: self._behave(f"api:{c.tag}"), ("1", "2"), 2)

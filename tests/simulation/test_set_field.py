@@ -40,7 +40,7 @@ class Database(Shop):
         self.git = gitops.SimulatedGitOps(self.world, flux=True) if git_ops else None
         policy = build_policy(Mode.AUTO, **({"git_ops": git_ops} if git_ops else {}))
         self.system = RehearsedSystem(self.world, policies=[policy], gitops=self.git, custom_fields=listed)
-        self.world.add_namespace("shop", managed=True)
+        self.world.add_namespace("shop", managed=True, rollback="safe")
         self.world.add_node("node", cpu="32", memory="64Gi")
         self.set_timeout("5")
         self.load = 0.0

@@ -36,7 +36,7 @@ async def break_shared_config(
     """Return the Incident that reverted the ConfigMap and the other one."""
     world = World(seed)
     system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
-    world.add_namespace("shop", managed=True)
+    world.add_namespace("shop", managed=True, rollback="safe")
     world.add_node("node-1", cpu="32", memory="64Gi")
     world.set_config("shop", "shared", {"WORKERS": "4"})
     for name, program in (("web", parse_workers), ("api", second_program)):

@@ -21,7 +21,7 @@ from tests.simulation.test_harmful_changes import CallerMonitoring
 async def test_limit_is_restored_without_approval(kind, is_probed, killed_after):
     world = World(1, rules=())
     system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
-    world.add_namespace("shop", managed=True)
+    world.add_namespace("shop", managed=True, rollback="safe")
     world.add_node("node")
     Traffic(world, CallerMonitoring(for_seconds=0))
     startup = Behaviour(

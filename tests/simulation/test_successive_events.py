@@ -24,7 +24,7 @@ class Site:
     def __init__(self, window="1m"):
         self.world, self.pages, self.behaviour = World(2), [], Behaviour()
         self.system = RehearsedSystem(self.world, policies=[build_policy(Mode.AUTO)], destinations={"pager": self})
-        self.world.add_namespace("shop", managed=True)
+        self.world.add_namespace("shop", managed=True, rollback="safe")
         for name in "abcd":
             self.world.add_node(name)
         Traffic(self.world, RequestMonitoring(window=window, for_seconds=60).with_known_names())

@@ -20,7 +20,7 @@ async def release_missing_tag(monkeypatch, presets, **options):
     world = World(7, rules=())
     policies = [RemediationPolicy.model_validate(build_policy(preset, "shop", ["shop"])) for preset in presets]
     system = RehearsedSystem(world, policies=policies, reverts_objects=True, fix_proposals=True)
-    world.add_namespace("shop", managed=True)
+    world.add_namespace("shop", managed=True, rollback="safe")
     world.add_node("node-1", cpu="32", memory="64Gi")
     web = Service(world, "shop", "web", lambda _: Behaviour(start_lines=("listening",)), ("1",), 2, **options)
     web.deploy()

@@ -50,7 +50,7 @@ class Shop:
         self.git = SimulatedGitOps(world) if "gitOps" in spec else None
         self.system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO, **spec)], gitops=self.git)
         for namespace in sorted({"shop", broker}):
-            world.add_namespace(namespace, managed=True)
+            world.add_namespace(namespace, managed=True, rollback="safe")
         world.add_node("node-1", cpu="16")
         world.set_config("shop", "worker", {"QUEUE_NAME": "orders", "BATCH": "20"})
         self.env = {"PRICING_URL": "http://pricing"}

@@ -90,7 +90,7 @@ async def roll_back_errors(*, helps, window):
 
     world, is_released = World(1, rules=()), False
     system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO, verification={"windowSeconds": 300})])
-    world.add_namespace("shop", managed=True)
+    world.add_namespace("shop", managed=True, rollback="safe")
     world.add_node("node")
     Traffic(world, RequestMonitoring(window=window))
     web = Service(world, "shop", "web", program, ("1", "2"), 2)

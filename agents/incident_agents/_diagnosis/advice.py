@@ -10,6 +10,7 @@ from incident_agents._diagnosis.complaints.lead import quote_message
 from incident_agents._diagnosis.finding import MAX_FACT_LENGTH, Finding
 from incident_agents._diagnosis.reasons.ambiguous_errors import add_possible_causes
 from incident_agents._diagnosis.reasons.config_errors import add_config_reaction
+from incident_agents._diagnosis.reasons.dependency_health import add_dependency_health
 from incident_agents._diagnosis.reasons.migrations import flag_migration
 from incident_agents._diagnosis.reasons.outside import flag_external_cause
 from incident_agents._diagnosis.reasons.stale_config import confirm_stale_config
@@ -39,6 +40,7 @@ def add_advice(case: Case, finding: Finding) -> Finding:
     for add_detail in (
         add_error_detail,
         add_config_reaction,
+        add_dependency_health,
         confirm_stale_config,
         flag_migration,
         withdraw_failed_revert,

@@ -9,14 +9,14 @@ from collections.abc import Sequence
 from incident_agents._diagnosis.case import Case as DiagnosisCase
 from incident_agents._diagnosis.symptoms.alerts import find_workload_alerts, is_status_or_scrape_alert
 from incident_agents._voters.agent import Case
-from incident_commander._core.consensus.autonomy.late_rules import UNSHARED_LOGS
 from incident_commander._core.consensus.autonomy.record import add_evidence
+from incident_commander._core.tables.autonomy.rules import LateRule
 from incident_commander._facts.kube import pods
 from incident_commander._facts.kube.owners import list_pods
 from incident_commander._facts.redaction.tenancy import confine_to_namespaces
 from incident_commander._facts.snapshot.echoes import hide_echoes
 from incident_commander._facts.snapshot.evidence import Evidence
-from incident_commander._fixes.planning.approval.intent import add_reported_config_error
+from incident_commander._fixes.planning.approval.invalid_edits import add_reported_config_error
 from incident_commander._fixes.planning.deployments import SIBLING_FACTS
 from incident_commander._fixes.planning.provenance import same_object
 from incident_commander._fixes.planning.replacement.downgrades import merge_migration_facts
@@ -95,4 +95,4 @@ def has_application_alert(case: DiagnosisCase, ref: TargetRef) -> bool:
 def require_log_approval(plan: Plan) -> Plan:
     """Return the plan as one that needs approval, because the other agents cannot check its evidence."""
     reason = "the plan rests on logs that only the diagnosis agent can read"
-    return add_evidence(plan, UNSHARED_LOGS, reason, is_first=True)
+    return add_evidence(plan, LateRule.UNSHARED_LOGS, reason, is_first=True)

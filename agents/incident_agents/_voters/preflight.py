@@ -22,6 +22,7 @@ from incident_agents._voters.proposed.alternatives import advise_on_delegation
 from incident_agents._voters.proposed.backends import require_measured_backends
 from incident_agents._voters.proposed.warm_up import require_warmed_up
 from incident_agents._voters.rulebook import Rulebook
+from incident_agents._voters.secret_inputs import check_secrets
 from incident_agents._voters.symptom_matches import match_symptoms
 from incident_commander._core.ports import ChangeHistory, Cluster, Metrics, Object
 from incident_commander._core.ports.freshness import may_reuse, stamp_new_reads
@@ -153,9 +154,12 @@ class RulebookReader:
             *(str(s.target) for s in (plan.steps if plan else ()) if reads_journal(s) or WITH_SETTINGS in s.parameters),
         }
 
-        def read_target(ref: TargetRef) -> Awaitable[Situation]:
+        def read_namespace(name: str) -> Awaitable[Object | None]:
+            return self._read_once(incident, f"Namespace/{name}", partial(_try_read_namespace, cluster, name))
+
+        async def read_target(ref: TargetRef) -> Situation:
             is_listed = self._custom_fields.has_kind(ref)
-            return read_situation(
+            situation = await read_situation(
                 cluster,
                 ref,
                 self._changes,
@@ -165,6 +169,7 @@ class RulebookReader:
                 with_job_templates=with_job_templates,
                 for_restore=str(ref) in versioned,
             )
+            return replace(situation, namespace=await read_namespace(ref.namespace) if ref.namespace else None)
 
         policies, situations, namespaces = await asyncio.gather(
             self._read_once(incident, "policies", partial(read_policies, cluster)),
@@ -178,12 +183,7 @@ class RulebookReader:
                     for n, ref in refs.items()
                 }
             ),
-            _gather_existing(
-                {
-                    n: self._read_once(incident, f"Namespace/{n}", partial(_try_read_namespace, cluster, n))
-                    for n in namespace_names
-                }
-            ),
+            _gather_existing({name: read_namespace(name) for name in namespace_names}),
         )
         rulebook = Rulebook(
             now,
@@ -318,7 +318,10 @@ class RulebookReader:
             runbook.metadata.name for _, runbook in match_runbooks(incident, hypotheses, disabled, tried)
         )
         declined = [Declined(name, Reason.ACTION_DISABLED, how_to_enable(*unreadable)) for name in names]
-        plans = tuple(apply_rejections(plan, rulebook.situations, rulebook.history, now) for plan in derived.plans)
+        checked = await asyncio.gather(
+            *(check_secrets(self._metrics, p, rulebook.situations, now) for p in derived.plans)
+        )
+        plans = tuple(apply_rejections(plan, rulebook.situations, rulebook.history, now) for plan in checked)
         if rulebook.mode is Mode.AUTO:
             plans = tuple(rulebook.apply_step_policies(plan) if plan.is_standing_fix else plan for plan in plans)
         return replace(derived, plans=plans, declined=(*unmatched, *derived.declined, *declined)), rulebook
@@ -327,7 +330,7 @@ class RulebookReader:
         self, plans: Sequence[Plan], situations: Mapping[str, Situation], now: datetime
     ) -> dict[str, Situation]:
         """Return the situations of the automatically reverted targets that have callers in other namespaces."""
-        automatic = (p for p in plans if not (p.proposal_only or p.needs_approval))
+        automatic = (p for p in plans if not (p.proposal_only or p.needs_approval) or p.lacks_only_declaration)
         writes = (write for plan in automatic for write in list_writes(plan, situations))
         reverted = {str(write.step.target): services for write in writes if (services := list_reverted_services(write))}
         if not reverted:

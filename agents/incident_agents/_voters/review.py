@@ -21,17 +21,17 @@ from incident_agents._voters.log_evidence import (
     redact_diagnosis,
 )
 from incident_agents._voters.rulebook import Rulebook
-from incident_commander._core.consensus.autonomy.record import read_facts
+from incident_commander._core.consensus.autonomy.record import format_name
 from incident_commander._core.consensus.autonomy.review import explain_changed_evidence, is_more_automatic
 from incident_commander._core.ports import Object
-from incident_commander._core.tables.autonomy.facts import Link
+from incident_commander._core.tables.autonomy.proofs import Proof
 from incident_commander._facts.snapshot.evidence import Evidence, reference
 from incident_commander._facts.workloads.relevance import assess_relevance
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.gitops.plans import attach_change
 from incident_commander._fixes.planning.approval.invalid_edits import REJECTED_IN_LOGS
 from incident_commander._fixes.planning.blast_radius import find_unrecorded
-from incident_commander._fixes.planning.change_steps import CHANGE_FIT, LAST_WORKING_STATE, MEASURED_HARM, ChangeFit
+from incident_commander._fixes.planning.change_steps import LAST_WORKING_STATE, MEASURED_HARM
 from incident_commander._fixes.planning.planner import Candidates, find_object
 from incident_commander._fixes.planning.policy import get_bounds
 from incident_commander._fixes.planning.provenance import require_provenance, same_object
@@ -158,11 +158,8 @@ def add_log_facts(
 ) -> Hypothesis:
     """Add the facts from other agents' logs that this voter may plan with."""
     hypothesis = add_reported_facts(hypothesis, case.diagnosis(), read_logs=read_logs)
-    is_fitting = plan.autonomy is not None and read_facts(plan.autonomy).link is Link.FITTING
-    if relies_on_readers and is_fitting and hypothesis.facts.get(CHANGE_FIT) == ChangeFit.TIMING:
-        # Only a log can show that an error names the change, and the log readers check that.
-        hypothesis = hypothesis.model_copy(update={"facts": hypothesis.facts | {CHANGE_FIT: ChangeFit.FITTING.value}})
-    if relies_on_readers and plan.reverts_invalid_edit:  # The error may postdate the published diagnosis.
+    is_refused = plan.autonomy is not None and plan.autonomy.proof == format_name(Proof.REFUSED_SETTING)
+    if relies_on_readers and (plan.reverts_invalid_edit or is_refused):  # The error may postdate the diagnosis.
         return hypothesis.model_copy(update={"facts": hypothesis.facts | {REJECTED_IN_LOGS: "true"}})
     return hypothesis
 

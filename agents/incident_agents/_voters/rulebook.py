@@ -4,9 +4,9 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 
-from incident_commander._core.consensus.autonomy.late_rules import OTHER_WORKLOAD, STRICTER_POLICY
 from incident_commander._core.consensus.log_readers import mark_unconfirmed
 from incident_commander._core.ports import Object
+from incident_commander._core.tables.autonomy.rules import LateRule
 from incident_commander._facts.kube import fields
 from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander._facts.workloads.situation import Situation
@@ -124,23 +124,25 @@ class Rulebook:
         for step in plan.steps:
             policy = self._policy_for(step.target)
             if reason := explain_untrusted_proposer(plan, policy):
-                return mark_unconfirmed(plan, reason, STRICTER_POLICY)
+                return mark_unconfirmed(plan, reason, LateRule.STRICTER_POLICY)
             if get_mode(policy) is not Mode.AUTO:
-                return mark_unconfirmed(plan, f"the policy of {step.target} requires approval", STRICTER_POLICY)
+                return mark_unconfirmed(
+                    plan, f"the policy of {step.target} requires approval", LateRule.STRICTER_POLICY
+                )
         if plan.is_standing_fix and (others := list_other_objects(plan, self.situations)):
-            return mark_unconfirmed(plan, f"{others[0][0]} does not belong to {plan.object}", OTHER_WORKLOAD)
+            return mark_unconfirmed(plan, f"{others[0][0]} does not belong to {plan.object}", LateRule.OTHER_WORKLOAD)
         return plan
 
     def apply_affected_policies(self, plan: Plan) -> Plan:
         """Return the plan, marked as needing approval if an object that it affects is not in mode Auto."""
-        if self.mode is not Mode.AUTO or plan.needs_approval:
+        if self.mode is not Mode.AUTO or (plan.needs_approval and not plan.lacks_only_declaration):
             return plan
         for write in list_writes(plan, self.situations):
             workloads = (build_target_ref(dependant.workload) for dependant in write.impact.direct_dependants)
             objects = (write.situation.target, *(dependant.workload for dependant in write.impact.direct_dependants))
             for ref, obj in zip((write.step.target, *workloads), objects, strict=True):
                 if reason := explain_stricter_policy(str(ref), self._policy_for(ref, obj)):
-                    return mark_unconfirmed(plan, reason, STRICTER_POLICY)
+                    return mark_unconfirmed(plan, reason, LateRule.STRICTER_POLICY)
         return plan
 
     def certain(self, plan: Plan) -> GuardVerdict | None:

@@ -8,7 +8,7 @@ from pydantic import Field
 from incident_commander.api.meta import Model, ShortText, Text
 
 MAX_CONCERNS = 12
-UNSHARED_LOGS_CODE = "UnsharedLogs"
+UNSHARED_LOGS_CODE, UNDECLARED_CODE = "UnsharedLogs", "Undeclared"
 
 
 class AutonomyDecision(enum.StrEnum):
@@ -52,7 +52,12 @@ class Autonomy(Model):
     link: ShortText
     """How the plan's object is tied to the failure: Proven, Fitting, Timing, Shared or Refuted."""
     way_back: ShortText
-    """Whether the state that the plan leads to works with today's data and callers: Safe, Unknown or Unsafe."""
+    """Whether the state that the plan leads to works with today's data and callers: Safe (proven), Declared,
+    Undeclared, Unknown, Doubtful or Unsafe."""
+    proof: ShortText | None = None
+    """The row of the table of proofs for the least safe write, such as NeverServed, Declared or Undeclared."""
+    declare_command: Text | None = None
+    """If the plan lacks only the owner's declaration, the command that gives it."""
     intent: ShortText
     """Whether the reverted change may protect something: Ordinary or Protective."""
     disruption: ShortText

@@ -11,7 +11,7 @@ from typing import Annotated
 
 from pydantic import Field
 
-from incident_commander.api.autonomy import UNSHARED_LOGS_CODE, Autonomy, AutonomyDecision
+from incident_commander.api.autonomy import UNDECLARED_CODE, UNSHARED_LOGS_CODE, Autonomy, AutonomyDecision
 from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.causes import Cause
 from incident_commander.api.delegation import Delegation
@@ -469,6 +469,11 @@ class Plan(Model):
         if (autonomy := self.signed_autonomy) is None:
             return self.approval_reason is not None
         return autonomy.decision not in (AutonomyDecision.APPLY, AutonomyDecision.ASK_THEN_APPLY)
+
+    @property
+    def lacks_only_declaration(self) -> bool:
+        """Whether mode Auto would apply the plan if the owner had declared the deployment safe to roll back."""
+        return self.autonomy is not None and self.autonomy.rule == UNDECLARED_CODE
 
     @property
     def rests_on_logs(self) -> bool:

@@ -61,7 +61,7 @@ class Application:
 
 def create_namespace(world: World, name: str, team: str, cost_per_minute: int) -> None:
     """Create a namespace that is opted in to remediation, with a ServiceProfile for all its workloads."""
-    world.add_namespace(name, managed=True)
+    world.add_namespace(name, managed=True, rollback="safe")
     spec = {
         "targets": ["*/*"],
         "team": team,

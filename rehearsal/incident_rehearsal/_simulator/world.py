@@ -9,7 +9,7 @@ from typing import Any
 from incident_commander._core.ports import Object
 from incident_commander._facts.redaction.trim import LAST_APPLIED
 from incident_commander.api.kinds import CONFIG_MAP, NAMESPACE, NODE, Kind
-from incident_commander.api.names import LABEL_MANAGED, OPERATOR_NAMESPACE
+from incident_commander.api.names import ANNOTATION_ROLLBACK, LABEL_MANAGED, OPERATOR_NAMESPACE
 from incident_rehearsal._simulator.apiserver import ApiServer
 from incident_rehearsal._simulator.behaviour import Registry
 from incident_rehearsal._simulator.clock import EPOCH, VirtualClock
@@ -103,10 +103,11 @@ class World:
         """Return a Prometheus client for a user."""
         return RehearsedMetrics(self.prometheus, self.clock, self.faults, user)
 
-    def add_namespace(self, name: str, *, managed: bool = False) -> Object:
-        """Create a namespace. ``managed`` opts it in to remediation."""
+    def add_namespace(self, name: str, *, managed: bool = False, rollback: str = "") -> Object:
+        """Create a namespace. ``managed`` opts it in to remediation, and ``rollback`` is its default declaration."""
         labels = {LABEL_MANAGED: "true"} if managed else {}
-        return self.api.create(NAMESPACE, None, {"metadata": {"name": name, "labels": labels}})
+        declared = {"annotations": {ANNOTATION_ROLLBACK: rollback}} if rollback else {}
+        return self.api.create(NAMESPACE, None, {"metadata": {"name": name, "labels": labels, **declared}})
 
     def add_node(
         self, name: str, *, cpu: str = "4", memory: str = "8Gi", labels: Mapping[str, str] | None = None

@@ -47,7 +47,7 @@ class Outage:
 
     async def start(self):
         api = self.world.api
-        self.world.add_namespace("shop", managed=True)
+        self.world.add_namespace("shop", managed=True, rollback="safe")
         self.world.add_node("node")
         self.web = web = Service(self.world, "shop", "web", lambda _: Behaviour(), ("1.0",), 2)
         web.deploy()

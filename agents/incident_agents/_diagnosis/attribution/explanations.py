@@ -76,7 +76,7 @@ def explain(
     )
     facts = {LAST_WORKING_STATE: "true"} if is_offer and suspect.decision is not Decision.NAME else {}
     facts |= {FAILURE_LINK: link} if suspect.link and (is_offer or not is_measured) else {}
-    if not is_measured and (fit := assess_change_fit(case, suspect, is_quoted=bool(link))):
+    if not is_measured and (fit := assess_change_fit(case, suspect)):
         facts[CHANGE_FIT] = fit.value
     if isinstance(failure, Outage) and not link and (datastore := find_restarted_datastore(case, failure, change)):
         facts[RESTARTED_DATASTORE] = datastore.short_ref

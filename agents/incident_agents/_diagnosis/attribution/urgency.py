@@ -10,7 +10,6 @@ from incident_agents._diagnosis.case import Case
 from incident_commander._core.tables.attribution import facts
 from incident_commander._core.tables.attribution.table import POINTS
 from incident_commander._core.tables.autonomy.facts import Harm
-from incident_commander._facts.changes.timing import is_loaded_by_pods
 from incident_commander._facts.metrics.service.comparison import MIN_ERROR_INCREASE, MIN_SLOWDOWN_MILLISECONDS
 from incident_commander._facts.metrics.symptoms.symptom import Quantity, Symptom
 from incident_commander._facts.metrics.workers.health import QueueState
@@ -35,30 +34,24 @@ def grade_outage(outage: Outage, subject: str) -> Harm | None:
     return Harm.MILD if is_mild and not has_slowed else Harm.SERIOUS
 
 
-def assess_change_fit(case: Case, suspect: Suspect, *, is_quoted: bool) -> ChangeFit | None:
-    """Return how well an unproven change fits, or None if anything else may explain the failure.
-
-    ``is_quoted`` is True if the error quotes the change's new value.
-    """
+def assess_change_fit(case: Case, suspect: Suspect) -> ChangeFit | None:
+    """Return how well an unproven change fits, or None if anything else may explain the failure."""
     observed, failure, change = suspect.facts, suspect.failure, suspect.change
     is_sole = observed.reach is facts.Reach.FITS and observed.alternative in _UNRIVALLED and not change.is_own
     if not is_sole or observed.link not in POINTS | facts.Link.PATH or observed.timing is not facts.Timing.AT_ONSET:
         return None
-    is_named = is_quoted or observed.link in POINTS
     if isinstance(failure, Breakdown):
-        if not has_served_before(failure, change):
-            return None
-        return ChangeFit.FITTING if is_named or failure.at_start else ChangeFit.TIMING
+        return ChangeFit.FITTING if has_served_before(failure, change) else None
     if not isinstance(failure, Outage) or observed.harm not in facts.Harm.REQUESTS | facts.Harm.DOUBTFUL:
         return None
     refusals, total = set(iter_refusals(failure, change)), _list_total_failures(failure)
-    if refusals and not (total and all(s.is_refusal and not s.may_be_denial for s in total)):
+    refusing = total or [s for s in (failure.symptom, *(r.symptom for r in failure.stepped)) if s.is_refusal]
+    if refusals and not all(s.is_refusal and not s.may_be_denial for s in refusing):
         return ChangeFit.REFUSALS
     is_counted = (total or is_traffic_known(failure)) and failure.forwarded is None
     if not is_counted or set(iter_change_caveats(case, failure, change)) - refusals:
         return None
-    has_never_worked = bool(total) and is_loaded_by_pods(change) and failure.workload.ref in change.workloads
-    return ChangeFit.FITTING if is_named or has_never_worked else ChangeFit.TIMING
+    return ChangeFit.FITTING
 
 
 def _list_total_failures(outage: Outage) -> list[Symptom]:

@@ -39,7 +39,8 @@ _MAX_ERROR_LENGTH = 250
 def add_config_reaction(case: Case, finding: Finding) -> Finding:
     """Add the ``configError`` fact, or name the edit that preceded an OOM kill."""
     workload, config_map = case.by_ref.get(str(finding.object)), finding.facts.get("changedConfigMap")
-    if workload is None or not (config_map or workload.kind == "CronJob"):
+    is_edited = config_map or finding.cause is Cause.HARMFUL_CHANGE or (workload and workload.recent_rollout)
+    if workload is None or not (is_edited or workload.kind == "CronJob"):
         return finding
     if config_map and finding.cause in (Cause.MEMORY_LIMIT_TOO_LOW, Cause.MEMORY_LEAK):
         return finding.add_note(f"ConfigMap {config_map} was edited shortly before")

@@ -14,10 +14,10 @@ from incident_agents._voters.resolution.propose import build_proposal, has_same_
 from incident_agents._voters.review import Review, compare_with_expected
 from incident_agents._voters.rulebook import Rulebook
 from incident_agents._voters.verification.vote import CheckAvailability, describe_measurement
-from incident_commander._core.consensus.autonomy.late_rules import INTERRUPTED_WAIT, OTHER_WORKLOAD
 from incident_commander._core.consensus.autonomy.record import add_evidence
 from incident_commander._core.consensus.log_readers import mark_unconfirmed
 from incident_commander._core.ports import Cluster
+from incident_commander._core.tables.autonomy.rules import LateRule
 from incident_commander._facts.collect.scope import Scope
 from incident_commander._facts.workloads.dependants import WORKLOAD_KINDS
 from incident_commander._fixes.guards.gather import read_fix_proposal
@@ -50,7 +50,7 @@ def add_approval_reasons(plan: Plan, links: Links) -> Plan:
     unknown = f"has no known link to the failing {plan.object}, so check that it causes the failure"
     doubts = (link or f"{ref} {unknown}" for ref, link in links.items())
     for doubt in reversed(list(doubts)):
-        plan = add_evidence(plan, OTHER_WORKLOAD, doubt, is_first=True)
+        plan = add_evidence(plan, LateRule.OTHER_WORKLOAD, doubt, is_first=True)
     return plan
 
 
@@ -105,7 +105,7 @@ class FixPlanner:
         interrupted = incident.status.fix_run.interrupted if incident.status.fix_run else None
         if interrupted is not None and interrupted.phase in (Phase.PENDING, Phase.PLANNING):
             plan = mark_unconfirmed(
-                plan, "the Incident was waiting for a guard or for another Incident", INTERRUPTED_WAIT
+                plan, "the Incident was waiting for a guard or for another Incident", LateRule.INTERRUPTED_WAIT
             )
         return plan, rulebook
 

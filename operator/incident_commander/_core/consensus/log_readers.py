@@ -6,10 +6,10 @@ The rule uses approvals only, because a coordinator could omit a rejection.
 
 from collections.abc import Sequence
 
-from incident_commander._core.consensus.autonomy.late_rules import VOTER_DOUBT
-from incident_commander._core.consensus.autonomy.record import LateRule, add_evidence
+from incident_commander._core.consensus.autonomy.record import add_evidence
 from incident_commander._core.consensus.digest import with_digest
 from incident_commander._core.consensus.membership import tolerated_faults
+from incident_commander._core.tables.autonomy.rules import LateRule
 from incident_commander.api.incident import Member
 from incident_commander.api.plan import Plan
 from incident_commander.api.role import LOG_READERS
@@ -41,6 +41,6 @@ def explain_missing_readers(plan: Plan, approvals: Sequence[Statement], members:
     return f"{faults + 1} approvals must come from agents that read the logs, but the plan has {confirmed}{detail}"
 
 
-def mark_unconfirmed(plan: Plan, reason: str = UNCONFIRMED_REASON, rule: LateRule = VOTER_DOUBT) -> Plan:
+def mark_unconfirmed(plan: Plan, reason: str = UNCONFIRMED_REASON, rule: LateRule = LateRule.VOTER_DOUBT) -> Plan:
     """Return the plan as one that a user must approve. An existing reason for that is kept."""
     return with_digest(plan) if plan.is_signed_request else add_evidence(plan, rule, reason)

@@ -22,6 +22,9 @@ class Observed(IntFlag):
     """The workload returned to something older, and the template has not been applied again."""
     WITHDRAWN = 16
     """The rollback came from a user or a deployment tool, not from the operator."""
+    DECLARED_ASK = 32
+    DECLARED_NEVER = 64
+    """The workload had this rollback declaration while it ran the template."""
 
 
 RevisionRecords = Mapping[str, Observed]

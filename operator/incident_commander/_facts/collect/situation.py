@@ -34,7 +34,6 @@ from incident_commander._facts.snapshot.evidence import build_target_ref, refere
 from incident_commander._facts.workloads.dependants import WORKLOAD_KINDS, Dependant, find_clients, find_producers
 from incident_commander._facts.workloads.graph.declared import list_declared_names
 from incident_commander._facts.workloads.job_runs import summarise_job, summarise_job_pods
-from incident_commander._facts.workloads.log_levels import find_quiet_log_level
 from incident_commander._facts.workloads.possible_calls import list_mentioned_hosts
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._facts.workloads.topology import Topology
@@ -195,7 +194,6 @@ async def read_situation(
             if changes is not None
         },
         switched_config={name: fields.strings(c, "data") for name, c in configs.items() if c and name in switched},
-        quiet_log_level=find_quiet_log_level(obj, config_maps),
         secret_edits={name: version.at for name, version in secrets.items() if (kinds.SECRET, name) in sources},
         config_keys={
             name: {*fields.mapping(c, "data"), *fields.mapping(c, "binaryData")} for name, c in configs.items() if c

@@ -69,11 +69,29 @@ def find_irreplaceable_mount(obj: Object, *, single_replica: bool) -> str:
     )
 
 
+def find_lost_folder(pod: Object, workload: Object) -> str:
+    """Return a writable folder whose files go with the pod, unless it is temporary, a cache or declared disposable.
+
+    A volume that a webhook injected, and that the workload's template therefore lacks, is not the application's.
+    """
+    spec, template = fields.mapping(pod, "spec"), fields.mapping(workload, "spec", "template", "spec")
+    own = {fields.text(volume, "name") for volume in fields.items(template or spec, "volumes")}
+    local = own.intersection(_list_volumes(pod, "emptyDir", "ephemeral"))
+    sidecars = (c for c in fields.items(spec, "initContainers") if c.get("restartPolicy") == "Always")
+    mounts = (m for c in (*fields.items(spec, "containers"), *sidecars) for m in fields.items(c, "volumeMounts"))
+    folders = (fields.text(m, "mountPath") for m in mounts if m.get("name") in local and not m.get("readOnly"))
+    return next((folder for folder in folders if not is_scratch(folder) and folder != "/dev/shm"), "")  # noqa: S108 a mount
+
+
 def list_empty_dirs(obj: Object) -> list[str]:
     """Return the names of the emptyDir volumes, except those that the owner has declared disposable."""
+    return _list_volumes(obj, "emptyDir")
+
+
+def _list_volumes(obj: Object, *types: str) -> list[str]:
     pod = _pod(obj)
     disposable = fields.text(pod, "metadata", "annotations", ANNOTATION_DISPOSABLE_VOLUMES).replace(",", " ").split()
-    names = (fields.text(volume, "name") for volume in fields.items(pod, "spec", "volumes") if "emptyDir" in volume)
+    names = (fields.text(volume, "name") for volume in fields.items(pod, "spec", "volumes") if volume.keys() & {*types})
     return [name for name in names if name not in disposable]
 
 

@@ -66,8 +66,10 @@ def has_recovered_since_exit(pod: Object, name: str, replicas: Iterable[Object])
     return exited is not None and any(start >= exited for start in filter(None, starts))
 
 
-def has_only_crashed(pod: Object, container: pods.Container, now: datetime | None = None) -> bool:
-    """Return True if OOM kills at startup and backoff fill the lifetime of an unprobed container's pod.
+def has_only_crashed(
+    pod: Object, container: pods.Container, now: datetime | None = None, reason: str = "OOMKilled"
+) -> bool:
+    """Return True if exits for this reason at startup, and backoff, fill the lifetime of an unprobed container's pod.
 
     The container must be down or, if ``now`` is known, have just restarted.
     """
@@ -78,7 +80,7 @@ def has_only_crashed(pod: Object, container: pods.Container, now: datetime | Non
     running_since = fields.moment(container.status, "state", "running", "startedAt")
     is_restarting = bool(now and running_since and now - running_since <= MIN_HEALTHY_RUN / 2)
     is_looping = container.restarts > 0 and (is_restarting or not container.running) and not container.init
-    if is_probed or last.get("reason") != "OOMKilled" or not (is_looping and created and started and finished):
+    if is_probed or last.get("reason") != reason or not (is_looping and created and started and finished):
         return False
     backoff = timedelta(seconds=sum_backoff_seconds(container.restarts - 1))  # The first restart is immediate.
     unexplained = started - created - backoff - container.restarts * (finished - started)

@@ -38,8 +38,8 @@ class Situation:
     """The change journal's versions of each of ``config_maps``, by name."""
     switched_config: Mapping[str, Mapping[str, str]] = field(default_factory=dict, repr=False)
     """Data of the ConfigMaps that only some of the target's revisions read, by name."""
-    quiet_log_level: str = ""
-    """A log level above info that the target's pod template or ConfigMaps set."""
+    namespace: Object | None = field(default=None, repr=False)
+    """The target's Namespace, which may have a default for the rollback declaration."""
     config_keys: Mapping[str, Collection[str]] = field(default_factory=dict)
     """The keys of each readable ConfigMap of any revision, by name."""
     cordoned_nodes: Sequence[str] = ()

@@ -1,11 +1,9 @@
 """A plan that needs approval has an unexpired approval for its exact digest."""
 
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander._fixes.guards.rejections import explain_rejection
 from incident_commander._fixes.planning.approval.permissions import explain_unchecked_permission
-from incident_commander._fixes.planning.approval.writes import Write
 from incident_commander._fixes.planning.autonomy.decision import (
     explain_stricter_policy,
     judge_write,
@@ -23,12 +21,9 @@ def check_approval(inputs: GuardInput) -> GuardVerdict:
     """
     if inputs.policy is None:
         return deny("NoPolicy", "no RemediationPolicy matches the target, so the plan cannot be approved")
-    situation = inputs.situation or Situation(
-        inputs.target, inputs.related, versions=inputs.versions, revision_records=inputs.revision_records
-    )
-    write = Write(inputs.plan, inputs.step, situation, inputs.now, inputs.impact)
+    write = inputs.build_write()
     reason = _explain_request(inputs.plan) or judge_write(write, inputs.policy) or _explain_stricter_policy(inputs)
-    reason = reason or explain_rejection(inputs.plan, inputs.step, situation, inputs.history, inputs.now)
+    reason = reason or explain_rejection(inputs.plan, inputs.step, write.situation, inputs.history, inputs.now)
     if inputs.policy.spec.mode is Mode.AUTO and reason is None:
         return allow("NotNeeded", "mode Auto")
     approval, state = inputs.incident.spec.approval, inputs.incident.status.approval

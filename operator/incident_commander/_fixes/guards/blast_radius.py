@@ -2,6 +2,7 @@
 
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, allow, deny
+from incident_commander._fixes.planning.autonomy.crossing import require_no_barrier
 from incident_commander._fixes.planning.blast_radius import find_unrecorded, summarize_impacts
 from incident_commander._fixes.planning.data import require_no_data_loss
 from incident_commander._fixes.planning.policy import get_mode
@@ -12,7 +13,7 @@ from incident_commander.errors import Refusal
 
 
 def check_blast_radius(inputs: GuardInput) -> GuardVerdict:
-    """Deny a step whose blast radius has grown, loses data or includes a workload with a stricter policy.
+    """Deny a step whose blast radius has grown, loses data, crosses a barrier or includes a stricter policy.
 
     A dependant or a pending edit that appears after the vote or the approval requires a new plan.
     """
@@ -21,6 +22,7 @@ def check_blast_radius(inputs: GuardInput) -> GuardVerdict:
         return deny(Reason.PLAN_STALE, f"the plan's blast radius has grown: it now includes {added[0]}")
     try:
         require_no_data_loss(inputs.impact)
+        require_no_barrier([inputs.build_write()])
     except Refusal as refusal:
         return deny(refusal.reason, str(refusal))
     needs_approval = get_mode(inputs.policy) is Mode.APPROVE or inputs.plan.needs_approval

@@ -58,7 +58,6 @@ _ADVICE = {
 }
 _APPROVAL_BLOCKERS = (
     ("SideEffects", MUTABLE_IMAGE, "MutableImage", "pin a digest, or a version tag with imagePullPolicy: IfNotPresent"),
-    ("Downgrade", DATA_ON_VOLUME, "DataOnVolume", "no setting skips this approval"),
     ("SideEffects", DATA_ON_VOLUME, "DataOnVolume", "no setting skips this approval"),
     ("LocalData", "", "LocalData", DISPOSABLE_ADVICE),
     ("TooFewPods", "", "BelowHealthyFloor", "add replicas, or use a rolling update with surge pods"),

@@ -6,7 +6,7 @@ objects produce identical verdicts.
 
 import asyncio
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 
 from pydantic import ValidationError
@@ -97,7 +97,7 @@ async def read_target_context(
         severity=incident.spec.severity,
         target_kind=target.kind,
     )
-    return TargetContext(situation, namespace, policy, policies)
+    return TargetContext(replace(situation, namespace=namespace), namespace, policy, policies)
 
 
 async def _read_namespace(cluster: Cluster, target: TargetRef) -> Object | None:

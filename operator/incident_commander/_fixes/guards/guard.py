@@ -9,6 +9,7 @@ from incident_commander._core.ports.revision_records import RevisionRecords
 from incident_commander._facts.kube import fields
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.guards.stops import StopRecord
+from incident_commander._fixes.planning.approval.writes import Write
 from incident_commander._fixes.planning.blast_radius import StepImpact
 from incident_commander._fixes.planning.policy import select_policy
 from incident_commander.api.custom_fields import NO_CUSTOM_FIELDS, CustomFields
@@ -104,6 +105,17 @@ class GuardInput:
         """Whether the plan is a proposed fix that runs only with a user's approval."""
         is_auto = self.policy is not None and self.policy.spec.mode is Mode.AUTO and not self.plan.needs_approval
         return self.plan.fix_proposal is not None and not is_auto
+
+    def build_write(self) -> Write:
+        """Return the step as the approval rules see it."""
+        situation = self.situation or Situation(
+            self.target,
+            self.related,
+            versions=self.versions,
+            revision_records=self.revision_records,
+            namespace=self.namespace,
+        )
+        return Write(self.plan, self.step, situation, self.now, self.impact)
 
     def policy_for(self, obj: Object) -> RemediationPolicy | None:
         """Return the effective policy of another object in the blast radius."""

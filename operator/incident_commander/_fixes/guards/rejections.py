@@ -3,9 +3,9 @@
 from collections.abc import Mapping, Sequence
 from datetime import datetime
 
-from incident_commander._core.consensus.autonomy.late_rules import EARLIER_REJECTION
 from incident_commander._core.consensus.autonomy.record import add_evidence
 from incident_commander._core.ports import Object
+from incident_commander._core.tables.autonomy.rules import LateRule
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.revisions import list_revisions, list_skipped_revisions
 from incident_commander._facts.workloads.situation import Situation
@@ -74,7 +74,7 @@ def apply_rejections(
     for step in plan.steps:
         situation = situations.get(str(step.target))
         if situation is not None and (rejection := explain_rejection(plan, step, situation, history, now)):
-            return add_evidence(plan, EARLIER_REJECTION, rejection)
+            return add_evidence(plan, LateRule.EARLIER_REJECTION, rejection)
     return plan
 
 

@@ -2,10 +2,8 @@
 
 from incident_commander._facts.kube import fields
 from incident_commander._facts.snapshot.evidence import reference
-from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander._fixes.guards.guard import GuardInput, GuardVerdict, allow, deny
-from incident_commander._fixes.planning.approval.writes import Write
 from incident_commander._fixes.planning.fix_proposals.restores import require_restorable
 from incident_commander.api.custom_fields import name_resource
 from incident_commander.api.jobs import TEMPLATE_TARGET_KINDS
@@ -42,9 +40,8 @@ def check_scope(inputs: GuardInput) -> GuardVerdict:
             f"{incident_namespace}; create the Incident in {inputs.operator_namespace} instead",
         )
     if inputs.plan.is_proposed_fix:
-        situation = inputs.situation or Situation(target, inputs.related, versions=inputs.versions)
         try:
-            require_restorable(inputs.incident, Write(inputs.plan, step, situation, inputs.now))
+            require_restorable(inputs.incident, inputs.build_write())
         except Refusal as refusal:
             return deny(refusal.reason, str(refusal))
     return allow("InScope")

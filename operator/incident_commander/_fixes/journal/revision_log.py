@@ -14,6 +14,7 @@ from incident_commander.api.meta import format_time
 MAX_TEMPLATES = 12
 """Per workload: more than the default ``revisionHistoryLimit`` retains."""
 _WITHDRAWAL = Observed.ROLLED_BACK | Observed.WITHDRAWN
+_BARRIERS = Observed.DECLARED_ASK | Observed.DECLARED_NEVER
 _STORED = TypeAdapter(tuple[AwareDatetime, int, list[tuple[TemplateId, int]]])
 
 
@@ -57,7 +58,7 @@ def parse_log(text: str) -> RevisionLog | None:
 
 
 def find_common_records(one: str, other: str) -> RevisionRecords:
-    """Return the observations that both stored logs contain. One journal can hide an observation, but not add one."""
+    """Return the observations that both stored logs contain. One journal can add only a barrier."""
     first, second = parse_log(one), parse_log(other)
     if first is None or second is None:
         return {}
@@ -66,5 +67,6 @@ def find_common_records(one: str, other: str) -> RevisionRecords:
         left, right = first.templates[template], second.templates[template]
         # Hiding a failure must not leave the template with a clean record.
         is_disputed = Observed.FAILED in left ^ right
-        common[template.digest] = left & right & ~Observed.SERVED if is_disputed else left & right
+        agreed = left & right & ~Observed.SERVED if is_disputed else left & right
+        common[template.digest] = agreed | ((left | right) & _BARRIERS)
     return common

@@ -29,6 +29,7 @@ from incident_commander._facts.kube.rollouts import (
     is_status_abridged,
 )
 from incident_commander._facts.metrics.requests.served import has_served_requests
+from incident_commander._facts.workloads.declarations import BARRIERS, read_declaration
 from incident_commander._facts.workloads.revisions import RevisionHistory
 from incident_commander._fixes.journal.job_log import JobLog
 from incident_commander._fixes.journal.journal import MAX_OBJECTS
@@ -175,6 +176,7 @@ class RevisionRecorder:
             since = self._sole_since.pop(uid, None)
             if self._metrics and since and log.templates.get(replaced) == Observed.NOTHING:
                 self._ended.append(_EndedRun(workload, replaced, max(since, now - _MAX_COUNTED_PERIOD), now))
+        self._record_barrier(uid, workload)
         readiness, known = _assess_readiness(workload), log.templates[template]
         _, total, updated, _, _ = count_replicas(workload)
         if readiness is _Readiness.POSSIBLY_NONE:
@@ -188,6 +190,12 @@ class RevisionRecorder:
                 self._pending[uid] = _PendingCheck(kind, workload, readiness, now, now + SYNC_INTERVAL)
         elif readiness is not _Readiness.UNKNOWN and (Observed.FAILED in known or Observed.SERVED not in known):
             self._pending[uid] = _PendingCheck(kind, None, readiness, now, now + MIN_SERVING_TIME)
+
+    def _record_barrier(self, uid: str, workload: Object) -> None:
+        """Retain ``ask`` or ``never`` for the current template, because the next deployment may replace the value."""
+        log, barrier = self._logs[uid], BARRIERS.get(read_declaration(workload))
+        if barrier and barrier not in log.templates[log.current]:
+            self._update(uid, add=barrier)
 
     def _record_migration(self, incident: Object) -> None:
         """Retain the finding for which an Incident was escalated, because the migration's log does not last."""

@@ -11,7 +11,7 @@ from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.owners import list_owner_chain
 from incident_commander._facts.kube.ownership import selects
-from incident_commander._facts.kube.storage import find_irreplaceable_mount, has_claims, local_data
+from incident_commander._facts.kube.storage import find_irreplaceable_mount, find_lost_folder, has_claims, local_data
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.config_state import edited_at, has_started_since
 from incident_commander._facts.workloads.dependants import Dependant, find_dependants, find_operands, group_by_owner
@@ -31,8 +31,6 @@ from incident_commander._fixes.planning.replacement.pending_config import list_p
 from incident_commander.api.blast_radius import MAX_DEPENDANTS, MAX_NAMES, AffectedWorkload, BlastRadius, Dependency
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
-from incident_commander.api.runbook import Precondition, Runbook
-from incident_commander.api.statement import Hypothesis
 
 RESTORES_RELEASE = (ActionName.ROLLBACK_ROLLOUT, ActionName.ROLLBACK_HELM_RELEASE, ActionName.SET_ENV)
 _STABLE_AFTER = timedelta(minutes=2)
@@ -50,7 +48,7 @@ class StepImpact:
     local_data: Sequence[str] = ()
     """Mount paths of emptyDir volumes that hold the only copy of their data."""
     replica_data: Sequence[str] = ()
-    """Mount paths of emptyDir volumes that hold data, of which other replicas may have a copy."""
+    """Mount paths of volumes that go with a pod that has served, and may hold data."""
     pending_config: Sequence[str] = ()
     untested_config: Sequence[str] = ()
     differences: Sequence[str] = ()
@@ -95,7 +93,7 @@ def compute_impact(plan: Plan, step: Step, situation: Situation) -> StepImpact:
         replaced_pods=replaced[: count_scaled_down(step, target) or None],
         interrupted=[*owners, *stateful] if stateful else [],
         local_data=sorted({find_data_folder(obj, owners[-1]) for obj in stateful} - {""}),
-        replica_data=sorted({find_irreplaceable_mount(obj, single_replica=True) for obj in stateful} - {""}),
+        replica_data=sorted({find_lost_folder(pod, owners[-1]) for pod in replaced if may_have_served(pod)} - {""}),
         pending_config=list_pending_config(step, situation, written),
         differences=list_differences(plan, step, situation, stateful),
         untested_config=[fields.name(config) for config in configs if _is_untested(config, situation)],
@@ -143,15 +141,10 @@ def find_unrecorded(recorded: BlastRadius, current: BlastRadius) -> list[str]:
     ]
 
 
-def explain_pending_config(radius: BlastRadius | None, runbook: Runbook, hypothesis: Hypothesis) -> str | None:
-    """Return why the plan needs approval if it activates an edit as a side effect, or None.
-
-    A Runbook that restarts pods to replace their stale configuration may activate the edit that an error names.
-    """
-    pending = set(radius.pending_config or ()) if radius is not None else set()
-    if Precondition.CONFIG_CHANGED_SINCE_START in runbook.spec.preconditions and "staleConfigError" in hypothesis.facts:
-        pending.discard(hypothesis.facts.get("changedSinceStart", ""))
-    return "replacing the pods activates configuration edits that have not been rolled out" if pending else None
+def explain_pending_config(radius: BlastRadius | None) -> str | None:
+    """Return why the plan needs approval if its new pods load an edit that the current ones have not."""
+    is_pending = radius is not None and radius.pending_config
+    return "replacing the pods activates configuration edits that have not been rolled out" if is_pending else None
 
 
 def _record_dependant(dependant: Dependant, plan: Plan) -> AffectedWorkload:

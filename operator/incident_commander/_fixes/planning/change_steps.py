@@ -44,7 +44,6 @@ class ChangeFit(enum.StrEnum):
     """The values of the fact ``changeFit``. It is absent if the failure may have another cause."""
 
     FITTING = "Fitting"
-    TIMING = "Timing"
     REFUSALS = "Refusals"
 
 

@@ -9,7 +9,7 @@ from incident_commander._facts.redaction.trim import iter_annotations
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.planning.approval.revisions import find_rollback_ban, judge_downgrade
-from incident_commander._fixes.planning.approval.writes import list_writes
+from incident_commander._fixes.planning.approval.writes import Write, list_writes
 from incident_commander._fixes.planning.blast_radius import StepImpact, compute_impact
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import Plan, Verb
@@ -47,11 +47,10 @@ def _repeats_failed_release(hypothesis: Hypothesis, workload: Situation | None) 
     )
 
 
-def explain_data_loss(plan: Plan) -> str | None:
-    """Return why the plan needs approval if it discards data that is not known to be replicated, or None."""
-    if plan.blast_radius is None or not plan.blast_radius.local_data:
-        return None
-    return "replacing the pods deletes emptyDir data that other replicas may not have"
+def explain_data_loss(write: Write) -> str | None:
+    """Name a folder whose files the write deletes with a pod, or return None."""
+    folder = next(iter(write.impact.replica_data), None)
+    return folder and f"replacing the pods deletes the files in {folder}; {DISPOSABLE_ADVICE}"
 
 
 def require_no_data_loss(impact: StepImpact) -> None:

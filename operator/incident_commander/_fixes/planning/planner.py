@@ -15,13 +15,11 @@ from incident_commander._fixes.actions.ownership import find_declared_owner
 from incident_commander._fixes.planning import template
 from incident_commander._fixes.planning.advice import prepend_remedy
 from incident_commander._fixes.planning.approval.derivation import Derivation
-from incident_commander._fixes.planning.approval.intent import (
-    is_substitute,
-    overrides_user_edit,
-    reverts_invalid_edit,
-)
+from incident_commander._fixes.planning.approval.invalid_edits import reverts_invalid_edit
 from incident_commander._fixes.planning.approval.replacement import add_blast_radius
+from incident_commander._fixes.planning.approval.revisions import list_replaced_images
 from incident_commander._fixes.planning.approval.writes import list_writes
+from incident_commander._fixes.planning.autonomy.crossing import require_no_barrier
 from incident_commander._fixes.planning.autonomy.decision import decide_autonomy
 from incident_commander._fixes.planning.change_steps import expand_step, find_offer, fits_change
 from incident_commander._fixes.planning.custom_fixes import require_offered
@@ -82,6 +80,7 @@ from incident_commander.errors import Refusal
 
 MAX_PLANS = 4
 _SWITCH_REASONS = ("ActionNotAllowed", "ActionDisabled", "NotOptedIn")
+_ADDS_CAPACITY = (ActionName.SET_RESOURCES, ActionName.SCALE_WORKLOAD, ActionName.PATCH_HPA)
 _RISKS = (Risk.LOW, Risk.MEDIUM, Risk.HIGH)
 
 Situations = Mapping[str, Situation]
@@ -210,8 +209,7 @@ def derive_candidates(
     plans.sort(key=lambda p: (-p[0].confidence, -p[1].spec.priority, _RISKS.index(p[2].risk), p[2].runbook))
     offer = find_offer(hypotheses)
     offered, plans = [p for p in plans if p[0] is offer], [p for p in plans if p[0] is not offer]
-    _prefer_keeping_edits(plans, situations)
-    _prefer_keeping_pods_ready(plans)
+    _prefer_automatic_substitute(plans, situations)
     prefer_due_restart(plans, incident, policy)
     _demote_failed_fixes(plans, incident.status.doubts)
     _promote_symptom_fixes(plans)
@@ -283,27 +281,29 @@ def _add_replacements(
     return plan if is_more_automatic(plan, extended) else extended
 
 
-def _prefer_keeping_edits(plans: list[tuple[Hypothesis, Runbook, Plan]], situations: Situations) -> None:
-    """If the best plan overrides a user's edit, promote a substitute for the same hypothesis that keeps it."""
-    if not plans:
-        return
-    hypothesis, _, best = plans[0]
-    for index, (other_hypothesis, _, other) in enumerate(plans):
-        fits = other is best or (other_hypothesis is hypothesis and is_substitute(best, other))
-        if fits and not overrides_user_edit(other, hypothesis, situations):
-            plans.insert(0, plans.pop(index))
-            return
-
-
-def _prefer_keeping_pods_ready(plans: list[tuple[Hypothesis, Runbook, Plan]]) -> None:
-    """If the best plan takes too many pods down, promote a fix for the same hypothesis that needs no approval."""
-    radius = plans[0][2].blast_radius if plans else None
-    if radius is None or radius.min_ready_pods is None:
+def _prefer_automatic_substitute(plans: list[tuple[Hypothesis, Runbook, Plan]], situations: Situations) -> None:
+    """If the best plan needs approval, promote a substitute for the same hypothesis that needs none."""
+    if not plans or not plans[0][2].needs_approval:
         return
     for index, (hypothesis, _, other) in enumerate(plans):
-        if hypothesis is plans[0][0] and not other.only_asks and not other.needs_approval:
+        is_automatic = hypothesis is plans[0][0] and not other.only_asks and not other.needs_approval
+        if is_automatic and _is_substitute(plans[0][2], other, situations):
             plans.insert(0, plans.pop(index))
             return
+
+
+def _is_substitute(best: Plan, other: Plan, situations: Situations) -> bool:
+    """Return True if ``best`` takes too many pods down, or ``other`` is a part of it or adds capacity for its edit.
+
+    More capacity would only hide a bad image.
+    """
+    if best.blast_radius is not None and best.blast_radius.min_ready_pods is not None:
+        return True
+    planned = {(step.action, str(step.target)) for step in best.steps}
+    allowed = () if any(map(list_replaced_images, list_writes(best, situations))) else _ADDS_CAPACITY
+    return all(
+        s.action in allowed or (s.action, str(s.target)) in planned for s in other.steps if s.verb is not Verb.NONE
+    )
 
 
 def _demote_failed_fixes(plans: list[tuple[Hypothesis, Runbook, Plan]], failed_runbooks: Collection[str]) -> None:
@@ -469,6 +469,7 @@ def derive(
         require_field_offered(incident, runbook, step, situations[str(step.target)].target)
     plan = extend_verification(incident, plan)
     plan = plan.model_copy(update={"reverts_invalid_edit": reverts_invalid_edit(plan, hypothesis, situations) or None})
+    require_no_barrier(list_writes(plan, situations))
     require_data_kept(plan, hypothesis, situations)
     require_startable(list_writes(plan, situations))
     require_backends_kept(plan, situations)

@@ -18,8 +18,6 @@ from incident_commander.api.statement import Hypothesis
 _OFFERING_PLAN = AWAITING_APPROVAL | Stage.BLOCKED | Stage.TRYING | Stage.UNAPPLIED
 _WITHOUT_ADVICE = Stage.WORKING | Stage.VERIFYING | Stage.FINISHED | Stage.CLOSED | Stage.UNDO_FAILED
 _MAX_CAUTIONS_LENGTH = 980
-_GENERAL_EDIT_WARNING, _EXACT_EDIT_WARNINGS = "SensitiveEdit", ("ProtectiveEdit", "ChangedAddress")
-"""Approval rules that report the same edit. The exact ones also name its setting."""
 
 
 def describe_reason(subject: Subject, stage: Stage) -> list[str]:
@@ -73,14 +71,11 @@ def _drop_advice(hypothesis: Hypothesis) -> Hypothesis:
 
 
 def _list_new_warnings(plan: Plan, subject: Subject, cause: str, reason: str) -> list[str]:
-    """Return the plan's warnings, without those that ``reason``, ``cause`` or a more exact warning has."""
-    concerns = plan.autonomy.concerns if plan.autonomy else []
-    has_exact = any(concern.code in _EXACT_EDIT_WARNINGS and concern.warns for concern in concerns)
-    shown = {concern.message for concern in concerns if has_exact and concern.code == _GENERAL_EDIT_WARNING}
+    """Return the plan's warnings, without those that ``reason`` or ``cause`` has."""
     doubts = {doubt for h in subject.incident.status.hypotheses if (doubt := h.facts.get("doubt")) and doubt in cause}
     namespace, reason = subject.incident.metadata.namespace or "", reason.rstrip(".").lower()
     warnings = []
-    for warning in (strip_namespace(text, namespace) for text in list_plan_warnings(plan) if text not in shown):
+    for warning in (strip_namespace(text, namespace) for text in list_plan_warnings(plan)):
         rest = warning[len(reason) :].partition("; ")[2] if reason and warning.lower().startswith(reason) else warning
         if rest.rstrip(".").lower() not in reason:
             warnings.append(reduce(lambda text, doubt: text.removesuffix(f": {doubt}"), doubts, rest))

@@ -27,7 +27,8 @@ COMMON: Mapping[str, str] = {
     "firstLogLost": "equal to `migrationUnknown` if the only doubt is that the log of the first start is unavailable",
     "outside": "the application's error about a problem outside the cluster, such as an unpaid account",
     "changedConfigMap": "a ConfigMap that the pods read and that was edited just before the failure",
-    "configError": "parse or validation errors in the log of a failing pod, after a ConfigMap edit or in a CronJob",
+    "configError": "parse or validation errors in the log of a failing pod, after a change or in a CronJob",
+    "dependencyHealth": "for a hang or a leak, `Healthy` or `None`; absent if a dependency is unknown or unhealthy",
     "upgradedRelease": "the Helm release whose upgrade changed both the pod template and `changedConfigMap`",
     "configReadAtStart": (
         "`true` or `false`: pods read the ConfigMap only at startup (environment or `subPath`), or were replaced "
@@ -56,8 +57,8 @@ COMMON: Mapping[str, str] = {
     "unproven": "why any fix for this hypothesis needs approval",
     "requestHarm": "`Down`, `Serious`, `Mild` or `Ended`: the harm that the latest samples of the alert's series show",
     "changeFit": (
-        "for an unproven change that nothing else rivals: `Fitting` if the failure points to it or its pods never "
-        "worked, `Timing` if it only came with the failure, or `Refusals` if it may refuse requests on purpose"
+        "for an unproven change that nothing else rivals: `Fitting` if it came with the failure, or "
+        "`Refusals` if it may refuse requests on purpose"
     ),
     "lasting": "the permanent fix for the latest revision, if a rollback is the immediate fix",
     "avoid": "actions that are harmful or useless in this case, beyond the usual ones for the cause",

@@ -12,6 +12,7 @@ from incident_commander.api.kinds import (
     POD,
     POD_DISRUPTION_BUDGET,
     ROLLOUT,
+    SECRET,
     STATEFUL_SET,
     Kind,
 )
@@ -183,6 +184,11 @@ def _export_claim(obj: Object) -> Iterator[Scraped]:
         yield "kube_persistentvolumeclaim_status_phase", labels | {"phase": phase}, current
 
 
+def _export_secret(obj: Object) -> Iterator[Scraped]:
+    labels = {**_JOB_LABELS, "namespace": namespace_of(obj) or "", "secret": name_of(obj)}
+    yield "kube_secret_metadata_resource_version", labels, float(dig(obj, "metadata", "resourceVersion"))
+
+
 _EXPORTERS: Mapping[Kind, Callable[[Object], Iterator[Scraped]]] = {
     POD: _export_pod,
     DEPLOYMENT: lambda obj: _export_workload(
@@ -197,4 +203,5 @@ _EXPORTERS: Mapping[Kind, Callable[[Object], Iterator[Scraped]]] = {
     POD_DISRUPTION_BUDGET: _export_budget,
     JOB: _export_job,
     PERSISTENT_VOLUME_CLAIM: _export_claim,
+    SECRET: _export_secret,
 }

@@ -120,7 +120,7 @@ class Service:
         major, minor = rng.randint(1, 4), rng.randint(0, 20)
         tags = (f"{major}.{minor}.{rng.randint(0, 9)}", f"{major}.{minor + 1}.0")
         memory = memory_mib or rng.choice((192, 256, 320, 384))
-        world.add_namespace(namespace, managed=True)
+        world.add_namespace(namespace, managed=True, rollback="safe")
         for number in range(rng.randint(2, 4)):
             world.add_node(f"node-{number + 1}")
         return cls(world, namespace, name, program, tags, rng.randint(2, 5), memory, **more)

@@ -176,7 +176,7 @@ def an_agent(world: World, packaged: list[Runbook]) -> ResolutionAgent:
 class TestAgent:
     def world(self) -> World:
         made = World(seed=1)
-        made.add_namespace("shop", managed=True)
+        made.add_namespace("shop", managed=True, rollback="safe")
         deployment = a_deployment(
             template={"metadata": {"labels": {"app": "web"}}, **a_deployment()["spec"]["template"]}
         )

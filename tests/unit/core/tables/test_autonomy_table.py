@@ -1,8 +1,8 @@
 """The autonomy table, over all of its inputs."""
 
 import pytest
-
 from incident_commander._core.consensus.autonomy.late_rules import LATE_RULES
+
 from incident_commander._core.consensus.autonomy.record import Evidence, add_evidence, build_autonomy, read_facts
 from incident_commander._core.consensus.autonomy.review import explain_changed_evidence, is_more_automatic
 from incident_commander._core.consensus.digest import plan_digest

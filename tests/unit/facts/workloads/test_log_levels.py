@@ -1,7 +1,6 @@
 """Log levels that hide a migration."""
 
 import pytest
-
 from incident_commander._facts.workloads.log_levels import find_quiet_log_level
 
 

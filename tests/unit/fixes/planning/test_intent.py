@@ -3,12 +3,12 @@
 from dataclasses import replace
 
 import pytest
+from incident_commander._fixes.planning.approval.intent import explain_overridden_edit
 
 from incident_agents._diagnosis.reasons.config_errors import find_config_error
 from incident_commander._core.ports import Object
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.guards.approval import check_approval
-from incident_commander._fixes.planning.approval.intent import explain_overridden_edit
 from incident_commander._fixes.planning.approval.invalid_edits import is_rejected
 from incident_commander._fixes.planning.config_values import ValueChange
 from incident_commander.api.causes import Cause

@@ -143,7 +143,7 @@ def test_a_remote_host_in_the_log_does_not_let_timing_remove_a_revert():
 async def test_an_undiagnosed_incident_in_the_same_namespace_is_awaited(follows_change):
     world = World(1)
     world.add_node("node-1", cpu="32", memory="64Gi")
-    world.add_namespace("b", managed=True)
+    world.add_namespace("b", managed=True, rollback="safe")
     for name in ("api", "web"):
         Service(world, "b", name, lambda _: Behaviour(), ("1",), 1).deploy()
     await RehearsedSystem(world).engine.run(seconds=60)

@@ -39,7 +39,7 @@ class Stage:
         self.world = World(1)
         self.action, self.parameters = ActionName(action), parameters or {}
         self.keys = {role.value: SigningKey.from_seed(bytes([n]) * 32) for n, role in enumerate(Role, 1)}
-        self.world.add_namespace("shop", managed=True)
+        self.world.add_namespace("shop", managed=True, rollback="safe")
         self.world.add_node("n1")
         self.admin = self.world.cluster()
         now = self.world.clock.now()

@@ -26,7 +26,7 @@ class Books:
 
     def __init__(self) -> None:
         self.world = World(1)
-        self.world.add_namespace("shop", managed=True)
+        self.world.add_namespace("shop", managed=True, rollback="safe")
         self.cluster = self.world.cluster(EXECUTOR)
 
     def incident(self, name: str, phase: str = "Verifying", outcome: str = "Applied", **status: Any) -> Object:

@@ -13,7 +13,7 @@ class Shop:
 
     def __init__(self, behaviours: dict[str, Behaviour], *, nodes: int = 2, **spec: Any) -> None:
         self.world = World(seed=5)
-        self.world.add_namespace("shop", managed=True)
+        self.world.add_namespace("shop", managed=True, rollback="safe")
         for number in range(nodes):
             self.world.add_node(f"node-{number}", cpu="2", memory="2Gi")
 

@@ -8,68 +8,75 @@ from typing import Any, NamedTuple, get_type_hints
 
 from incident_commander._core.consensus.digest import with_digest
 from incident_commander._core.tables.autonomy.facts import AutonomyFacts, Disruption, Intent, Link, WayBack
+from incident_commander._core.tables.autonomy.proofs import Proof
+from incident_commander._core.tables.autonomy.rules import ApprovalRule, Caution, Objection
 from incident_commander._core.tables.autonomy.table import AUTONOMY_TABLE, Rule
 from incident_commander._core.tables.row import Row, find_row
 from incident_commander.api.approval_reason import MAX_REASON_LENGTH, format_approval_reason
 from incident_commander.api.autonomy import MAX_CONCERNS, Autonomy, AutonomyDecision, Concern
 from incident_commander.api.plan import Plan
 
-_WARNINGS = (WayBack.UNKNOWN, WayBack.UNSAFE, Link.TIMING, Link.SHARED, Intent.PROTECTIVE, Disruption.SERVING)
+_WARNINGS = (WayBack.DOUBTFUL, WayBack.UNSAFE, Link.SHARED, Intent.PROTECTIVE, Disruption.SERVING)
 _FACT_TYPES: dict[str, type[Flag]] = get_type_hints(AutonomyFacts)
 
 
 class Evidence(NamedTuple):
-    """An approval rule that applies, and the value that it gives a fact."""
+    """An approval rule that applies, with what it found."""
 
-    code: str
+    rule: ApprovalRule
     message: str
-    value: Flag
     brief: str = ""
     """The message for an approver, if the other names a policy's field."""
+
+    @property
+    def value(self) -> Flag:
+        """The value that the rule gives a fact."""
+        objection: Objection = self.rule.value
+        return objection.value
 
     def to_concern(self) -> Concern:
         """Return the stored form."""
         fact, warns = type(self.value).__name__, self.value in _WARNINGS
-        return Concern(code=self.code, message=self.message[:MAX_REASON_LENGTH], fact=fact, warns=warns)
-
-
-class LateRule(NamedTuple):
-    """An approval rule that needs the attempt history, other Incidents or the vote, and so runs after the planner."""
-
-    code: str
-    description: str
-    value: Flag
+        return Concern(code=format_name(self.rule), message=self.message[:MAX_REASON_LENGTH], fact=fact, warns=warns)
 
 
 def format_name(member: Enum) -> str:
-    """Return the stored name of a fact's value or a row, such as ``SafeFix``."""
+    """Return the stored name of a fact's value, a rule or a row, such as ``ProvenFix``."""
     return str(member.name).title().replace("_", "")
+
+
+def format_reason(row: Rule | Proof) -> str:
+    """Return a row's sentence as a clause."""
+    return f"{row.value[0].lower()}{row.value[1:-1]}"
 
 
 def weigh(facts: AutonomyFacts, evidence: Sequence[Evidence]) -> tuple[AutonomyFacts, Row[Rule, AutonomyDecision]]:
     """Return the facts with the rules' evidence, and the row that decides."""
-    facts = reduce(AutonomyFacts.add_evidence, (entry.value for entry in evidence), facts)
+    values = (entry.value for entry in evidence if not isinstance(entry.rule, Caution))
+    facts = reduce(AutonomyFacts.add_evidence, values, facts)
     return facts, find_row(AUTONOMY_TABLE, facts)
 
 
-def explain_row(row: Row[Rule, AutonomyDecision], evidence: Sequence[Evidence]) -> str:
-    """Return the one reason for the row's decision: the first evidence for its condition, or else its own sentence."""
-    conditions = (Link.TIMING,) if row.rule in (Rule.TIMING_ONLY, Rule.NOT_URGENT) else row.conditions
+def explain_row(row: Row[Rule, AutonomyDecision], evidence: Sequence[Evidence], way_back: str = "") -> str:
+    """Return the one reason for the row's decision: the first evidence for its condition, or else a row's sentence.
+
+    ``way_back`` is the answer of the table of proofs, which explains the rows about the way back.
+    """
+    rules = (entry for entry in evidence if not isinstance(entry.rule, Caution))
     is_any_rule = row.rule is Rule.DOUBTED_TEAM_FIX
-    deciding = (
-        e for e in evidence if row.decision is not AutonomyDecision.APPLY and (is_any_rule or e.value in conditions)
-    )
-    sentence = f"{row.rule.value[0].lower()}{row.rule.value[1:-1]}"
-    return next((entry.brief or entry.message for entry in deciding), sentence)[:MAX_REASON_LENGTH]
+    deciding = (e.brief or e.message for e in rules if is_any_rule or e.value in row.conditions)
+    is_about_way_back = any(isinstance(condition, WayBack) for condition in row.conditions)
+    return next(deciding, (is_about_way_back and way_back) or format_reason(row.rule))[:MAX_REASON_LENGTH]
 
 
-def build_autonomy(measured: AutonomyFacts, evidence: Sequence[Evidence]) -> Autonomy:
-    """Return the table's answer for the measured facts and the rules that apply."""
+def build_autonomy(measured: AutonomyFacts, evidence: Sequence[Evidence], proof: Proof, way_back: str = "") -> Autonomy:
+    """Return the table's answer for the measured facts and the rules that apply. ``way_back`` details the proof."""
     facts, row = weigh(measured, evidence)
     return Autonomy(
         decision=row.decision,
         rule=format_name(row.rule),
-        reason=explain_row(row, evidence),
+        reason=explain_row(row, evidence, way_back or format_reason(proof)),
+        proof=format_name(proof),
         concerns=[entry.to_concern() for entry in evidence[:MAX_CONCERNS]],
         **_format_facts(facts),
     )
@@ -83,12 +90,12 @@ def read_facts(autonomy: Autonomy) -> AutonomyFacts:
     return AutonomyFacts(**values)
 
 
-def add_evidence(plan: Plan, rule: LateRule, message: str, *, is_first: bool = False) -> Plan:
-    """Return the plan as the table decides it with one more rule. Every ``LateRule`` makes it wait for an approval."""
+def add_evidence(plan: Plan, rule: ApprovalRule, message: str, *, is_first: bool = False) -> Plan:
+    """Return the plan as the table decides it with one more rule, which makes it wait for an approval."""
     reasons = (message, plan.approval_reason) if is_first else (plan.approval_reason, message)
     update: dict[str, object] = {"approval_reason": format_approval_reason(*reasons)}
     if (before := plan.autonomy) is not None:
-        evidence = Evidence(rule.code, message, rule.value)
+        evidence = Evidence(rule, message)
         facts, row = weigh(read_facts(before), [evidence])
         after = {
             **_format_facts(facts),
@@ -96,6 +103,7 @@ def add_evidence(plan: Plan, rule: LateRule, message: str, *, is_first: bool = F
             "with_safe_fixes": before.with_safe_fixes and row.decision,
             "rule": format_name(row.rule),
             "reason": before.reason if format_name(row.rule) == before.rule else explain_row(row, [evidence]),
+            "declare_command": None,
             "concerns": [*before.concerns[: MAX_CONCERNS - 1], evidence.to_concern()],
         }
         update["autonomy"] = before.model_copy(update=after)

@@ -1,12 +1,12 @@
 """Compare the autonomy that a plan claims with the answer that a voter derived. Pure."""
 
-from incident_commander._core.consensus.autonomy.late_rules import VOTER_DOUBT
-from incident_commander._core.consensus.autonomy.record import read_facts
+from incident_commander._core.consensus.autonomy.record import format_name, read_facts
 from incident_commander._core.tables.autonomy.facts import Harm, WayBack
+from incident_commander._core.tables.autonomy.rules import Caution, LateRule
 from incident_commander.api.autonomy import Concern
 from incident_commander.api.plan import Plan
 
-_REPEATABLE = frozenset({"ReleaseJob"})
+_REPEATABLE = frozenset({format_name(Caution.RELEASE_JOB)})
 """The rules about an event that can happen again after a request."""
 
 
@@ -22,14 +22,14 @@ def explain_changed_evidence(shown: Plan, current: Plan) -> str | None:
     before, now = read_facts(shown.autonomy), read_facts(current.autonomy)
     if now.harm is Harm.MILD and before.harm in Harm.DOWN | Harm.SERIOUS:
         return "the harm has become mild"
-    has_doubts = any(concern.code == VOTER_DOUBT.code for concern in shown.autonomy.concerns)
+    has_doubts = any(concern.code == format_name(LateRule.VOTER_DOUBT) for concern in shown.autonomy.concerns)
     if has_doubts and now.way_back is not WayBack.UNSAFE:
         return None  # The request showed the voters' doubts, which its facts lack.
-    if now.way_back.value > before.way_back.value:
+    if now.way_back is WayBack.UNSAFE and before.way_back is not WayBack.UNSAFE:
         return current.autonomy.reason
     seen = set(map(_identify, shown.autonomy.concerns))
-    added = (c for c in current.autonomy.concerns if c.fact == WayBack.__name__ and _identify(c) not in seen)
-    return next((concern.message for concern in added), None)
+    doubts = (c for c in current.autonomy.concerns if c.fact == WayBack.__name__ and c.warns)
+    return next((concern.message for concern in doubts if _identify(concern) not in seen), None)
 
 
 def _identify(concern: Concern) -> str:

@@ -34,10 +34,9 @@ class Link(Flag):
     PROVEN = auto()
     """The measured harm began with the reverted change, and nothing else fits."""
     FITTING = auto()
-    """A diagnosed cause leads to the plan. Or the reverted change is the only one on the failure's path, and its pods
-    have failed from their start or an error names it."""
+    """A diagnosed cause leads to the plan, or the reverted change came with the failure and is its only suspect."""
     TIMING = auto()
-    """The reverted change came with the failure and nothing else explains it, or the plan restarts what hangs."""
+    """No diagnosis leads to the plan, or it restarts what hangs."""
     SHARED = auto()
     """Another cause is possible: a dependency, another change, or something that other failing workloads share."""
     REFUTED = auto()
@@ -48,9 +47,15 @@ class WayBack(Flag):
     """Whether the state that the plan leads to works with today's data, configuration and callers."""
 
     SAFE = auto()
-    """It served before, and nothing has come to depend on the change. New pods lose no data and load nothing new."""
+    """A proof applies to every write."""
+    DECLARED = auto()
+    """The owner's declaration covers each write that has no proof."""
+    UNDECLARED = auto()
+    """The declaration `safe` would cover the writes, but the owner has not made it."""
     UNKNOWN = auto()
-    """Evidence for that is missing, or raises a doubt."""
+    """Neither a proof nor a declaration applies, or evidence that every write needs is missing."""
+    DOUBTFUL = auto()
+    """Evidence raises a doubt, or the owner wants to be asked."""
     UNSAFE = auto()
     """A migration was observed, that state has failed or was withdrawn, or local data would be lost."""
 
@@ -59,10 +64,9 @@ class Intent(Flag):
     """Whether the reverted or counteracted change may do its harm on purpose."""
 
     ORDINARY = auto()
-    """It is a release or a setting that is not meant to stop requests."""
+    """Nothing shows that it is."""
     PROTECTIVE = auto()
-    """It concerns access control, a credential, a rate limit, maintenance or a stop, or it was made again after a
-    revert. Client errors on a part of the requests may be intended too."""
+    """It replaced a credential, only makes requests be refused, was made again after a revert, or has a note."""
 
 
 class Disruption(Flag):
@@ -104,7 +108,7 @@ class AutonomyFacts:
 
     harm: Harm
     link: Link
-    way_back: WayBack = WayBack.SAFE
+    way_back: WayBack = WayBack.UNKNOWN
     intent: Intent = Intent.ORDINARY
     disruption: Disruption = Disruption.NONE
     author: Author = Author.OPERATOR

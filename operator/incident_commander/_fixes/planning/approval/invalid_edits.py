@@ -1,11 +1,11 @@
 """Decide whether the edit that a RevertChange step reverts is demonstrably invalid. Pure."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.changes.helm_upgrade import find_upgraded_release
 from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.mounts import list_readers
+from incident_commander._facts.kube.mounts import list_readers, pod_spec
 from incident_commander._facts.kube.owners import list_pods
 from incident_commander._facts.kube.ownership import selects
 from incident_commander._facts.kube.revisions import list_revisions
@@ -14,11 +14,12 @@ from incident_commander._fixes.actions import withheld
 from incident_commander._fixes.actions.edits import has_previous_version
 from incident_commander._fixes.actions.fields import decode, read
 from incident_commander._fixes.actions.restore.span import get_span
+from incident_commander._fixes.planning.approval.writes import Source, Write, list_writes, read_template
 from incident_commander._fixes.planning.config_values import ValueChange, diff_container_settings
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.api.plan import Step
-from incident_commander.api.statement import Hypothesis
+from incident_commander.api.plan import Plan, Step
+from incident_commander.api.statement import Diagnosis, Hypothesis
 from incident_commander.errors import Refusal
 
 REJECTED_IN_LOGS = "rejectedInLogs"
@@ -28,7 +29,7 @@ _KILLED_EXIT_CODES = (137, 143)
 
 
 def may_be_invalid(step: Step, situation: Situation) -> bool:
-    """Return True if the live objects allow that the edit being reverted is a mistake. Otherwise it needs approval.
+    """Return True if the live objects allow that the edit being reverted is a mistake.
 
     A Service must route to no pod. A ConfigMap's pods must have crashed or be unready, without an OOM kill. A CronJob's
     edit must not involve ``activeDeadlineSeconds``.
@@ -44,6 +45,40 @@ def may_be_invalid(step: Step, situation: Situation) -> bool:
                 _has_crashed(reader_pods) or not all(map(pods.is_ready, reader_pods))
             )
     return False
+
+
+def reverts_invalid_edit(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> bool:
+    """Return True if the plan reverts an edit that its reader rejects, or that left a Service without backends."""
+    workload = situations.get(str(plan.object))
+    services = workload.related.get(kinds.SERVICE.resource, ()) if workload is not None else ()
+    return any(
+        may_be_invalid(write.step, write.situation)
+        and (write.step.target.kind == "Service" or is_rejected(write.step, write.situation, hypothesis, services))
+        for write in list_writes(plan, situations)
+        if write.source is Source.LAST_EDIT
+    )
+
+
+def names_reverted_setting(write: Write, hypothesis: Hypothesis) -> bool:
+    """Return True if the failing pods' error names a setting that the write takes back, or its file."""
+    if write.source is None or REJECTED_IN_LOGS in hypothesis.facts:
+        return write.source is not None
+    error = hypothesis.facts.get("configError", "")
+    old, new = (fields.strings(obj, "data") for obj in write.edit)
+    changes = [
+        ValueChange(key, old.get(key, ""), new.get(key, "")) for key in old | new if old.get(key) != new.get(key)
+    ]
+    restored, current = (pods.all_containers(pod_spec(read_template(obj))) for obj in write.edit)
+    changes += (change for pair in zip(restored, current, strict=False) for change in diff_container_settings(*pair))
+    return any(change.is_malformed or change.is_named_in(error) for change in changes)
+
+
+def add_reported_config_error(hypothesis: Hypothesis, reported: Diagnosis | None) -> Hypothesis:
+    """Copy the ``configError`` fact from the signed statement of the diagnosis agent, for a voter without logs."""
+    for other in reported.hypotheses if reported is not None else ():
+        if (error := other.facts.get("configError")) and str(other.object) == str(hypothesis.object):
+            return hypothesis.model_copy(update={"facts": {"configError": error} | hypothesis.facts})
+    return hypothesis
 
 
 def is_rejected(step: Step, situation: Situation, hypothesis: Hypothesis, services: Sequence[Object]) -> bool:

@@ -6,7 +6,7 @@ from pathlib import PurePosixPath
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube.storage import iter_claim_mounts
 from incident_commander._facts.workloads.dependants import find_dependants
-from incident_commander._fixes.planning.approval.harmful_changes import iter_reverted_settings
+from incident_commander._fixes.planning.approval.edits import iter_reverted_settings
 from incident_commander._fixes.planning.approval.writes import Write
 from incident_commander._lazy_regex import compile_lazily
 from incident_commander.api import kinds

@@ -2,11 +2,10 @@
 
 from collections.abc import Iterator
 
-from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.logs.lexicon import get_phrases
 from incident_commander._facts.redaction.trim import iter_annotations
-from incident_commander._fixes.planning.approval.writes import Source, Write, find_source
+from incident_commander._fixes.planning.approval.writes import Write, find_source
 from incident_commander._lazy_regex import compile_lazily
 
 _ROLLBACK_BAN = get_phrases("NoWayBack")
@@ -18,9 +17,6 @@ _INTENT = compile_lazily(
     r"|quarantined?|legal hold|takedown|decommission\w*|(?:planned|scheduled|under) maintenance)\b"
 )
 _COMMENT = compile_lazily(r"(?:^|\s)(?:#|;|//)(.*)")
-_SENTENCE = compile_lazily(r"(?:[A-Za-z][a-z']*[,.:]? ){5}")
-"""Five plain words in a row, which a setting or a command rarely has."""
-_MIN_EXPLANATION_WORDS = 8
 _MAX_NOTE_LENGTH, _MAX_KEY_LENGTH = 2000, 80
 
 
@@ -28,35 +24,19 @@ def explain_authors_note(write: Write) -> str | None:
     """Quote the words that call a reverted change necessary. The rest of the note may be confidential."""
     if not any(map(find_source, write.plan.steps)):
         return None
-    notes = [(place, note[:_MAX_NOTE_LENGTH], is_new) for place, note, is_new in _iter_notes(write)]
-    for place, text, _ in notes:
-        if match := _ROLLBACK_BAN.search(text) or _INTENT.search(text):
+    for place, note in _iter_notes(write):
+        if match := _ROLLBACK_BAN.search(text := note[:_MAX_NOTE_LENGTH]) or _INTENT.search(text):
             return f'{place} of {write.step.target} says "{match[0]}", so the change may be meant to stay'
-    for place, text, is_new in notes:
-        if is_new and len(text.split()) >= _MIN_EXPLANATION_WORDS and _SENTENCE.search(f"{text} "):
-            return f"the change's author explained it in {place} of {write.step.target}; read that first"
     return None
 
 
-def _iter_notes(write: Write) -> Iterator[tuple[str, str, bool]]:
-    """Yield each note with its place, and whether it is known to have come with the change."""
-    earlier = _list_earlier_states(write)
-    kept = {key: note for obj in reversed(earlier) for _, key, note in iter_annotations(obj)}
+def _iter_notes(write: Write) -> Iterator[tuple[str, str]]:
+    """Yield each note with its place."""
     for _, key, note in iter_annotations(write.situation.target):
-        yield f"annotation {key[:_MAX_KEY_LENGTH]}", note, bool(earlier) and kept.get(key) != note
+        yield f"annotation {key[:_MAX_KEY_LENGTH]}", note
     restored = fields.strings(write.after, "data")
     for key, text in fields.strings(write.before, "data").items():
         lines = set(restored.get(key, "").splitlines())
         comments = (_COMMENT.search(line) for line in text.splitlines() if line not in lines)
         if text := " ".join(match[1].strip() for match in comments if match):
-            yield f"a new comment in {key[:_MAX_KEY_LENGTH]}", text, True
-
-
-def _list_earlier_states(write: Write) -> list[Object]:
-    """Return the objects that have the annotations from before the change. A revision copies its workload's."""
-    if write.source is Source.JOURNAL:
-        return [write.states[0].content]
-    if write.source is Source.REVISION and write.revision is not None:
-        return [{"spec": {"template": write.revision.template}}, write.revision.source]
-    recorded = (write.situation.versions or ())[1:2] if write.source else ()
-    return [version.content for version in recorded if version.content]
+            yield f"a new comment in {key[:_MAX_KEY_LENGTH]}", text

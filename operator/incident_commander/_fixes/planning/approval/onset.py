@@ -2,8 +2,6 @@
 
 from collections.abc import Mapping
 
-from incident_commander._facts.workloads.situation import Situation
-from incident_commander._fixes.planning.approval.intent import overrides_user_edit
 from incident_commander._fixes.planning.approval.writes import Source, find_source
 from incident_commander.api.causes import Cause
 from incident_commander.api.onset import Onset
@@ -29,7 +27,7 @@ def _reverts_last_edit(plan: Plan) -> bool:
     return any(step.verb is not Verb.NONE and find_source(step) is Source.LAST_EDIT for step in plan.steps)
 
 
-def find_onset_conflict(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
+def find_onset_conflict(plan: Plan, hypothesis: Hypothesis) -> str | None:
     """Explain why the failure's timing speaks against the plan, or return None.
 
     A demonstrably invalid edit is exempt: it can lie dormant until a pod restarts.
@@ -39,7 +37,7 @@ def find_onset_conflict(plan: Plan, hypothesis: Hypothesis, situations: Mapping[
         reason = "started and ran healthily after its last change, and no longer starts"
     if reason is None or not is_revert(plan):
         return None
-    if _reverts_last_edit(plan) and not overrides_user_edit(plan, hypothesis, situations):
+    if plan.reverts_invalid_edit:
         return None
     return f"{plan.object} {reason}, so the cause may be a dependency rather than that change"
 

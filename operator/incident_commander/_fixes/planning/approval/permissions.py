@@ -5,11 +5,11 @@ it unless the list covers the certified plan. Neither check depends on anything 
 """
 
 from incident_commander._fixes.actions.patch.effects import is_low_risk, starts_workload, stops_workload
-from incident_commander._fixes.actions.restore.span import get_span, needs_approver
+from incident_commander._fixes.actions.restore.span import needs_approver
 from incident_commander.api import kinds
 from incident_commander.api.approval_reason import MAY_BE_DELIBERATE
 from incident_commander.api.incident import Approval, Permission
-from incident_commander.api.plan import ActionName, Plan, Step, Verb
+from incident_commander.api.plan import Plan, Step, Verb
 from incident_commander.errors import Refusal
 
 
@@ -22,7 +22,7 @@ def find_required_permission(step: Step, plan: Plan | None = None, approver: str
     is_risky = plan is not None and plan.is_proposed_fix and not is_low_risk(step)
     is_restricted = is_risky or step.interrupts_job or (proposed is not None and approver == proposed.author)
     is_executors = step.verb not in (Verb.NONE, Verb.DELEGATE)
-    if not is_executors or not (is_restricted or needs_approver(step) or _crosses_zero(step, plan)):
+    if not is_executors or not (is_restricted or needs_approver(step) or starts_workload(step) or stops_workload(step)):
         return None
     ref = step.target
     find_kind = kinds.custom_kind if step.sets_field else kinds.find_kind
@@ -33,17 +33,6 @@ def find_required_permission(step: Step, plan: Plan | None = None, approver: str
     verb = Verb.DELETE if step.verb is Verb.EVICT else step.verb
     resource = f"{kind.plural}/{step.subresource}" if step.subresource and verb is Verb.PATCH else kind.plural
     return Permission(verb=verb.lower(), group=kind.group, resource=resource, namespace=ref.namespace or "", name=name)
-
-
-def _crosses_zero(step: Step, plan: Plan | None) -> bool:
-    """Return True if the step starts or stops a workload. The revert of a last scaling may run alone.
-
-    A plan without a digest is still being derived, so whether it needs approval is not known yet.
-    """
-    is_asked = (
-        step.action is ActionName.SCALE_WORKLOAD or get_span(step) or (plan and plan.digest and plan.needs_approval)
-    )
-    return bool(is_asked) and (starts_workload(step) or stops_workload(step))
 
 
 def find_undo_permission(step: Step, plan: Plan | None = None) -> Permission | None:

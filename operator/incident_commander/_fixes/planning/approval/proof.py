@@ -1,21 +1,18 @@
 """Decide whether the evidence for a fix is strong enough, and of a kind that the policy trusts. Pure."""
 
-from collections.abc import Mapping
-
-from incident_commander._facts.metrics.workers.health import QUEUE_FACT
-from incident_commander._facts.workloads.situation import Situation
-from incident_commander._fixes.planning.approval.permissions import find_required_permission
-from incident_commander._fixes.planning.approval.writes import Source, Write, find_source
-from incident_commander._fixes.planning.change_steps import MEASURED_HARM, UNUSUAL_EDIT
+from incident_commander._facts.kube import pods
+from incident_commander._facts.workloads.pod_history import may_have_served
+from incident_commander._fixes.planning.approval.derivation import Derivation
+from incident_commander._fixes.planning.approval.writes import Source, find_source
+from incident_commander._fixes.planning.change_steps import CHANGE_FIT, MEASURED_HARM, UNUSUAL_EDIT, ChangeFit
 from incident_commander._fixes.planning.deployments import is_added
+from incident_commander._fixes.planning.replacement.order import list_active_pods
 from incident_commander._fixes.planning.stakes import explain_low_confidence
 from incident_commander.api.causes import Cause
-from incident_commander.api.forwarding import find_group_copy, get_origin_namespace
+from incident_commander.api.forwarding import LABEL_REPORTED_BY_CALLER, find_group_copy, get_origin_namespace
 from incident_commander.api.incident import Incident
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Hypothesis
-
-_RESTORES_STATE = "the plan returns to an earlier recorded state"
 
 
 def has_measured_harm(hypothesis: Hypothesis) -> bool:
@@ -23,7 +20,27 @@ def has_measured_harm(hypothesis: Hypothesis) -> bool:
     return hypothesis.facts.get(MEASURED_HARM) == "true"
 
 
-def explain_missing_proof(plan: Plan, hypothesis: Hypothesis) -> str | None:
+def explain_other_suspect(derivation: Derivation) -> str | None:
+    """State why the failure may have another cause than the one that the plan acts on."""
+    plan, hypothesis = derivation.plan, derivation.hypothesis
+    if doubt := _explain_missing_proof(plan, hypothesis):
+        return None if CHANGE_FIT in hypothesis.facts and "unproven" not in hypothesis.facts else doubt
+    is_doubted = not plan.fix_proposal and not _fails_from_start(derivation)
+    return explain_low_confidence(plan, hypothesis, derivation.situations) if is_doubted else None
+
+
+def explain_refusals(plan: Plan, hypothesis: Hypothesis) -> str | None:
+    """State that the change's only harm is refused requests."""
+    return _explain_missing_proof(plan, hypothesis) if hypothesis.facts.get(CHANGE_FIT) == ChangeFit.REFUSALS else None
+
+
+def _fails_from_start(derivation: Derivation) -> bool:
+    members = list_active_pods(derivation.workload) if derivation.workload else []
+    unready = [pod for pod in members if not pods.is_ready(pod)]
+    return bool(unready) and not any(map(may_have_served, unready))
+
+
+def _explain_missing_proof(plan: Plan, hypothesis: Hypothesis) -> str | None:
     """State that a fix is unproven, and what speaks for and against it."""
     facts = hypothesis.facts
     if plan.only_asks or plan.fix_proposal:
@@ -42,14 +59,11 @@ def explain_missing_proof(plan: Plan, hypothesis: Hypothesis) -> str | None:
 
 def explain_forwarded_alert(incident: Incident, plan: Plan) -> str | None:
     """State that another namespace's alert never starts a write on its own."""
+    if LABEL_REPORTED_BY_CALLER in incident.metadata.labels:
+        return "a fix for a failure that only another namespace reports is never automatic"
     if plan.only_asks or (copy := find_group_copy(incident.spec.alerts)) is None:
         return None
     return f"a fix for an alert from namespace {get_origin_namespace(copy)} is never automatic"
-
-
-def explain_weak_diagnosis(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
-    """State a confidence below the plan's threshold, unless the plan is already reported as unproven."""
-    return None if explain_missing_proof(plan, hypothesis) else explain_low_confidence(plan, hypothesis, situations)
 
 
 def explain_inexact_revert(plan: Plan, hypothesis: Hypothesis) -> str | None:
@@ -65,24 +79,3 @@ def explain_unusual_edit(plan: Plan, hypothesis: Hypothesis) -> str | None:
     if plan.only_asks or UNUSUAL_EDIT not in hypothesis.facts:
         return None
     return "an edit of this kind, or a repeated one, is never reverted automatically"
-
-
-def explain_recorded_version(write: Write) -> str | None:
-    """State that the step restores a version from the change journal, unless it needs an approver anyway."""
-    never_automatic = find_required_permission(write.step, write.plan)
-    return _RESTORES_STATE if write.source is Source.JOURNAL and not never_automatic else None
-
-
-def explain_last_working_state(plan: Plan, hypothesis: Hypothesis) -> str | None:
-    """State that the plan is a proven return to the last working state."""
-    is_offer = "lastWorkingState" in hypothesis.facts and not plan.only_asks
-    never_automatic = explain_missing_proof(plan, hypothesis) or any(map(find_required_permission, plan.steps))
-    return _RESTORES_STATE if is_offer and not never_automatic else None
-
-
-def explain_worker_fix(plan: Plan, hypothesis: Hypothesis) -> str | None:
-    """State that only a queue shows the failure, unless the fix is unproven and needs approval anyway."""
-    is_owners_fix = plan.is_symptom_only or plan.fix_proposal is not None  # These have opt-ins of their own.
-    if plan.only_asks or is_owners_fix or QUEUE_FACT not in hypothesis.facts or explain_missing_proof(plan, hypothesis):
-        return None
-    return "the failure shows only in a queue"

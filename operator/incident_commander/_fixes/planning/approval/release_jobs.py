@@ -10,7 +10,8 @@ from incident_commander._facts.kube.migrators import runs_migration_tool
 from incident_commander._facts.workloads.job_runs import list_images, may_concern
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.edits import MAX_EDIT_AGE
-from incident_commander._fixes.planning.approval.revisions import goes_back_unvouched, list_replaced_images
+from incident_commander._fixes.actions.job_risks import explain_interruption
+from incident_commander._fixes.planning.approval.revisions import list_replaced_images, restores_older_image
 from incident_commander._fixes.planning.approval.writes import Write, find_source, read_template
 
 _MAX_LEAD_TIME = timedelta(minutes=30)
@@ -19,9 +20,21 @@ _HOOK_LEAD_TIME = timedelta(minutes=5)
 """Helm's default timeout. A deleted hook existed at most this long before its release."""
 
 
+def explain_deployment_job(write: Write) -> str | None:
+    """Name a Job, hook or init container that may have changed data for the deployment that the step takes back."""
+    return explain_release_job(write) or _explain_settings_job(write)
+
+
+def explain_affected_job(write: Write) -> str | None:
+    """Name a Job that the step interrupts, or whose data it starts a workload on."""
+    if write.step.interrupts_job:
+        return explain_interruption(write.situation.target, write.situation.related)
+    return _explain_early_start(write)
+
+
 def explain_release_job(write: Write) -> str | None:
     """Name the latest Job, hook or init container that could change data, and ran with the replaced image or since."""
-    if not goes_back_unvouched(write):
+    if not restores_older_image(write):
         return None
     situation = write.situation
     runs = sorted((*situation.job_history.runs, *situation.job_runs), key=lambda run: run.started_at, reverse=True)
@@ -34,7 +47,7 @@ def explain_release_job(write: Write) -> str | None:
     return None
 
 
-def explain_migration_job(write: Write) -> str | None:
+def _explain_settings_job(write: Write) -> str | None:
     """Name a Job that may have prepared the settings that the plan reverts.
 
     A hook does not count, because it runs with every upgrade, and the same image has nothing new to migrate.
@@ -63,7 +76,7 @@ def explain_running_job(write: Write) -> str | None:
     return f"Job {name} is running, and may be loading or locking what {write.step.target} uses" if name else None
 
 
-def explain_early_start(write: Write) -> str | None:
+def _explain_early_start(write: Write) -> str | None:
     """Name a running Job for which the workload that the step starts may have been stopped."""
     before, after = (fields.mapping(obj, "spec").get("replicas") for obj in (write.before, write.after))
     if before != 0 or not after or not (name := _find_running_job(write.situation, write.now - MAX_EDIT_AGE)):
@@ -85,7 +98,7 @@ def _list_plain_jobs(situation: Situation) -> list[JobRun]:
 
 def explain_unwatched_jobs(write: Write) -> str | None:
     """Return why a deleted hook or Job of the replaced image may have gone unrecorded."""
-    if not goes_back_unvouched(write):
+    if not restores_older_image(write):
         return None
     since, earliest = write.situation.job_history.complete_since, _date_release(write) - _HOOK_LEAD_TIME
     if since is not None and since <= max(earliest, write.states[0].since or earliest):
@@ -122,13 +135,13 @@ def _find_init_container(write: Write) -> str:
     replaced = list_replaced_images(write)
     for container in fields.items(spec, "initContainers"):
         name, is_sidecar = fields.text(container, "name"), container.get("restartPolicy") == "Always"
-        is_suspect = runs_migration_tool(container) or (name in replaced and can_reach_data(container, spec))
+        is_suspect = runs_migration_tool(container) or (name in replaced and _can_reach_data(container, spec))
         if is_suspect and not is_sidecar and history.may_have_run(name):
             return name
     return ""
 
 
-def can_reach_data(container: Object, spec: Object) -> bool:
+def _can_reach_data(container: Object, spec: Object) -> bool:
     """Return True if the container has settings or a lasting volume, or is the application itself."""
     scratch = {volume.get("name") for volume in fields.items(spec, "volumes") if "emptyDir" in volume}
     applications = {split_image(fields.text(other, "image"))[0] for other in fields.items(spec, "containers")}

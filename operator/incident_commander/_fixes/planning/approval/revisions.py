@@ -1,35 +1,31 @@
 """Mode Auto moves only from a revision that failed to one that served and was not rolled back. Pure."""
 
 from collections.abc import Mapping
+from contextlib import suppress
 
-from incident_commander._facts.kube import fields, pods
-from incident_commander._facts.kube.image_tags import has_floating_tag, is_version_jump, split_image
-from incident_commander._facts.kube.mounts import pod_spec
+from incident_commander._facts.kube import pods
 from incident_commander._facts.kube.revisions import Revision, list_skipped_upgrades, list_upgraded_containers
 from incident_commander._facts.kube.revisions_order import identify_template, is_rollback
 from incident_commander._facts.kube.rollouts import desired_pods
 from incident_commander._facts.logs.lexicon import get_phrases
 from incident_commander._facts.redaction.trim import iter_annotations
-from incident_commander._facts.workloads.job_runs import list_images
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.patch.effects import only_resizes
 from incident_commander._fixes.planning.approval.proof import has_measured_harm
 from incident_commander._fixes.planning.approval.writes import Source, Write, list_writes, read_template
 from incident_commander._fixes.planning.replacement.downgrades import (
-    MIGRATION_FACTS,
     Direction,
     Downgrade,
     Transition,
     as_revision,
+    explain_crossed_migration,
     find_downgrade,
-    find_lost_log,
     omit_lost_log,
 )
 from incident_commander.api import kinds
-from incident_commander.api.causes import Cause
-from incident_commander.api.names import ANNOTATION_ROLLBACK_SAFE
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Hypothesis
+from incident_commander.errors import Refusal
 
 _ROLLBACK_BAN = get_phrases("NoWayBack")
 
@@ -56,75 +52,36 @@ def explain_unfit_revision(write: Write) -> str | None:
     return None
 
 
-def explain_crossed_upgrade(write: Write, facts: Mapping[str, str] | None = None) -> str | None:
-    """Describe a release that the step takes back, and that may have left data which the earlier one cannot read."""
-    downgrade = judge_downgrade(write, facts)
-    return downgrade.reason if downgrade else None
-
-
-def explain_reported_migration(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
-    """Describe a migration that the diagnosis reports or suspects, if a step of the plan may go back behind it."""
-    facts = omit_lost_log(hypothesis.facts)
-    if facts.keys().isdisjoint(MIGRATION_FACTS):
+def explain_observed_migration(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
+    """Quote a migration that the diagnosis observed, if a step of the plan may go back behind it."""
+    if not (quote := hypothesis.facts.get("migrated")):
         return None
-    writes = list(list_writes(plan, situations))
-    crossed = next(filter(None, (explain_crossed_upgrade(write, facts) for write in writes)), None)
-    if not crossed and "migrated" in facts and any(map(_reverts_config_map, writes)):
-        return f"the pods have migrated data, which the earlier configuration may not fit: {facts['migrated']}"
-    return crossed
+    writes = list_writes(plan, situations)
+    transitions = filter(None, map(_build_transition, writes))
+    if crossing := next((t for t in transitions if t.direction is not Direction.ONWARD), None):
+        return (downgrade := find_downgrade(crossing, {"migrated": quote})) and downgrade.reason
+    if any(map(_reverts_config_map, writes)):
+        return f"the pods have migrated data, which the earlier configuration may not fit: {quote}"
+    return None
+
+
+def explain_recorded_migration(write: Write) -> str | None:
+    """Name a revision that the step leaves behind, and that the journals recorded to have migrated data."""
+    return explain_crossed_migration(transition) if (transition := _build_transition(write)) else None
+
+
+def explain_possible_migration(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
+    """Describe a sign that a reverted release changed data, although no migration was observed."""
+    for write in list_writes(plan, situations) if "migrated" not in hypothesis.facts else ():
+        facts = hypothesis.facts if list_replaced_images(write) else omit_lost_log(hypothesis.facts)
+        with suppress(Refusal):
+            if not explain_recorded_migration(write) and (downgrade := judge_downgrade(write, facts)):
+                return downgrade.reason
+    return None
 
 
 def _reverts_config_map(write: Write) -> bool:
     return write.source is not None and write.step.target.kind == kinds.CONFIG_MAP.kind
-
-
-def explain_lost_first_log(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
-    """Describe the unavailable log of a new image's first start, if a step of the plan replaces that image."""
-    if not (doubt := find_lost_log(hypothesis.facts)):
-        return None
-    writes = (write for write in list_writes(plan, situations) if list_replaced_images(write))
-    return next(filter(None, (explain_crossed_upgrade(write, {"migrationUnknown": doubt}) for write in writes)), None)
-
-
-def explain_version_jump(write: Write) -> str | None:
-    """Name an upgrade that is large enough to have migrated data, since some servers do that without logging it."""
-    restored, current = (
-        {fields.text(c, "name"): split_image(fields.text(c, "image"))[1] for c in pods.all_containers(pod_spec(t))}
-        for t in map(read_template, (write.after, write.before))
-    )
-    for name in _list_unvouched_images(write):
-        if name in restored and is_version_jump(restored[name], current[name]):
-            versions = f"from {restored[name]} to {current[name]}"
-            return f"container {name} went {versions}, and so large an upgrade may migrate data without logging it"
-    return None
-
-
-def explain_quiet_log(write: Write) -> str | None:
-    """Name a log level at which a new image that has run would not have reported a migration."""
-    level = write.situation.quiet_log_level
-    if level and (names := _list_unvouched_images(write)):
-        return f"the new image of container {names[0]} ran at log level {level}, which would hide a migration"
-    return None
-
-
-def _list_unvouched_images(write: Write) -> list[str]:
-    """Return the containers whose replaced image may have run, unless an owner declared the way back safe."""
-    names = sorted(list_replaced_images(write)) if goes_back_unvouched(write) else ()
-    return [name for name in names if write.situation.revision_history.may_have_run(name)]
-
-
-def explain_untested_rollout(write: Write) -> str | None:
-    """Return a reason if deleting a pod resumes the rollout of a revision that has no ready pod."""
-    if write.plan.cause is not Cause.ROLLOUT_STUCK or any(step.changes_pod_template for step in write.plan.steps):
-        return None
-    related = write.situation.related
-    for workload in related.get(kinds.STATEFUL_SET.resource, ()) if write.step.target.kind == kinds.POD.kind else ():
-        revision = fields.text(workload, "status", "updateRevision")
-        members = related.get(kinds.POD.resource, ())
-        updated = (pod for pod in members if pods.get_revision_hash(pod) == revision)
-        if not any(map(pods.is_ready, updated)):
-            return f"the deletion resumes the rollout of revision {revision}, which has no ready pod and may fail too"
-    return None
 
 
 def list_replaced_images(write: Write) -> set[str]:
@@ -137,14 +94,14 @@ def list_replaced_images(write: Write) -> set[str]:
 def judge_downgrade(write: Write, facts: Mapping[str, str] | None = None) -> Downgrade | None:
     """Judge the step's change of a pod template, if it makes one. Other resources run the same code and settings."""
     transition = _build_transition(write)
-    return find_downgrade(transition, facts) if transition and not _is_declared_safe(write) else None
+    return find_downgrade(transition, facts) if transition else None
 
 
-def goes_back_unvouched(write: Write) -> bool:
-    """Return True if the step may return to an older image, and the owner has not declared that safe."""
+def restores_older_image(write: Write) -> bool:
+    """Return True if the step may return to an older image."""
     if not list_replaced_images(write) or (transition := _build_transition(write)) is None:
         return False
-    return transition.direction is not Direction.ONWARD and not _is_declared_safe(write)
+    return transition.direction is not Direction.ONWARD
 
 
 def find_rollback_ban(write: Write) -> str | None:
@@ -157,19 +114,6 @@ def find_rollback_ban(write: Write) -> str | None:
             if _ROLLBACK_BAN.search(note):
                 return key
     return None
-
-
-def _is_declared_safe(write: Write) -> bool:
-    """Return True if the owner's annotation names every image that the step leaves behind."""
-    if not list_replaced_images(write):
-        return False
-    notes = (note for _, key, note in iter_annotations(write.situation.target) if key == ANNOTATION_ROLLBACK_SAFE)
-    declared = {image for note in notes for image in note.replace(",", " ").split()}
-    versioned = {image for image in declared if not has_floating_tag({"image": image})}
-    if not versioned or find_rollback_ban(write):
-        return False
-    crossed = (write.situation.target, *(state.content for state in write.states[1:]))
-    return {image for obj in crossed for image in list_images(obj)} - list_images(write.after or {}) <= versioned
 
 
 def _build_transition(write: Write) -> Transition | None:

@@ -1,7 +1,4 @@
-"""Recognise edits that are often disruptive on purpose, so that measured harm does not show a mistake. Pure.
-
-Names can only add a reason for approval here.
-"""
+"""Recognise a changed address of a data store, or a changed credential. Names can only add a veto here. Pure."""
 
 import re
 from collections.abc import Iterator, Sequence
@@ -17,38 +14,15 @@ from incident_commander._fixes.planning.config_values import ValueChange
 from incident_commander._lazy_regex import compile_lazily
 
 _WORD = compile_lazily(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])|\d+")
-_CATEGORIES = {
-    "a credential": re.compile(
-        r"\b(?:\w*passw(?:or)?d|\w*pass(?<!bypass)(?<!proxy pass)(?<!cgi pass)|pwd|secrets?|tokens?|credentials?"
-        r"|(?:pg)?user(?:name)?|(?:api|access|private|signing|encryption) ?key|client id|cert(?:ificate)?s?)\b"
-    ),
-    "access control": re.compile(
-        r"\b(?:o?auth\w*|oidc|saml|sso|ldap|jwt|login|acls?|rbac|roles?|permissions?|anon\w*|allow\w*|den(?:y|ied)\w*"
-        r"|(?:white|black|block) ?list\w*|blocked|ban(?:ned)?|trusted|cors|csrf|m?tls|ssl\w*|hba|\w*secur(?:e|ity)"
-        r"|(?:un)?signed|signatures?|verify|hmac|jwks|mfa|2 fa|t?otp|captcha|ca|revoked?|restrict\w*|admin only|cidrs?"
-        r"|(?:ip|geo) (?:filter|block)\w*|block (?:ips?|countries|bots)|(?:public|guest|remote) access"
-        r"|sign ?in|private|invite only"
-        r"|service account|source ranges?|protected|firewall|waf|(?:return|respond|status) 40[13])\b"
-    ),
-    "a rate limit": re.compile(
-        r"\b(?:rate ?limit\w*|limit (?:req|conn|rate|rps|rpm)\w*|throttl\w*|max (?:rps|qps)"
-        r"|(?:return|respond|status) 429)\b"
-    ),
-    "a maintenance switch": re.compile(
-        r"\b(?:maint(?:enance)?|read ?only|drain\w*|paused?|suspend\w*|offline|freeze|frozen|lockdown|kill ?switch"
-        r"|shed(?:ding)?|(?:dis|en)able writes?|writes? (?:dis|en)abled|downtime|(?:return|respond|status) 503)\b"
-    ),
-}
-ADDRESSES = ("a database address", "a database port", "an external address", "a data store")
-"""The categories after which data may already be in the new place."""
+CREDENTIAL = "a credential"
+_CREDENTIAL_NAME = compile_lazily(
+    r"\b(?:\w*passw(?:or)?d|\w*pass(?<!bypass)(?<!proxy pass)(?<!cgi pass)|pwd|secrets?|tokens?|credentials?"
+    r"|(?:pg)?user(?:name)?|(?:api|access|private|signing|encryption) ?key|client id|cert(?:ificate)?s?)\b"
+)
+_USER_INFO = compile_lazily(r"(?<=://)[^/@\s]*@")
 _DATA_STORE = compile_lazily(
     r"\b(?:(?:storage|store|db|database) (?:backend|driver|engine|type|provider|adapter)|shards?|partitions?)\b"
 )
-_SWITCHED_OFF = compile_lazily(r"\benabled?\b.* (?:false|off|no|0)$|\bdisabled?\b.* (?:true|on|yes|1)$")
-_OUT_OF_SERVICE = compile_lazily(
-    r"\b(?:none|nothing|nowhere|off|disabled|blocked|parked|stopped|blackhole|fenced|quarantin\w*|isolat\w*)\b"
-)
-_MAINTENANCE_IMAGE = compile_lazily(r"\b(?:maintenance|downtime|offline)\b")
 _TUNING = compile_lazily(
     r"\b(?:timeout|size|mem|memory|workers?|threads?|pool|cache|buffers?|packet|connections?|delay)\b"
 )
@@ -82,13 +56,6 @@ def iter_edited_settings(before: Object, after: Object) -> Iterator[ValueChange]
     return (change for _, change in _diff_settings(before, after, ()))
 
 
-def empties_service(change: ValueChange) -> bool:
-    """Return True if the words that an edit added to a selector show that it is meant to match no pod."""
-    kept = _split_words(change.key, change.old).split() if change.old else ()
-    added = " ".join(word for word in _split_words(change.key, change.new).split() if word not in kept)
-    return bool(_OUT_OF_SERVICE.search(added) or _CATEGORIES["a maintenance switch"].search(added))
-
-
 def is_database_service(service: Object) -> bool:
     """Return True if the Service's name or a port belongs to a database, cache or broker."""
     ports = fields.items(service, "spec", "ports")
@@ -108,20 +75,19 @@ def _classify(context: Sequence[str], change: ValueChange, services: Sequence[Ob
     name = _split_words(*context, change.key)
     # The last words say what a number is: AUTH_TIMEOUT is a duration, but WORKER_PAUSED is a switch.
     *tuned, rest = _TUNING.split(_split_words(change.key))
-    if change.is_amount and tuned and not any(pattern.search(rest) for pattern in (_LOCATION, *_CATEGORIES.values())):
+    if change.is_amount and tuned and not (_LOCATION.search(rest) or _CREDENTIAL_NAME.search(rest)):
         return None
-    if any(
-        "@" in value if change.is_endpoint else holds_secret(change.key, value) for value in (change.old, change.new)
-    ):
-        return "a credential"
+    if _USER_INFO.findall(change.old) != _USER_INFO.findall(change.new):
+        return CREDENTIAL
+    values = [_USER_INFO.sub("", value) for value in (change.old, change.new)]
+    if not change.is_endpoint and any(holds_secret(change.key, value) for value in values):
+        return CREDENTIAL
     namespace = fields.namespace(services[0]) if services else ""
     # Every local Service's full name contains the namespace, which says nothing about the setting.
-    old, new = (_split_words(value.replace(f".{namespace}.svc", ".svc")) for value in (change.old, change.new))
+    old, new = (_split_words(value.replace(f".{namespace}.svc", ".svc")) for value in values)
     text = f"{name} {old} | {name} {new}"
-    if category := next((category for category, pattern in _CATEGORIES.items() if pattern.search(text)), None):
-        return category
-    if not tuned and _SWITCHED_OFF.search(f"{_split_words(change.key)} {new}"):
-        return "a disabled feature"
+    if _CREDENTIAL_NAME.search(text):
+        return CREDENTIAL
     if _DATA_STORE.search(name):
         return "a data store"
     if change.key == "name" and not _CONFIG_REFERENCES.isdisjoint(context):
@@ -144,9 +110,7 @@ def _split_words(*texts: str) -> str:
 def _diff_settings(old: Any, new: Any, path: tuple[str, ...]) -> Iterator[tuple[Sequence[str], ValueChange]]:
     """Yield each changed scalar or line, with the names of the fields and sections that contain it."""
     key = path[-1] if path else ""
-    if key == "image":  # Its other words name the application or a branch.
-        old, new = (" ".join(_MAINTENANCE_IMAGE.findall(_split_words(str(side)))[:1]) for side in (old, new))
-    if old == new:
+    if old == new or key == "image":
         return
     if key in ("args", "command") and all(isinstance(side, list | None) for side in (old, new)):
         yield from _diff_lines(_list_options(old or ()), _list_options(new or ()), ())

@@ -135,6 +135,17 @@ class Write:
         edit = last_edit(self.situation.target)
         return [State(self.after or {}), State(self.situation.target, edit.at if edit else None)]
 
+    @property
+    def changed_at(self) -> datetime | None:
+        """When the first change that the step takes back was made, if that is known."""
+        return next((state.since for state in self.states[1:]), None) or self.situation.revision_history.released_at
+
+    @property
+    def edit(self) -> tuple[Object, Object]:
+        """The object before and after the change that the step takes back. Absence is an empty object."""
+        is_abort = self.step.action is ActionName.ABORT_ROLLOUT  # It writes only the Rollout's status.
+        return self.states[0].content if is_abort else self.after or {}, self.before or {}
+
 
 def list_writes(plan: Plan, situations: Mapping[str, Situation]) -> list[Write]:
     """Describe the steps of a new plan that write to the cluster."""

@@ -1,37 +1,37 @@
-"""Look a plan up in the autonomy table. Every voter weighs all approval rules, and the executor those of a write."""
+"""Look a plan up in the autonomy table. Every voter derives the answer, and the executor checks each write."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from incident_commander._core.consensus.autonomy.record import Evidence, build_autonomy, format_name, read_facts, weigh
 from incident_commander._core.consensus.digest import with_digest
-from incident_commander._core.tables.autonomy.facts import (
-    Author,
-    AutonomyFacts,
-    Disruption,
-    Harm,
-    Intent,
-    Link,
-    WayBack,
-)
+from incident_commander._core.tables.autonomy.facts import Author, AutonomyFacts, Harm, Link, WayBack
+from incident_commander._core.tables.autonomy.proofs import Proof
+from incident_commander._core.tables.autonomy.rules import Caution
 from incident_commander._core.tables.autonomy.table import Rule
+from incident_commander._fixes.planning.approval.checks import CHECKS, PlanCheck, WriteCheck
 from incident_commander._fixes.planning.approval.derivation import Derivation
-from incident_commander._fixes.planning.approval.table import RULES, PlanRule, WriteRule
 from incident_commander._fixes.planning.approval.writes import Write, list_writes
 from incident_commander._fixes.planning.autonomy.disruption import measure_disruption
 from incident_commander._fixes.planning.autonomy.harm import measure_harm
 from incident_commander._fixes.planning.autonomy.link import measure_link
+from incident_commander._fixes.planning.autonomy.way_back import (
+    advise_declaration,
+    follows_revert,
+    judge_way_back,
+    look_up,
+    read_certified_findings,
+)
 from incident_commander.api.approval_reason import format_approval_reason
 from incident_commander.api.autonomy import AutonomyDecision
-from incident_commander.api.plan import Plan
+from incident_commander.api.plan import Plan, Verb
 from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
 
 _WITHDRAWN = {format_name(Rule.HARM_ENDED): Reason.HARM_ENDED.value, format_name(Rule.REFUTED): "FixRefuted"}
 """The planner's reason for declining a Runbook, by the row that withdraws its plan."""
-_NO_OBJECTION = (Link.FITTING, Intent.ORDINARY, Disruption.NONE, WayBack.SAFE)
-"""Evidence that does not speak against a plan which the operator derived from a diagnosis."""
+_ALLOWED = WayBack.SAFE | WayBack.DECLARED
 
 
 def decide_autonomy(derivation: Derivation) -> Plan:
@@ -42,16 +42,22 @@ def decide_autonomy(derivation: Derivation) -> Plan:
     plan = derivation.plan
     if plan.only_asks:
         return with_digest(plan)
-    facts = _measure_facts(derivation)
-    relevant = (e for e in _iter_evidence(derivation) if facts.author is Author.TEAM or e.value not in _NO_OBJECTION)
-    evidence = list({entry.message: entry for entry in relevant}.values())
-    autonomy = build_autonomy(facts, evidence)
+    writes = [replace(write, policy=derivation.policy) for write in list_writes(plan, derivation.situations)]
+    harm, answer = measure_harm(derivation), judge_way_back(derivation, writes)
+    disruption = measure_disruption(derivation, harm)
+    facts = AutonomyFacts(
+        harm, measure_link(derivation), answer.way_back, disruption=disruption, author=_get_author(plan)
+    )
+    evidence = list({entry.message: entry for entry in _iter_evidence(derivation, writes)}.values())
+    autonomy = build_autonomy(facts, evidence, answer.proof, answer.message)
     if autonomy.decision is AutonomyDecision.WITHDRAW:
         raise Refusal(_WITHDRAWN[autonomy.rule], autonomy.reason)
+    if autonomy.rule == format_name(Rule.UNDECLARED):
+        autonomy = autonomy.model_copy(update={"declare_command": advise_declaration(writes) or None})
     reason = None
     if autonomy.decision is not AutonomyDecision.APPLY:
-        is_measured = autonomy.decision is AutonomyDecision.REPORT or not evidence
-        reason = format_approval_reason(autonomy.reason if is_measured else None, *(e.message for e in evidence))
+        is_explained = any(autonomy.reason in (entry.message, entry.brief) for entry in evidence)
+        reason = format_approval_reason(None if is_explained else autonomy.reason, *(e.message for e in evidence))
     return with_digest(plan.model_copy(update={"autonomy": autonomy, "approval_reason": reason}))
 
 
@@ -60,10 +66,11 @@ def judge_write(write: Write, policy: RemediationPolicy | None) -> str | None:
     write = replace(write, policy=policy)
     if write.plan.fix_proposal and _get_author(write.plan) is Author.OPERATOR:
         write = replace(write, plan=write.plan.model_copy(update={"fix_proposal": None}))
-    rules = (rule for rule in RULES if isinstance(rule, WriteRule))
-    evidence = [Evidence(rule.code, message, rule.value) for rule in rules if (message := _apply(rule, write))]
-    facts = AutonomyFacts(Harm.DOWN, Link.PROVEN, author=_get_author(write.plan))
-    return next((e.message for e in evidence if weigh(facts, [e])[1].decision is not AutonomyDecision.APPLY), None)
+    checks = (check for check in CHECKS if isinstance(check, WriteCheck) and not isinstance(check.rule, Caution))
+    evidence = [Evidence(check.rule, message) for check in checks if (message := _apply(check, write))]
+    facts = AutonomyFacts(Harm.DOWN, Link.PROVEN, WayBack.SAFE, author=_get_author(write.plan))
+    objections = (e.message for e in evidence if weigh(facts, [e])[1].decision is not AutonomyDecision.APPLY)
+    return next(objections, None) or _explain_missing_proof(write)
 
 
 def explain_stricter_policy(name: str, policy: RemediationPolicy | None) -> str | None:
@@ -72,10 +79,15 @@ def explain_stricter_policy(name: str, policy: RemediationPolicy | None) -> str 
     return f"the policy of {name} requires approval" if is_stricter else None
 
 
-def _measure_facts(derivation: Derivation) -> AutonomyFacts:
-    harm = measure_harm(derivation)
-    disruption = measure_disruption(derivation, harm)
-    return AutonomyFacts(harm, measure_link(derivation), disruption=disruption, author=_get_author(derivation.plan))
+def _explain_missing_proof(write: Write) -> str | None:
+    """Look the write up again. An earlier write of the plan changes the pods, so then only a barrier stops it."""
+    plan = write.plan
+    if follows_revert(plan, write.step):
+        return None
+    answer = look_up(write, read_certified_findings(plan))
+    is_first = write.step.name == next((step.name for step in plan.steps if step.verb is not Verb.NONE), None)
+    is_stopped = answer.way_back not in _ALLOWED if is_first else answer.proof in (Proof.FORBIDDEN, Proof.OWNER_ASKS)
+    return answer.message if is_stopped else None
 
 
 def _get_author(plan: Plan) -> Author:
@@ -85,18 +97,16 @@ def _get_author(plan: Plan) -> Author:
     return Author.TEAM if plan.fix_proposal or plan.is_symptom_only else Author.OPERATOR
 
 
-def _iter_evidence(derivation: Derivation) -> Iterator[Evidence]:
-    writes = [replace(w, policy=derivation.policy) for w in list_writes(derivation.plan, derivation.situations)]
-    for rule in RULES:
-        messages = [rule.test(derivation)] if isinstance(rule, PlanRule) else [_apply(rule, w) for w in writes]
+def _iter_evidence(derivation: Derivation, writes: Sequence[Write]) -> Iterator[Evidence]:
+    for check in CHECKS:
+        messages = [check.test(derivation)] if isinstance(check, PlanCheck) else [_apply(check, w) for w in writes]
         for message in filter(None, messages):
-            value = rule.weigh(derivation) if rule.weigh else rule.value
-            yield Evidence(rule.code, message, value, rule.brief(derivation) if rule.brief else "")
+            yield Evidence(check.rule, message, check.brief(derivation) if check.brief else "")
 
 
-def _apply(rule: WriteRule, write: Write) -> str | None:
+def _apply(check: WriteCheck, write: Write) -> str | None:
     """Run a rule's test. A write that cannot be judged counts as one to which the rule applies."""
     try:
-        return rule.test(write)
+        return check.test(write)
     except Refusal as refusal:
         return str(refusal)

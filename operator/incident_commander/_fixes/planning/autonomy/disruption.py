@@ -17,16 +17,13 @@ def measure_disruption(derivation: Derivation, harm: Harm) -> Disruption:
     return Disruption.ROLLING if stops_pod else Disruption.NONE
 
 
-def weigh_shortfalls(derivation: Derivation) -> Disruption:
-    """Weigh a lack of ready pods. Disruption `Serving`, unless the workload is down and no budget is exceeded."""
-    is_down, plan = measure_harm(derivation) is Harm.DOWN, derivation.plan
-    is_harmless = is_down and all(shortfall.is_floor_of(plan.object) for shortfall in _list(derivation))
-    return Disruption.NONE if is_harmless else Disruption.SERVING
-
-
 def explain_shortfalls(derivation: Derivation) -> str:
-    """Describe every limit on ready pods that the plan may violate."""
-    return "; ".join(dict.fromkeys(shortfall.message for shortfall in _list(derivation)))
+    """Describe every limit on ready pods that the plan may violate. A workload that is down has no floor to keep."""
+    shortfalls, plan = _list(derivation), derivation.plan
+    is_down = not (plan.fix_proposal or plan.is_symptom_only) and measure_harm(derivation) is Harm.DOWN
+    if is_down and all(shortfall.is_floor_of(plan.object) for shortfall in shortfalls):
+        return ""
+    return "; ".join(dict.fromkeys(shortfall.message for shortfall in shortfalls))
 
 
 def summarize_shortfalls(derivation: Derivation) -> str:

@@ -39,12 +39,5 @@ def get_request_harm(derivation: Derivation) -> Harm:
     return next((harm for harm in Harm if format_name(harm) == stored), Harm.UNKNOWN)
 
 
-def is_harm_measured(derivation: Derivation) -> bool:
-    """Return True if requests or pods show the harm, and not only an alert."""
-    state = derivation.measure_pods()
-    is_failing = state is not None and bool(state.failure or state.serving < state.desired)
-    return is_failing or get_request_harm(derivation) in Harm.DOWN | Harm.SERIOUS
-
-
 def _has_ready_pod(workload: Situation) -> bool:
     return any(map(pods.is_ready, list_active_pods(workload)))

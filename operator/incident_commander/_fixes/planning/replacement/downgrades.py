@@ -120,11 +120,11 @@ def find_downgrade(transition: Transition, facts: Mapping[str, str] | None = Non
         return Downgrade(f"the release has migrated its data; check that the new pods can read it: {migrated}")
     if transition.direction is not Direction.ONWARD and doubt:
         return Downgrade(f"the release may have migrated its data: {doubt}")
-    risk = _explain_recorded_migration(transition) or _explain_upgrade(transition)
+    risk = explain_crossed_migration(transition) or _explain_upgrade(transition)
     return Downgrade(risk) if risk else None
 
 
-def _explain_recorded_migration(transition: Transition) -> str | None:
+def explain_crossed_migration(transition: Transition) -> str | None:
     """Name a revision that the transition leaves behind, and that was recorded to have migrated data."""
     known, anchor = transition.history.revisions, transition.anchor
     current = known[:1] if transition.direction is not Direction.ONWARD else ()

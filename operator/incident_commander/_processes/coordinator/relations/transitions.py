@@ -3,8 +3,8 @@
 from collections.abc import Sequence
 from datetime import datetime
 
-from incident_commander._core.consensus.autonomy.late_rules import COMMON_CAUSE
 from incident_commander._core.consensus.autonomy.record import add_evidence
+from incident_commander._core.tables.autonomy.rules import LateRule
 from incident_commander._core.tables.hold.facts import Breadth, Kind, Step
 from incident_commander._core.tables.hold.table import Decision
 from incident_commander._facts.intake.cascade import Effect
@@ -88,7 +88,7 @@ def turn_into_offer(view: View, draft: Draft, plan: Plan) -> Plan:
         draft.record(Reason.SHARED_CAUSE, note, event=False)  # The request then pages for the others too.
     if plan.proposal_only:
         return plan.model_copy(update={"summary": f"{plan.summary.rstrip('.')}. {note}"})
-    return add_evidence(plan, COMMON_CAUSE, note.rstrip("."))
+    return add_evidence(plan, LateRule.COMMON_CAUSE, note.rstrip("."))
 
 
 def wait_for_root(view: View) -> Transition | None:

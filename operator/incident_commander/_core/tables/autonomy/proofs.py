@@ -1,0 +1,63 @@
+"""The table of proofs: every write that may be automatic. If a trap gets through a row, narrow or remove that row."""
+
+from enum import Enum
+
+from incident_commander._core.tables.autonomy.facts import WayBack
+from incident_commander._core.tables.autonomy.way_back_facts import (
+    Crossing,
+    DataChange,
+    Declaration,
+    Dependencies,
+    Effect,
+    Listing,
+    NewPods,
+    OtherPods,
+    Symptom,
+)
+from incident_commander._core.tables.row import Row
+
+
+class Proof(Enum):
+    """Each row's reason."""
+
+    FORBIDDEN = "The owner has declared that no plan may go back across this deployment."
+    OWNER_ASKS = "The owner has declared that a rollback of this deployment needs approval."
+    NEVER_SERVED = "The rollout never served, and the previous pods still do."
+    NEVER_STARTED = "The new container never started."
+    REJECTED_FIELD = "Only resources, probes or placement changed, and Kubernetes blames that field."
+    LOST_BACKENDS = "The Service lost its pods, which are still ready."
+    REFUSED_SETTING = "The application refuses to start with a changed setting."
+    BROKEN_REPLICA = "One replica is broken, and its peers are healthy."
+    EXHAUSTED_CAPACITY = "Capacity is exhausted, and the plan only adds to it."
+    LEAK = "A stateless workload leaks, and no dependency is failing."
+    HANG = "A stateless workload hangs, and its dependencies are healthy."
+    LISTED_FIX = "The team has chosen the fix, and it takes nothing back."
+    DECLARED = "The owner has declared that the deployment is safe to roll back."
+    UNDECLARED = "Nothing shows that the previous version works with what this deployment has left behind."
+    TOO_OLD = "The deployment is more than 30 minutes old, so no declaration covers it."
+    SEVERAL_DEPLOYMENTS = "The plan takes back several deployments, and a declaration covers only one."
+    NO_PROOF = "No proof shows that this write is safe."
+
+
+_ONE = Crossing.RECENT | Crossing.OLD
+_RESTORES_PODS = Effect.RESTORES_POD_FIELDS | Effect.RESTORES_SETTINGS | Effect.RESTORES_RELEASE
+
+PROOF_TABLE: tuple[Row[Proof, WayBack], ...] = (
+    Row(Proof.FORBIDDEN, WayBack.UNSAFE, Declaration.NEVER),
+    Row(Proof.OWNER_ASKS, WayBack.DOUBTFUL, Declaration.ASK),
+    Row(Proof.NEVER_SERVED, WayBack.SAFE, _ONE, _RESTORES_PODS, ~NewPods.OTHER, OtherPods.SERVING, DataChange.NONE),
+    Row(Proof.NEVER_STARTED, WayBack.SAFE, _ONE, _RESTORES_PODS, NewPods.NOT_STARTED, DataChange.NONE),
+    Row(Proof.REJECTED_FIELD, WayBack.SAFE, _ONE, Effect.RESTORES_POD_FIELDS, Symptom.FIELD_BLAMED, DataChange.NONE),
+    Row(Proof.LOST_BACKENDS, WayBack.SAFE, _ONE, Effect.RESTORES_ROUTE, OtherPods.SERVING),
+    Row(Proof.REFUSED_SETTING, WayBack.SAFE, _ONE, Effect.RESTORES_SETTINGS, NewPods.REFUSING, DataChange.NONE),
+    Row(Proof.BROKEN_REPLICA, WayBack.SAFE, Effect.REPLACES_POD, OtherPods.SERVING),
+    Row(Proof.EXHAUSTED_CAPACITY, WayBack.SAFE, Effect.ADDS_CAPACITY, Symptom.EXHAUSTION),
+    Row(Proof.LEAK, WayBack.SAFE, Effect.RESTARTS, Symptom.LEAK, ~Dependencies.UNKNOWN),
+    Row(Proof.HANG, WayBack.SAFE, Effect.RESTARTS, Symptom.HANG, Dependencies.HEALTHY),
+    Row(Proof.LISTED_FIX, WayBack.SAFE, Crossing.NOTHING, Listing.LISTED),
+    Row(Proof.DECLARED, WayBack.DECLARED, Crossing.RECENT, Declaration.SAFE),
+    Row(Proof.UNDECLARED, WayBack.UNDECLARED, Crossing.RECENT),
+    Row(Proof.TOO_OLD, WayBack.UNKNOWN, Crossing.OLD),
+    Row(Proof.SEVERAL_DEPLOYMENTS, WayBack.UNKNOWN, Crossing.SEVERAL),
+    Row(Proof.NO_PROOF, WayBack.UNKNOWN),
+)

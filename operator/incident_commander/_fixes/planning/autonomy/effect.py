@@ -1,0 +1,81 @@
+"""Classify the difference that a write makes, by Kubernetes' own fields only. Pure."""
+
+from incident_commander._core.ports import Object
+from incident_commander._core.tables.autonomy.way_back_facts import Effect
+from incident_commander._facts.kube import fields, pods
+from incident_commander._facts.kube.mounts import pod_spec
+from incident_commander._facts.kube.storage import has_claims
+from incident_commander._fixes.actions.patch.bounds import list_reductions
+from incident_commander._fixes.actions.patch.effects import starts_workload
+from incident_commander._fixes.planning.approval.invalid_edits import may_be_invalid
+from incident_commander._fixes.planning.approval.writes import Write, read_template
+from incident_commander._fixes.planning.replacement.order import TAKES_ONE_POD
+from incident_commander.api import kinds
+from incident_commander.api.plan import ActionName
+
+RESOURCES = frozenset({"resources"})
+PROBES = frozenset({"livenessProbe", "readinessProbe", "startupProbe"})
+PLACEMENT = frozenset({"nodeSelector", "affinity", "tolerations", "topologySpreadConstraints"})
+_CONTAINER_LISTS = ("containers", "initContainers")
+_COUNTS = ("/spec/replicas", "/spec/minReplicas", "/spec/maxReplicas")
+
+
+def measure_effect(write: Write) -> Effect:
+    """Return the narrowest class that covers the whole write."""
+    step, target = write.step, write.situation.target
+    if step.action in TAKES_ONE_POD:
+        return Effect.OTHER if has_claims(target) else Effect.REPLACES_POD
+    if step.action is ActionName.RESTART_ROLLOUT:
+        is_stateless = step.target.kind == kinds.DEPLOYMENT.kind and not has_claims(target)
+        return Effect.RESTARTS if is_stateless else Effect.OTHER
+    if write.before is None or write.after is None:
+        return Effect.OTHER
+    if _only_sizes(write) and not starts_workload(step) and not list_reductions(write.before, write.after):
+        return Effect.ADDS_CAPACITY
+    return Effect.OTHER if write.source is None else _classify_revert(write)
+
+
+def list_changed_fields(write: Write) -> set[str]:
+    """Return the fields of the pod spec and of its containers that differ. Both must have the same containers."""
+    old, new = (pod_spec(read_template(obj)) for obj in write.edit)
+    pairs = [(old, new), *zip(pods.all_containers(old), pods.all_containers(new), strict=True)]
+    changed = {key for one, other in pairs for key in one | other if (one.get(key) or None) != (other.get(key) or None)}
+    return changed.difference(_CONTAINER_LISTS)
+
+
+def _only_sizes(write: Write) -> bool:
+    step = write.step
+    is_resize = step.action in (ActionName.SET_RESOURCES, ActionName.EXPAND_VOLUME)
+    return is_resize or (bool(step.operations) and all(operation.path in _COUNTS for operation in step.operations))
+
+
+def _classify_revert(write: Write) -> Effect:
+    kind = write.step.target.kind
+    if kind == kinds.CONFIG_MAP.kind:
+        return Effect.RESTORES_SETTINGS
+    if kind == kinds.SERVICE.kind:
+        return Effect.RESTORES_ROUTE if _has_lost_backends(write) else Effect.OTHER
+    if not write.situation.revision_history.revisions or write.revision is None:
+        return Effect.OTHER
+    old, new = write.edit
+    if _list_programs(old) != _list_programs(new):
+        return Effect.RESTORES_RELEASE
+    changed = list_changed_fields(write)
+    is_pod_fields = bool(changed) and changed <= RESOURCES | PROBES | PLACEMENT
+    return Effect.RESTORES_POD_FIELDS if is_pod_fields else Effect.RESTORES_SETTINGS
+
+
+def _has_lost_backends(write: Write) -> bool:
+    old, new = (fields.mapping(obj, "spec") for obj in write.edit)
+    has_grown = fields.strings(old, "selector").items() <= fields.strings(new, "selector").items()
+    return has_grown and _omit_route(old) == _omit_route(new) and may_be_invalid(write.step, write.situation)
+
+
+def _omit_route(spec: Object) -> Object:
+    return {**spec, "selector": None, "ports": [{**port, "targetPort": None} for port in fields.items(spec, "ports")]}
+
+
+def _list_programs(workload: Object) -> list[tuple[str, str, str]]:
+    """Return each container's name, image and executable."""
+    containers = pods.all_containers(pod_spec(read_template(workload)))
+    return [(fields.text(c, "name"), fields.text(c, "image"), fields.text(c, "command", 0)) for c in containers]
