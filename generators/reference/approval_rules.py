@@ -19,7 +19,8 @@ _DECISIONS = {
     AutonomyDecision.ASK: "ask",
     AutonomyDecision.APPLY: "**apply**",
 }
-_PAGE = r"""\# What runs without approval
+_PAGE = """\
+# What runs without approval
 
 <!-- Made by `make generate` from operator/incident_commander/_core/tables/autonomy/; change that. -->
 
