@@ -1,7 +1,6 @@
 """The autonomy table, over all of its inputs."""
 
 import pytest
-from incident_commander._core.consensus.autonomy.late_rules import LATE_RULES
 
 from incident_commander._core.consensus.autonomy.record import Evidence, add_evidence, build_autonomy, read_facts
 from incident_commander._core.consensus.autonomy.review import explain_changed_evidence, is_more_automatic
@@ -16,19 +15,20 @@ from incident_commander._core.tables.autonomy.facts import (
     Link,
     WayBack,
 )
+from incident_commander._core.tables.autonomy.rules import LateRule
 from incident_commander._core.tables.autonomy.table import AUTONOMY_TABLE, Rule
 from incident_commander._core.tables.row import find_row
 from incident_commander.api.autonomy import AutonomyDecision as Decision
 from tests.unit.core.tables.decision_tables import find_decisions, vary
 from tests.unit.fixes.guards.scene import scene
 
-SAFE = AutonomyFacts(Harm.DOWN, Link.FITTING)
+SAFE = AutonomyFacts(Harm.DOWN, Link.FITTING, WayBack.SAFE)
 CASES = [
     (Decision.WITHDRAW, Harm.ENDED),
     (Decision.WITHDRAW, Link.REFUTED),
     (Decision.REPORT, Harm.MILD),
     (Decision.ASK, WayBack.UNSAFE),
-    (Decision.ASK, WayBack.UNKNOWN),
+    (Decision.ASK, WayBack.DOUBTFUL),
     (Decision.ASK, Intent.PROTECTIVE),
     (Decision.ASK, Link.SHARED, Author.TEAM),
     (Decision.ASK, Disruption.SERVING),
@@ -37,8 +37,10 @@ CASES = [
     (Decision.ASK, Consent.WITHHELD),
     (Decision.APPLY, Author.TEAM, Link.TIMING),
     (Decision.APPLY, Harm.BLOCKED),
-    (Decision.ASK, Link.TIMING),
-    (Decision.ASK, Harm.BLOCKED, Link.TIMING),
+    (Decision.APPLY, WayBack.DECLARED),
+    (Decision.ASK, WayBack.UNDECLARED),
+    (Decision.ASK, WayBack.UNKNOWN),
+    (Decision.ASK, Harm.UNKNOWN),
 ]
 
 
@@ -99,7 +101,7 @@ def test_the_reason_is_the_evidence_for_the_deciding_row():
     assert (autonomy.reason, [concern.code for concern in autonomy.concerns]) == ("it migrated", ["A", "B"])
 
 
-@pytest.mark.parametrize("rule", LATE_RULES, ids=lambda rule: rule.code)
+@pytest.mark.parametrize("rule", LateRule)
 @pytest.mark.parametrize("link", [Link.FITTING, Link.TIMING])
 def test_every_late_rule_makes_an_ordinary_request(rule, link):
     plan = add_evidence(build_plan(link), rule, "a doubt")

@@ -1,9 +1,8 @@
-"""Steps that override a user's edit, and the evidence that makes an edit invalid."""
+"""The evidence that makes an edit invalid."""
 
 from dataclasses import replace
 
 import pytest
-from incident_commander._fixes.planning.approval.intent import explain_overridden_edit
 
 from incident_agents._diagnosis.reasons.config_errors import find_config_error
 from incident_commander._core.ports import Object
@@ -16,7 +15,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.statement import Hypothesis
 from tests.unit.fixes.actions import test_revert_change as config
 from tests.unit.fixes.actions import test_revert_spec as spec
-from tests.unit.fixes.actions.workloads import NOW, container, hpa, node, plan, pod, replica_set, template, workload
+from tests.unit.fixes.actions.workloads import NOW, container, node, plan, pod, replica_set, template, workload
 from tests.unit.fixes.guards.scene import scene
 
 Related = dict[str, list[Object]]
@@ -32,41 +31,11 @@ def is_automatic(action: ActionName, target: Object, related: Related, /, **para
     return check_approval(replace(given, plan=issued, step=step, target=target, related=related)).allowed
 
 
-def overrides_edit(action: ActionName, target: Object, related: Related, /, **parameters: str) -> bool:
-    """Return True if the step takes back or counteracts a valid edit, which then needs evidence of harm."""
-    step = plan(action, target, related, bounds=None, resize=False, **parameters)
-    return explain_overridden_edit(step, Situation(target, related), NOW) is not None
-
-
 def roll_out(old: Object, new: Object) -> tuple[Object, Related]:
     before, after = template(container() | old), template(container() | new)
     target = workload(spec={"template": after})
     history = [replica_set(target, 1, before), replica_set(target, 2, after)]
     return target, {"replicasets.apps": history, "services": list(SERVICES), "pods": [pod(owner=history[1])]}
-
-
-def test_the_edit_of_a_service_is_invalid_only_if_it_routes_nowhere() -> None:
-    ready = spec.pods(app="stock")
-    assert not overrides_edit(REVERT, spec.service(), ready)
-    assert not overrides_edit(REVERT, spec.readdressed(8080, 3000), spec.serving(probed=8080))
-    starting = spec.pods("False", app="stock", tier="backend")
-    assert overrides_edit(REVERT, spec.service(), {"pods": ready["pods"] + starting["pods"]})
-    assert overrides_edit(REVERT, spec.renumbered(), ready)
-
-
-def test_lowered_hpa_maximum_is_overridden_by_either_action() -> None:
-    assert overrides_edit(REVERT, spec.autoscaler(), {})
-    assert overrides_edit(ActionName.PATCH_HPA, spec.autoscaler(), {}, maxReplicas="4")
-    assert not overrides_edit(ActionName.PATCH_HPA, spec.autoscaler(most=14), {}, maxReplicas="16")
-    assert not overrides_edit(ActionName.PATCH_HPA, hpa(), {}, maxReplicas="8")
-
-
-@pytest.mark.parametrize(("applied", "overrides"), [(6, True), (1, False)])
-def test_scaling_up_after_a_scale_down_overrides_it(applied: int, overrides: bool) -> None:
-    annotations = {"kubectl.kubernetes.io/last-applied-configuration": f'{{"spec": {{"replicas": {applied}}}}}'}
-    target = workload(spec={"replicas": 2}, annotations=annotations)
-    related: Related = {"horizontalpodautoscalers.autoscaling": []}
-    assert overrides_edit(ActionName.SCALE_WORKLOAD, target, related, replicas="4") is overrides
 
 
 def test_uncordoning_after_a_user_needs_approval() -> None:
@@ -85,17 +54,6 @@ def test_an_edit_that_was_never_ready_is_rolled_back_unless_it_has_an_endpoint(e
     target, related = roll_out({}, edit)
     related["pods"] = [pod(owner=related["replicasets.apps"][1], ready=False, phase="Pending")]
     assert is_automatic(ActionName.ROLLBACK_ROLLOUT, target, related) is automatic
-    assert overrides_edit(ActionName.ROLLBACK_ROLLOUT, target, related) is not automatic
-    target["status"]["conditions"] = [{"type": "Progressing", "reason": "NewReplicaSetAvailable"}]
-    assert overrides_edit(ActionName.ROLLBACK_ROLLOUT, target, related)
-
-
-def test_a_lowered_limit_that_served_is_an_edit_unless_it_came_with_a_new_image() -> None:
-    lowered = {"resources": {"limits": {"memory": "64Mi"}}}
-    assert overrides_edit(ActionName.SET_RESOURCES, *roll_out({}, lowered), memory="128Mi")
-    assert overrides_edit(ActionName.ROLLBACK_ROLLOUT, *roll_out({}, lowered))
-    assert not overrides_edit(ActionName.ROLLBACK_ROLLOUT, *roll_out({"image": "web:1"}, lowered))
-    assert not overrides_edit(ActionName.SET_RESOURCES, *roll_out(lowered, {}), memory="256Mi")
 
 
 @pytest.mark.parametrize(

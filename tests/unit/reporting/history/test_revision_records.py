@@ -19,7 +19,7 @@ from incident_commander._fixes.journal.memory import Memory
 from incident_commander._fixes.journal.revision_log import MAX_TEMPLATES, RevisionLog, find_common_records, parse_log
 from incident_commander._fixes.journal.watched import WRITERS, store_names
 from incident_commander._fixes.planning.approval.revisions import (
-    explain_crossed_upgrade,
+    explain_recorded_migration,
     explain_unfit_revision,
     explain_unproven_revision,
 )
@@ -93,7 +93,7 @@ class Releases:
         situation, now = await self.read(recorded=recorded), self.world.clock.now()
         step = CATALOGUE[action].plan(situation, {}, bounds=Bounds(), issued_at=now, step_name="restore")
         write = Write(Plan.model_construct(steps=[step]), step, situation, now)
-        return explain_unfit_revision(write) or explain_crossed_upgrade(write)
+        return explain_unfit_revision(write) or explain_recorded_migration(write)
 
     def read_stored(self):
         return self.world.api.store.get(kinds.CONFIG_MAP, OPERATOR_NAMESPACE, store_names(WRITERS[0])[0])["data"]
