@@ -109,7 +109,7 @@ class Cluster:
                 process.write_log(errors[pod["metadata"]["namespace"]])
 
     def _deploy(self, service: Service) -> None:
-        self.world.add_namespace(service.namespace, managed=True)
+        self.world.add_namespace(service.namespace, managed=True, rollback="safe")
         service.deploy()
         load = Behaviour(requests_per_second={"api": 10})
         Service(self.world, service.namespace, "load", lambda _: load, ("1",), 1, port=None).deploy()

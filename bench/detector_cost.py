@@ -91,7 +91,7 @@ async def measure(workloads: int, changed: int) -> dict[str, float]:
     ):
         manifest = build_policy(Preset.AUTO, "shop", ["shop"])
         system = RehearsedSystem(world, policies=[RemediationPolicy.model_validate(manifest)])
-        world.add_namespace("shop", managed=True)
+        world.add_namespace("shop", managed=True, rollback="safe")
         world.add_node("node", cpu="64", memory="128Gi")
         Traffic(world, RequestMonitoring(is_proxy=True).with_known_names())
         build = partial(Service, world, "shop", tags=("1", "2"), replicas=1)

@@ -40,7 +40,7 @@ class Effect(Flag):
     REPLACES_POD = auto()
     """It replaces one pod that has no volume claim."""
     RESTARTS = auto()
-    """It restarts a Deployment that has no volume claim, and no release or edit came before the failure."""
+    """It restarts a Deployment or Rollout without a volume claim, and no release or edit came before the failure."""
     RESTORES_ROUTE = auto()
     """It restores a Service that leads to no pod, because only its target port changed or its selector grew."""
     RESTORES_POD_FIELDS = auto()

@@ -26,7 +26,7 @@ def measure_effect(write: Write) -> Effect:
     if step.action in TAKES_ONE_POD:
         return Effect.OTHER if has_claims(target) else Effect.REPLACES_POD
     if step.action is ActionName.RESTART_ROLLOUT:
-        is_stateless = step.target.kind == kinds.DEPLOYMENT.kind and not has_claims(target)
+        is_stateless = step.target.kind in (kinds.DEPLOYMENT.kind, kinds.ROLLOUT.kind) and not has_claims(target)
         return Effect.RESTARTS if is_stateless else Effect.OTHER
     if write.before is None or write.after is None:
         return Effect.OTHER
