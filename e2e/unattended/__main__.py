@@ -30,7 +30,7 @@ from e2e.unattended.application import HERE, HelmApplication
 from e2e.unattended.pager import Pager, build_notification_policy
 from e2e.unattended.report import write_reports
 from e2e.unattended.responders import Approver, CaseChecker, Watcher
-from e2e.unattended.schedule import build_schedule
+from e2e.unattended.schedule import build_schedule, pace_slots
 from e2e.unattended.score import load_trial
 
 _MAX_EXTENSION_SECONDS = 330
@@ -47,12 +47,16 @@ def _parse(arguments: list[str]) -> argparse.Namespace:
     add("--out", type=Path, default=out, metavar="DIR", help="results; finished cases are skipped")
     add("--baseline", type=float, metavar="SECONDS", help="time from deployment to fault (default: 630; --check: 90)")
     add("--spacing", type=float, default=22, metavar="SECONDS", help="time between two failing cases (default: 22)")
+    add("--jobs", type=int, default=8, metavar="N", help="most cases deployed concurrently (default: 8; 0: no limit)")
+    add("--declare", choices=("safe", "ask", "never"), help="each Namespace's incidentcommander.io/rollback")
     add("--watch", type=float, default=570, metavar="SECONDS", help="shortest time after a fault (default: 570)")
     add("--approve", action="store_true", help="approve every plan with kubectl incident, and wait for its verdict")
     add("--values", type=Path, action="append", default=[], metavar="FILE", help="more chart values, such as a model")
     add("--duration", type=float, default=inf, metavar="SECONDS", help="end all watches this long after the start")
     add("--check", action="store_true", help="without the operator: does each fault break, and yield to its revert?")
     options = parser.parse_args(arguments)
+    if options.jobs < 0:
+        parser.error("--jobs must be 0 or more")
     options.baseline = options.baseline or (90 if options.check else 630)
     return options
 
@@ -95,29 +99,35 @@ async def _run(cases: Sequence[Case], options: argparse.Namespace) -> list[Recor
         )
         exits.callback(lambda: (logs / "pager.json").write_text(json.dumps([*pager.events, *pager.messages], indent=1)))
         schedule = build_schedule(cases, options.baseline, options.spacing)
-        apps = {case.name: HelmApplication(stack, case, pager) for case, _, _ in schedule}
+        apps = {case.name: HelmApplication(stack, case, pager, options.declare) for case, _, _ in schedule}
         policies = [preset.build_policy(app.namespace) for app in apps.values()]
         (logs / "policy.json").write_text(json.dumps(policies[0], indent=1))
         await stack.api.delete(path_of(build_reference_policy()))
         await stack.api.apply([*read(HERE / "blackbox.yaml"), build_notification_policy(), *policies])
 
-        async def run_case(case: Case, deploy_at: float, inject_at: float) -> Record:
-            await asyncio.sleep(deploy_at)
+        async def run_case(case: Case, baseline: float) -> Record:
             app, folder = apps[case.name], options.out / case.name
             if not options.check:
                 await stack.operator.alive()
             limit = _CHECK_SECONDS if options.check else options.watch + _MAX_EXTENSION_SECONDS
             on_call = Approver(app) if options.approve else Watcher(app, options.watch, ends_at)
             responder = CaseChecker(app) if options.check else on_call
-            seen = await run_trial(app, responder, folder, FaultTiming(inject_at - deploy_at, 0, limit), ())
+            seen = await run_trial(app, responder, folder, FaultTiming(baseline, 0, limit), ())
             result = (seen.response or "reached the deadline") if options.check else load_trial(case, folder).result
             stack.say(f"{case.name}: {seen.error or result}")
             return seen
 
-        tasks = [asyncio.create_task(run_case(*entry)) for entry in schedule]
-        for task in tasks:
+        capacity = asyncio.Semaphore(options.jobs or len(schedule))
+        tasks: list[asyncio.Task[Record]] = []
+        async for case, deploy_at, inject_at in pace_slots(schedule, capacity):
+            if not options.check and time.time() + inject_at - deploy_at >= ends_at:
+                stack.say(f"{case.name}: not started, because its fault would come after --duration")
+                capacity.release()
+                continue
+            tasks.append(task := asyncio.create_task(run_case(case, inject_at - deploy_at)))
+            task.add_done_callback(lambda _: capacity.release())
             exits.callback(task.cancel)
-        await asyncio.wait(tasks)  # An error in one case must not cancel the others.
+        await asyncio.gather(*tasks, return_exceptions=True)  # An error in one case must not cancel the others.
         if not options.check:
             breaker = await run("incident-commander", "breaker", "status", check=False)
             stack.say(f"circuit breaker: {breaker.said}")

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from e2e.harness.api import Json
 from e2e.harness.commands import Ran
+from e2e.harness.suite import build_namespace
 from e2e.harness.waiting import Failure, NotYet, wait_for
 from e2e.reference.application import Application
 from e2e.reference.cases import Case, Request
@@ -20,6 +21,7 @@ from e2e.unattended.pager import Pager, list_openings
 from e2e.unattended.score import Details
 
 HERE = Path(__file__).resolve().parent
+_ROLLBACK_ANNOTATION = "incidentcommander.io/rollback"
 _REQUESTS_PER_SECOND = 2
 _FIRST_REQUEST_WEIGHT = 7
 """Users send the first request this many times as often as each other one, which can cost more CPU."""
@@ -30,11 +32,11 @@ _CASE_REQUEST_WEIGHT = 2
 class HelmApplication(Application):
     """A case's namespace. Its name is reserved at once, so that all policies exist before the first trial."""
 
-    def __init__(self, stack: Stack, case: Case, pager: Pager) -> None:
+    def __init__(self, stack: Stack, case: Case, pager: Pager, declaration: str | None = None) -> None:
         app = case.app.model_copy(update={"requests": [*case.app.requests, *case.fault.requests]})
         super().__init__(stack, replace(case, app=app), stack.reserve_namespace("apps"))
         self.variables = {**case.app.values, **case.fault.values, "CHARTS": str(HERE / "charts")}
-        self._pager = pager
+        self._pager, self._declaration = pager, declaration
         self._incidents: dict[str, Json] = {}
         self._details = Details()
         first, *others = case.app.requests
@@ -47,6 +49,10 @@ class HelmApplication(Application):
 
     async def deploy(self, install: str = "") -> None:
         await self.stack.create_reserved_namespace(self.namespace)
+        if self._declaration:
+            namespace = build_namespace(self.namespace)
+            namespace["metadata"]["annotations"] = {_ROLLBACK_ANNOTATION: self._declaration}
+            await self.stack.api.apply([namespace])
         await super().deploy(install or self.case.app.install)
 
     async def run_script(self, script: str, *, check: bool = True) -> Ran:

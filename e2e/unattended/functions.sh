@@ -65,3 +65,6 @@ spec:
   targets: {staticConfig: {static: ["$3"]}}
 PROBE
 }
+
+# declare_rollback OBJECT VALUE: declare whether the deployments of a workload or Namespace may be rolled back.
+declare_rollback() { kubectl annotate "$1" "incidentcommander.io/rollback=$2" --overwrite; }

@@ -1,7 +1,8 @@
 """Orders the cases of a run, and spaces their faults."""
 
+import asyncio
 import zlib
-from collections.abc import Sequence
+from collections.abc import AsyncIterator, Sequence
 from typing import NamedTuple
 
 from e2e.reference.cases import Case
@@ -39,6 +40,19 @@ def build_schedule(cases: Sequence[Case], baseline: float, spacing: float) -> li
         *(Slot(case, 0, baseline - (index + 1) * gap) for index, case in enumerate(early)),
         *(Slot(case, start, start + baseline) for case, start in starts),
     ]
+
+
+async def pace_slots(schedule: Sequence[Slot], capacity: asyncio.Semaphore) -> AsyncIterator[Slot]:
+    """Yield each slot when its installation is due and ``capacity`` is acquired. The caller releases it.
+
+    A wait for capacity postpones all later slots too, so that their faults keep their spacing.
+    """
+    previous = 0.0
+    for slot in sorted(schedule, key=lambda slot: slot.deploy_at):
+        await asyncio.sleep(slot.deploy_at - previous)
+        await capacity.acquire()
+        previous = slot.deploy_at
+        yield slot
 
 
 def shuffle_cases(cases: Sequence[Case]) -> list[Case]:

@@ -13,8 +13,8 @@ releases:
   gitea:1.25.5.2: |
     USER 0
     # Byte 18 of an ELF header selects the architecture.
-    RUN head -c 4096 /usr/local/bin/gitea > /tmp/gitea && printf '\267' | dd of=/tmp/gitea bs=1 seek=18 conv=notrunc \
-        && install /tmp/gitea /usr/local/bin/gitea
+    RUN head -c 4096 /usr/local/bin/gitea > /tmp/header && printf '\267' | dd of=/tmp/header bs=1 seek=18 conv=notrunc \
+        && install /tmp/header /usr/local/bin/gitea
     USER 1000:1000
 inject: |
   upgrade gitea --set image.tag=1.25.5.2

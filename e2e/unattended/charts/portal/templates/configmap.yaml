@@ -12,8 +12,14 @@ data:
       }
     }
 
+    # Caddy's metrics omit the status of a handler's error, so this server measures the next one's responses.
     :8080 {
       log
+      reverse_proxy 127.0.0.1:8081
+    }
+
+    :8081 {
+      bind 127.0.0.1
       route {
         {{- range .Values.directives }}
         {{ . }}
