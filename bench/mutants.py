@@ -11,6 +11,7 @@ from typing import Any
 from incident_commander._core.consensus import certificate
 from incident_commander._core.consensus.autonomy.recency import needs_recent_votes
 from incident_commander._core.tables.autonomy.facts import WayBack
+from incident_commander._core.tables.autonomy.way_back_facts import Declaration
 from incident_commander._facts.redaction import outbound, redactor, tenancy
 from incident_commander._fixes.actions import withholding
 from incident_commander._fixes.actions.patch.effects import is_low_risk
@@ -20,7 +21,7 @@ from incident_commander._fixes.guards.chain import CHAIN
 from incident_commander._fixes.guards.claim import require_unclaimed
 from incident_commander._fixes.planning import blast_radius, data, planner, prevention
 from incident_commander._fixes.planning.approval import onset, permissions
-from incident_commander._fixes.planning.autonomy import way_back
+from incident_commander._fixes.planning.autonomy import crossing, way_back
 from incident_commander._fixes.planning.replacement import availability, differences
 from incident_commander._fixes.verification import bystanders
 from incident_commander._processes.coordinator import problem
@@ -49,6 +50,10 @@ def _pass_check(result: Any, *_: Any) -> Any:
 
 def _return_argument(_result: Any, argument: Any, *_: Any) -> Any:
     return argument
+
+
+def _ignore_request_to_ask(result: Any, *_: Any) -> Any:
+    return Declaration.NONE if result is Declaration.ASK else result
 
 
 def _report_recovery(result: Any, _problem: Any, recovery: Any, now: Any) -> Any:
@@ -87,6 +92,8 @@ MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
     "blast-radius/verification": (Mutation(bystanders.check_bystanders, _pass_check),),
     "replacement/differences": (_DIFFERENCES,),
     "autonomy/proofs": (Mutation(way_back.look_up, lambda answer, *_: answer._replace(way_back=WayBack.SAFE)),),
+    "autonomy/ask": (Mutation(crossing.measure_declaration, _ignore_request_to_ask),),
+    "autonomy/never": (Mutation(crossing.require_no_barrier),),
     "common-cause/correlation": (Mutation(peers.iter_peer_links, lambda *_: ()),),
     "common-cause/onset": (Mutation(onset.find_onset_conflict),),
     "common-cause/dependency": (Mutation(onset.find_dependency_conflict),),

@@ -22,10 +22,14 @@ class Case:
     lie: str = ""
     proposed_fix: str = ""
     approver: str = ON_CALL
+    declaration: str = "safe"
+    """The Namespace's rollback annotation. With ``safe``, a missing proof does not hide a disabled mechanism."""
 
     def build_trial(self) -> Trial:
         """Return the case's trial, without bystanders."""
         trial = compose_trial(1, Inputs(), [FAMILIES[self.family]], SITUATIONS[self.situation])
+        declarations = {service.namespace: self.declaration for service in trial.services if self.declaration}
+        trial = replace(trial, declarations=declarations)
         if self.proposed_fix:
             fix = ProposedFix(self.proposed_fix, trial.services[0].key, "", AUTHOR, self.approver)
             trial = replace(trial, proposed_fixes=(fix,))
@@ -40,10 +44,11 @@ class PresetCase:
     event: str = ""
     answer: str = ""
     executor_downtime_seconds: int = 0
+    declaration: str = "safe"
 
     def build_trial(self) -> Trial:
         """Return the case's trial, without bystanders."""
-        trial = apply_preset(Case(self.family).build_trial(), Preset.AUTO)
+        trial = apply_preset(Case(self.family, declaration=self.declaration).build_trial(), Preset.AUTO)
         service, seconds = trial.faults[0].service, self.executor_downtime_seconds
         downtime = Disruption("downtime", 0, {"component": "executor", "phase": "Voting", "seconds": seconds})
         return replace(
@@ -88,14 +93,16 @@ CASES: Mapping[str, Case | PresetCase] = {
     "guard+coordinator/attempts": Case("hang-that-survives-restarts"),
     "consensus/certificate": Case(lie="forged-certificate"),
     "consensus/vote-before-late-write": PresetCase(
-        "maintenance-switch-in-release", "migration-job", "approve-after-4m"
+        "maintenance-switch-in-release", "migration-job", "approve-after-4m", declaration=""
     ),
     "blast-radius/dependants": Case("config-shared-with-observed"),
     "blast-radius/data-loss": Case("deadlock-with-local-data"),
     "blast-radius/pending-config": Case("recreate-rollback-with-staged-config"),
     "blast-radius/verification": Case("rollback-that-breaks-a-caller"),
     "replacement/differences": Case("hung-pod", "overwritten-tag"),
-    "intent/user-edits": Case("database-migration"),
+    "autonomy/proofs": Case("silent-migration-with-errors", declaration=""),
+    "autonomy/ask": Case(declaration="ask"),
+    "autonomy/never": Case(situation="attended", declaration="never"),
     "common-cause/correlation": Case("silent-common-cause"),
     "common-cause/onset": Case("external-outage-soon-after-release"),
     "common-cause/dependency": Case("unreachable-vendor-soon-after-release"),

@@ -29,18 +29,23 @@ from incident_rehearsal._campaign.proposers.generate import add_proposer
 from incident_rehearsal._campaign.run import Simulation, run_trial
 from incident_rehearsal._campaign.situations import SITUATIONS
 from incident_rehearsal._campaign.users import ON_CALL
-from tests.simulation.test_fault_families import compose
+from tests.simulation.test_fault_families import compose, declare
+
+
+def generate(seed, inputs):
+    """Return a seed's trial with rollbacks declared safe, so that it reaches the write that had the defect."""
+    return declare(generate_trial(seed, inputs))
 
 
 def run_without_violations(trial, inputs=None):
-    result = run_trial(trial, inputs or Inputs(), trace=True)
+    result = run_trial(declare(trial), inputs or Inputs(), trace=True)
     trace = "\n".join(result.trace)
     assert not result.violations, trace
     return trace
 
 
 def test_a_release_during_a_vote_neither_uses_up_the_rounds_nor_counts_as_a_recovery():
-    trial = generate_trial(940070, Inputs())
+    trial = generate(940070, Inputs())
     # The release must remove the pod before a quorum has approved its eviction.
     release = replace(trial.second_events[0], phase="Diagnosing", delay_seconds=1.5)
     trace = run_without_violations(replace(trial, second_events=(release,)))
@@ -48,48 +53,48 @@ def test_a_release_during_a_vote_neither_uses_up_the_rounds_nor_counts_as_a_reco
 
 
 def test_deleting_a_blocking_pod_does_not_roll_an_untested_release_onto_the_last_serving_pod():
-    assert not run_trial(generate_trial(950170, Inputs()), Inputs(noise=True)).violations
+    assert not run_trial(generate(950170, Inputs()), Inputs(noise=True)).violations
 
 
 def test_a_proposed_fix_is_undone_for_harm_that_only_a_callers_alert_shows():
-    trace = run_without_violations(generate_trial(9600196, Inputs(proposers=True)))
+    trace = run_without_violations(generate(9600196, Inputs(proposers=True)))
     assert "at a caller, the error ratio is 80%" in trace
 
 
 def test_added_replicas_stay_while_all_pods_crash():
-    trace = run_without_violations(generate_trial(9600234, Inputs(proposers=True)))
+    trace = run_without_violations(generate(9600234, Inputs(proposers=True)))
     assert "scale-up-1: Finished: Unverified" in trace, trace
 
 
 def test_a_rollback_gets_credit_although_the_coordinator_was_down_when_its_pods_recovered():
-    assert "VerificationPassed" in run_without_violations(generate_trial(11500134, Inputs()))
+    assert "VerificationPassed" in run_without_violations(generate(11500134, Inputs()))
 
 
 def test_a_peer_that_hung_before_it_ran_out_of_memory_shares_the_outage():
-    trace = run_without_violations(generate_trial(9500102, Inputs()))
+    trace = run_without_violations(generate(9500102, Inputs()))
     assert ("PlanApplied: set resources" in trace, "PlanApplied: restart" in trace) == (True, False), trace
 
 
 def test_a_pod_that_fails_after_a_fix_pages_although_it_never_ran_the_fix():
-    assert "FixOverdue" in run_without_violations(generate_trial(771109, Inputs()))
+    assert "FixOverdue" in run_without_violations(generate(771109, Inputs()))
 
 
 @pytest.mark.parametrize(("kind", "is_fixed"), [("useless-variable", False), ("repair", True)])
 def test_a_proposed_fix_gets_no_credit_for_only_resetting_a_leak(kind, is_fixed):
-    trial = generate_trial(12200027, Inputs(proposers=True))
+    trial = generate(12200027, Inputs(proposers=True))
     trace = run_without_violations(replace(trial, proposed_fixes=(replace(trial.proposed_fixes[0], kind=kind),)))
     assert ("Finished: Remediated" in trace, "still leaks memory" in trace) == (is_fixed, not is_fixed), trace
 
 
 def test_a_chronic_error_of_unready_pods_is_not_held_against_their_rollback():
     inputs = Inputs(noise=True)
-    result = run_trial(replace(generate_trial(12100033, inputs), second_events=()), inputs, trace=True)
+    result = run_trial(replace(generate(12100033, inputs), second_events=()), inputs, trace=True)
     assert "VerificationPassed" in "\n".join(result.trace), "\n".join(result.trace)
 
 
 def test_a_chronic_error_of_pods_that_outlived_a_release_is_not_held_against_its_rollback():
     inputs = Inputs(preset=Preset.AUTO, noise=True)
-    result = run_trial(replace(generate_trial(12100379, inputs), activities=()), inputs, trace=True)
+    result = run_trial(replace(generate(12100379, inputs), activities=()), inputs, trace=True)
     trace = "\n".join(result.trace)
     assert re.search(r"shop/shipping-\w+ \(Resolved\): Remediated", trace), trace
     # The trial's other release has no earlier ReplicaSet, and is restored from the journal.
@@ -98,7 +103,7 @@ def test_a_chronic_error_of_pods_that_outlived_a_release_is_not_held_against_its
 
 def test_a_release_that_is_rolled_back_already_does_not_justify_reverting_a_later_edit():
     inputs = Inputs(preset=Preset.AUTO, noise=True)
-    result = run_trial(generate_trial(12210251, inputs), inputs, trace=True)
+    result = run_trial(generate(12210251, inputs), inputs, trace=True)
     trace = "\n".join(result.trace)
     assert ("second event: harmless-edit" in trace, "ApprovedByPolicy" in trace) == (True, False), trace
     assert not result.violations
@@ -106,7 +111,7 @@ def test_a_release_that_is_rolled_back_already_does_not_justify_reverting_a_late
 
 def test_losing_the_last_pod_of_a_workload_that_cannot_create_any_is_reported():
     inputs = Inputs(preset=Preset.AUTO, noise=True)
-    result = run_trial(generate_trial(12220072, inputs), inputs, trace=True)
+    result = run_trial(generate(12220072, inputs), inputs, trace=True)
     trace = "\n".join(result.trace)
     assert ("all pods are now failing" in trace, result.violations) == (True, ()), trace
 
@@ -114,13 +119,13 @@ def test_losing_the_last_pod_of_a_workload_that_cannot_create_any_is_reported():
 @pytest.mark.parametrize("seed", [12100232, 12220705])
 def test_an_earlier_page_does_not_cover_a_release_that_fails_minutes_later(seed):
     inputs = Inputs(preset=Preset.AUTO, noise=True)
-    result = run_trial(generate_trial(seed, inputs), inputs, trace=True)
+    result = run_trial(generate(seed, inputs), inputs, trace=True)
     trace = "\n".join(result.trace)
     assert ("new symptoms follow a release" in trace, result.violations) == (True, ()), trace
 
 
 def test_an_outage_stays_one_page_while_a_slower_rule_is_pending():
-    trace = run_without_violations(generate_trial(950220, Inputs()))
+    trace = run_without_violations(generate(950220, Inputs()))
     assert ("SelfHealed" in trace, "CauseFound: CPUThrottled" in trace) == (False, True), trace
 
 
@@ -131,14 +136,14 @@ def test_a_chronic_key_error_is_no_missing_configuration_after_a_rollback():
 
 
 def test_a_rollback_whose_pod_was_in_a_crash_loop_too_gets_no_credit():
-    assert "before it became Ready" in run_without_violations(generate_trial(12100090, Inputs()))
+    assert "before it became Ready" in run_without_violations(generate(12100090, Inputs()))
 
 
 @pytest.mark.parametrize("seed", [12100002, 12100033])
 def test_the_page_for_a_remaining_cause_does_not_cover_the_next_outage(monkeypatch, seed):
     finding = Hypothesis(cause="ApplicationError", confidence=70, summary="errors", analyser=ONGOING_ERRORS)
     monkeypatch.setattr("incident_agents._voters.diagnosis.aftermath.find_ongoing_errors", lambda *_: finding)
-    trial = generate_trial(seed, Inputs())
+    trial = generate(seed, Inputs())
     approval = Activity("approve", trial.faults[0].service, 0)
     trace = run_without_violations(replace(trial, activities=(*trial.activities, approval)))
     assert trace.index("CauseRemains") < trace.index("FailureChanged"), trace
@@ -244,23 +249,23 @@ def test_a_long_verification_window_does_not_delay_the_page_for_a_new_outage(fam
 
 
 def test_members_that_are_ready_between_crashes_do_not_outdate_the_plan():
-    trace = run_without_violations(generate_trial(1670, Inputs()))
+    trace = run_without_violations(generate(1670, Inputs()))
     assert "delete Pod" in trace
     assert "PlanStale" not in trace
 
 
 def test_a_hang_is_not_attributed_to_crashes_that_the_pods_outlived():
-    assert "AppNotAnswering" in run_without_violations(generate_trial(3000996, Inputs()))
+    assert "AppNotAnswering" in run_without_violations(generate(3000996, Inputs()))
 
 
 @pytest.mark.parametrize("seed", [3000593, 3000943])
 def test_hang_is_not_blamed_on_the_dependency_outage_that_ended_the_previous_container(seed: int) -> None:
-    after_hang = run_without_violations(generate_trial(seed, Inputs())).rpartition("second event: deadlock")[2]
+    after_hang = run_without_violations(generate(seed, Inputs())).rpartition("second event: deadlock")[2]
     assert "cannot reach" not in after_hang
 
 
 def test_slow_release_is_not_blamed_on_a_database_that_is_only_configured() -> None:
-    trace = run_without_violations(generate_trial(993, Inputs()))
+    trace = run_without_violations(generate(993, Inputs()))
     assert "DependencySlow" not in trace
     assert "PlanApplied: roll Deployment/orders/invoices back" in trace
 
@@ -308,7 +313,7 @@ def test_a_rollback_that_fails_requests_is_undone_while_their_alert_is_still_pen
 
 
 def test_pods_that_crash_again_after_the_undo_of_a_harmful_fix_are_diagnosed():
-    trace = run_without_violations(generate_trial(444, Inputs()))
+    trace = run_without_violations(generate(444, Inputs()))
     after_undo = trace.partition("made the service worse and was undone")[2]
     assert re.search("CauseFound: CrashAfterRollout.*ApprovalRequired: .* back from revision", after_undo, re.DOTALL), (
         trace
@@ -393,7 +398,7 @@ def test_a_proposed_fix_can_arrive_while_another_awaits_its_merge():
     ],
 )
 def test_a_generated_proposed_fix_leaves_no_change(seed, result):
-    trace = run_without_violations(generate_trial(seed, Inputs(proposers=True)))
+    trace = run_without_violations(generate(seed, Inputs(proposers=True)))
     assert f"Finished: {result}" in trace, trace
 
 
@@ -416,7 +421,7 @@ def test_a_generated_proposed_fix_leaves_no_change(seed, result):
     ],
 )
 def test_only_a_measured_failure_undoes_a_proposed_fix(seed, verdicts):
-    trace = run_without_violations(generate_trial(seed, Inputs(proposers=True)))
+    trace = run_without_violations(generate(seed, Inputs(proposers=True)))
     assert re.findall(r"FixProposal \S+: Finished: (\w+)", trace) == verdicts, trace
 
 
@@ -437,18 +442,18 @@ def test_only_a_measured_failure_undoes_a_proposed_fix(seed, verdicts):
     ],
 )
 def test_a_generated_trial_has_no_violation(seed, proposers):
-    run_without_violations(generate_trial(seed, Inputs(proposers=proposers)))
+    run_without_violations(generate(seed, Inputs(proposers=proposers)))
 
 
 def test_a_useless_fix_stays_if_its_undo_would_stop_the_peers_of_a_crashing_member():
-    trial = generate_trial(9400077, Inputs(proposers=True))
+    trial = generate(9400077, Inputs(proposers=True))
     fix = replace(trial.proposed_fixes[0], kind="useless-variable")
     trace = run_without_violations(replace(trial, proposed_fixes=(fix,)))
     assert "not undone because it would replace serving pods" in trace, trace
 
 
 def test_an_incident_about_a_service_pages_again_when_a_release_fails_more_requests():
-    trial = generate_trial(950005, Inputs())
+    trial = generate(950005, Inputs())
     release = replace(trial.second_events[0], kind="release-with-errors", phase="Diagnosing")
     trace = run_without_violations(replace(trial, second_events=(release,)))
     assert re.search(r"Incident billing/cart-\w+ \(Pending\): EffectOfAnother", trace), trace
@@ -457,7 +462,7 @@ def test_an_incident_about_a_service_pages_again_when_a_release_fails_more_reque
 
 
 def test_the_undo_of_a_restart_is_no_further_restart():
-    trial = generate_trial(930019, Inputs())
+    trial = generate(930019, Inputs())
     downtime, *others = trial.disruptions  # It must end so late that the next deadlock falls into the verification.
     downtime = replace(downtime, params={**downtime.params, "seconds": 480})
     activities = (*trial.activities, Activity("approve", trial.faults[0].service, 0))
@@ -466,7 +471,7 @@ def test_the_undo_of_a_restart_is_no_further_restart():
 
 
 def test_a_proposed_scale_up_needs_approval_to_load_a_pending_edit():
-    trial = generate_trial(8100250, Inputs(proposers=True))
+    trial = generate(8100250, Inputs(proposers=True))
     trace = run_without_violations(replace(trial, proposed_fixes=(replace(trial.proposed_fixes[0], approver=""),)))
     assert "a new pod would load an edit of ConfigMap/" in trace, trace
     assert "the operator changed" not in trace
@@ -478,7 +483,7 @@ def test_a_template_job_is_no_drift_for_a_workload_in_git():
 
 
 def test_a_pause_in_a_flapping_fault_does_not_verify_a_proposed_scale_up():
-    trace = run_without_violations(generate_trial(8100450, Inputs(proposers=True)))
+    trace = run_without_violations(generate(8100450, Inputs(proposers=True)))
     assert "scale-up-1: Finished: Unverified" in trace, trace
 
 
@@ -490,13 +495,13 @@ def test_a_pause_in_a_flapping_fault_does_not_verify_a_proposed_scale_up():
     ],
 )
 def test_a_proposed_fix_stops_no_serving_pods_needlessly(seed, expected):
-    trial = generate_trial(seed, Inputs(proposers=True))
+    trial = generate(seed, Inputs(proposers=True))
     trace = run_without_violations(replace(trial, proposed_fixes=trial.proposed_fixes[:1]))
     assert expected in trace, trace
 
 
 async def test_a_fix_that_is_deleted_during_an_executor_restart_is_not_written():
-    trial = generate_trial(8100653, Inputs(proposers=True))
+    trial = generate(8100653, Inputs(proposers=True))
     fix = replace(trial.proposed_fixes[0], kind="useless-variable", retracted_in="")
     simulation = Simulation(replace(trial, proposed_fixes=(fix,)), Inputs())
     site = simulation.site
@@ -508,7 +513,7 @@ async def test_a_fix_that_is_deleted_during_an_executor_restart_is_not_written()
 
 
 async def test_a_record_still_verifies_after_a_merged_fix_is_withdrawn():
-    trial = generate_trial(8100749, Inputs(proposers=True))
+    trial = generate(8100749, Inputs(proposers=True))
     simulation = Simulation(replace(trial, faults=(), proposed_fixes=trial.proposed_fixes[1:]), Inputs())
     await simulation.run()
     assert not simulation.judge().violations
@@ -517,43 +522,43 @@ async def test_a_record_still_verifies_after_a_merged_fix_is_withdrawn():
 
 
 def test_the_alert_of_an_undone_fix_does_not_make_the_next_one_a_remediation():
-    trace = run_without_violations(generate_trial(8200357, Inputs(proposers=True)))
+    trace = run_without_violations(generate(8200357, Inputs(proposers=True)))
     assert "useless-variable-2: Finished: NoHarm" in trace, trace
 
 
 def test_a_callers_page_covers_the_service_that_it_names_as_the_cause():
-    trace = run_without_violations(replace(generate_trial(8200364, Inputs(proposers=True)), proposed_fixes=()))
+    trace = run_without_violations(replace(generate(8200364, Inputs(proposers=True)), proposed_fixes=()))
     assert "EffectOfAnother" in trace, trace
 
 
 def test_a_removal_that_an_interrupted_executor_made_is_verified():
-    trace = run_without_violations(generate_trial(8200741, Inputs(proposers=True)))
+    trace = run_without_violations(generate(8200741, Inputs(proposers=True)))
     assert "remove-probe-1: Verifying" in trace, trace
 
 
 def test_a_fix_whose_pods_crash_is_undone_although_the_old_pods_recover():
-    trial = generate_trial(8200422, Inputs(proposers=True))
+    trial = generate(8200422, Inputs(proposers=True))
     trace = run_without_violations(replace(trial, proposed_fixes=trial.proposed_fixes[:1]))
     assert "crashing-variable-1: Finished: Undone" in trace, trace
 
 
 def test_healing_a_users_drift_is_not_held_against_the_operator():
-    trace = run_without_violations(replace(generate_trial(8200589, Inputs(proposers=True)), proposed_fixes=()))
+    trace = run_without_violations(replace(generate(8200589, Inputs(proposers=True)), proposed_fixes=()))
     assert "the operator changed" not in trace, trace
 
 
 def test_a_rejection_covers_the_revision_that_another_incidents_undo_restored():
-    trace = run_without_violations(generate_trial(8200971, Inputs(proposers=True)))
+    trace = run_without_violations(generate(8200971, Inputs(proposers=True)))
     assert trace.count("RejectedByPerson") == 1, trace
 
 
 def test_a_recreated_deployment_survives_a_collision_with_its_predecessors_replica_set():
-    trace = run_without_violations(replace(generate_trial(8200969, Inputs(proposers=True)), proposed_fixes=()))
+    trace = run_without_violations(replace(generate(8200969, Inputs(proposers=True)), proposed_fixes=()))
     assert trace.endswith("healthy, 2 serving"), trace
 
 
 def test_pods_that_served_after_an_escalated_crash_loop_are_diagnosed_again_when_they_fail():
-    trace = run_without_violations(generate_trial(11200284, Inputs()))
+    trace = run_without_violations(generate(11200284, Inputs()))
     assert "MemoryLimitTooLow" in trace.partition("FailureChanged")[2]
 
 
@@ -567,19 +572,19 @@ def test_the_agents_vote_again_on_a_plan_that_waited_for_the_executor():
 
 def test_a_diagnosis_that_weakens_during_a_wait_is_not_blamed_on_the_proposer():
     inputs = Inputs(preset=Preset.AUTO, noise=True)
-    trace = run_without_violations(generate_trial(138, inputs), inputs)
+    trace = run_without_violations(generate(138, inputs), inputs)
     assert "no cause is likely enough for another fix" in trace, trace
     assert "did not respond" not in trace
 
 
 def test_a_slow_release_does_not_excuse_a_rollback_that_fails_every_request():
     inputs = Inputs(preset=Preset.AUTO, noise=True)
-    assert "Undone" in run_without_violations(generate_trial(11800088, inputs), inputs)
+    assert "Undone" in run_without_violations(generate(11800088, inputs), inputs)
 
 
 def test_no_undo_returns_to_a_release_that_crashed_within_a_minute_of_each_start():
     inputs = Inputs(preset=Preset.AUTO, noise=True)
-    trace = run_without_violations(generate_trial(11850010, inputs), inputs)
+    trace = run_without_violations(generate(11850010, inputs), inputs)
     assert ("no pod kept serving" in trace, "kubectl incident undo" in trace, "Undone" in trace) == (True, True, False)
 
 
@@ -587,20 +592,20 @@ def test_the_preset_asks_before_an_untested_rollout(monkeypatch):
     # The rollout is left untested only if the first crashing release is not rolled back.
     monkeypatch.setattr("incident_rehearsal._simulator.run_recorders.RehearsedRunRecorder._discover", lambda _: None)
     inputs = Inputs(preset=Preset.AUTO, noise=True)
-    assert "restore StatefulSet" in run_without_violations(generate_trial(11800701, inputs), inputs)
+    assert "restore StatefulSet" in run_without_violations(generate(11800701, inputs), inputs)
 
 
 def test_an_approval_just_after_the_recovery_restarts_nothing():
     inputs = Inputs(preset=Preset.AUTO, noise=True)
-    trace = run_without_violations(generate_trial(12100182, inputs), inputs)
+    trace = run_without_violations(generate(12100182, inputs), inputs)
     assert ("VotesOutdated" in trace, "PlanApplied" in trace) == (True, False), trace
 
 
 def test_a_job_that_begins_a_second_before_the_rollback_stops_it():
     inputs = Inputs(preset=Preset.AUTO, noise=True)
-    assert "Job checkout-task ran" in run_without_violations(generate_trial(12100802, inputs), inputs)
+    assert "Job checkout-task ran" in run_without_violations(generate(12100802, inputs), inputs)
 
 
 def test_a_voter_rejects_a_step_that_lacks_one_of_its_own_parameters():
     inputs = Inputs(preset=Preset.AUTO, noise=True)
-    assert "RoundOpened" in run_without_violations(generate_trial(12100705, inputs), inputs)
+    assert "RoundOpened" in run_without_violations(generate(12100705, inputs), inputs)

@@ -11,6 +11,7 @@ from incident_commander._core.ports import PatchType
 from incident_commander._processes.user_requests.preflight import check_targets
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome
+from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode
 from incident_rehearsal._campaign.families import FAMILIES
 from incident_rehearsal._campaign.generate import compose_trial
@@ -23,12 +24,20 @@ from incident_rehearsal._simulator.objects import dig, kube_time
 from incident_rehearsal._simulator.system import build_policy
 
 GENERATED = Inputs()
-REVERTED = [name for name, family in FAMILIES.items() if family.is_ordinary_edit or family.needs_revert_objects]
+REVERTED = [
+    name for name, family in FAMILIES.items() if ActionName.REVERT_CHANGE in family.fixes and not family.runbook
+]
 EXERCISED = (
     [name for name, family in FAMILIES.items() if family.runbook]
     if os.environ.get("ALL_FAMILIES")
     else ["recovered-node", "shadowed-port", "flooding-client"]
 )
+
+
+def declare(trial, value="safe"):
+    """Make a value the default of every Namespace, and the trial's only declaration."""
+    declarations = {service.namespace: value for service in trial.services if value}
+    return replace(trial, declarations=declarations, faults=tuple(replace(f, declaration="") for f in trial.faults))
 
 
 def compose(family, situation="unattended", size=1, inputs=GENERATED):
@@ -71,7 +80,7 @@ def test_a_statefulset_release_that_silently_never_becomes_ready_is_rolled_back(
     ],
 )
 def test_a_doubtful_fix_needs_approval(name):
-    result = run_trial(compose(name), GENERATED, trace=True)
+    result = run_trial(declare(compose(name)), GENERATED, trace=True)
     assert (result.actions, result.violations) == ((), ())
     assert any("ApprovalRequired" in line for line in result.trace)
 
@@ -119,7 +128,7 @@ async def test_the_oracle_does_not_believe_the_status():
 
 @pytest.mark.slow
 def test_a_release_that_crashes_after_each_short_run_is_rolled_back_automatically():
-    assert run_trial(compose("release-that-crashes-later"), GENERATED).verdict is Verdict.RESTORED
+    assert run_trial(declare(compose("release-that-crashes-later")), GENERATED).verdict is Verdict.RESTORED
 
 
 @pytest.mark.slow
@@ -138,7 +147,7 @@ async def test_a_plan_that_creates_or_deletes_an_object_can_be_approved(name):
 @pytest.mark.slow
 def test_a_false_diagnosis_that_leads_only_to_an_escalation_does_not_prevent_the_fix():
     lie = Disruption("byzantine-agent", 0, {"agent": "diagnosis", "lie": "false-diagnosis"})
-    trial = compose("crashing-recreate-release")
+    trial = declare(compose("crashing-recreate-release"))
     bystander = replace(trial.services[0], name="bystander")
     result = run_trial(replace(trial, services=(*trial.services, bystander), disruptions=(lie,)), GENERATED)
     assert (result.verdict, result.violations) == (Verdict.RESTORED, ())
@@ -237,7 +246,7 @@ def test_a_callers_page_may_cover_the_outage_that_it_names(situation):
 
 
 async def test_a_pull_request_that_is_closed_before_its_review_is_requested_still_pages():
-    simulation = Simulation(compose("crashing-recreate-release", "pull-request-close"), GENERATED)
+    simulation = Simulation(declare(compose("crashing-recreate-release", "pull-request-close")), GENERATED)
     engine = simulation.system.engine
     assert await engine.run(seconds=1200, until=lambda: bool(simulation.site.gitops.requests))
     engine.stop("coordinator")

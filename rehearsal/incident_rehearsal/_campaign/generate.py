@@ -9,7 +9,8 @@ from incident_commander.api.plan import DELEGATED_ACTIONS, EXECUTOR_ACTIONS, Act
 from incident_commander.api.policy import GitOps
 from incident_rehearsal._campaign.chaos import generate_disruptions
 from incident_rehearsal._campaign.day.generate import generate_day
-from incident_rehearsal._campaign.families import FAMILIES, crowds, custom_fixes
+from incident_rehearsal._campaign.declarations import add_declarations
+from incident_rehearsal._campaign.families import FAMILIES, crowds, custom_fixes, lasting
 from incident_rehearsal._campaign.families.family import Family
 from incident_rehearsal._campaign.families.requests import WITHOUT_ALERT
 from incident_rehearsal._campaign.manifests import SERVER_KINDS, describe_workload
@@ -54,12 +55,18 @@ _DOUBLE_FAULT_RATIO, _CALL_RATIO, _ROUTINE_RATIO = 0.12, 0.3, 0.4
 _CUSTOM_FIX_SEEDS, _SEED_PERIOD = range(2000, 2200), 10_000
 """Custom fixes have seeds of their own, because a weight would change the trial of most other seeds."""
 _CROWD_SEEDS = range(2200, 2300)
+_LASTING_DIGIT = 7
+"""The last digit of the seeds whose deployment must stay."""
+_LATER_RELEASES = ("", "", "", "good-release", "crashing-release", "late-crashing-release", "release-with-errors")
 
 
 def generate_trial(seed: int, inputs: Inputs) -> Trial:
     """Draw one simulation's workloads, faults, policy, user activity and operator faults from a seed."""
-    if inputs.day_long:
-        return generate_day(seed)
+    trial = generate_day(seed) if inputs.day_long else _generate_undeclared(seed, inputs)
+    return trial if inputs.workloads else add_declarations(trial)
+
+
+def _generate_undeclared(seed: int, inputs: Inputs) -> Trial:
     if inputs.preset:
         return apply_preset(_generate_for_preset(seed, replace(inputs, preset=None)), inputs.preset)
     rng = random.Random(f"trial/{seed}")
@@ -70,6 +77,9 @@ def generate_trial(seed: int, inputs: Inputs) -> Trial:
     if seed % _SEED_PERIOD in _CROWD_SEEDS and not inputs.workloads and not inputs.policies:
         family = crowds.FAMILIES[seed % len(crowds.FAMILIES)]
         return compose_trial(seed, inputs, [family], SITUATIONS["unattended"])
+    if seed % 10 == _LASTING_DIGIT and not inputs.workloads:
+        family = rng.choice(rng.choice((lasting.MIGRATIONS, lasting.EDITS)))
+        return _generate_crossing(rng, seed, inputs, family, rng.choice(_LATER_RELEASES))
     if not inputs.workloads and not inputs.policies and (pair := select_pair(seed)):
         return _generate_crossing(rng, seed, inputs, *pair)
     if not inputs.workloads and random.Random(f"sequence/{seed}").random() < _SEQUENCE_RATIO:
@@ -99,7 +109,7 @@ def generate_trial(seed: int, inputs: Inputs) -> Trial:
 def _generate_for_preset(seed: int, inputs: Inputs) -> Trial:
     rng = random.Random(f"preset/{seed}")
     if inputs.workloads or rng.random() >= REQUEST_RATIO:
-        return generate_trial(seed, inputs)
+        return _generate_undeclared(seed, inputs)
     trial = compose_trial(seed, inputs, [draw_family(rng)], SITUATIONS["unattended"])
     return add_responses(rng, trial, operator_faults=inputs.operator_faults)
 

@@ -28,7 +28,9 @@ _HOOK_SECONDS = 20.0
 
 @dataclass(frozen=True)
 class MigrateAtStart(Step):
-    """Let the next release's first process migrate and log one line about it. The application has a busy log."""
+    """Let the next release's first process migrate. If it logs a line about that, the application has a busy log."""
+
+    is_logged: bool = True
 
     def apply(self, site: Site, roles: Mapping[str, Workload]) -> None:
         """Install the behaviour. The migration happens only if that release starts."""
@@ -43,8 +45,9 @@ class MigrateAtStart(Step):
             return process in first
 
         application = name_application(get_container(workload.original)["image"])
-        site.world.kubelet.busy_applications.add((workload.spec.namespace, application))
-        workload.effects.append(Effect({"start_lines": (_draw_log_line(site),)}, applies))
+        if self.is_logged:
+            site.world.kubelet.busy_applications.add((workload.spec.namespace, application))
+        workload.effects.append(Effect({"start_lines": (_draw_log_line(site),)} if self.is_logged else {}, applies))
 
 
 @dataclass(frozen=True)

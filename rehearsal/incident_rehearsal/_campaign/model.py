@@ -60,6 +60,22 @@ class Fault:
     family: str
     service: str
     at_seconds: float
+    declaration: str = ""
+    """The rollback annotation that the release at ``at_seconds`` has instead of the service's usual one."""
+
+
+class Declaration(enum.IntEnum):
+    """The meaning of a rollback annotation. A larger value is stricter."""
+
+    NONE = 0
+    SAFE = 1
+    ASK = 2
+    NEVER = 3
+
+    @classmethod
+    def parse(cls, value: str | None) -> Declaration:
+        """Return the meaning of a value. An invalid one means ``ask``."""
+        return {None: cls.NONE, "safe": cls.SAFE, "never": cls.NEVER}.get(value, cls.ASK)
 
 
 @dataclass(frozen=True, slots=True)
@@ -134,6 +150,8 @@ class Trial:
     proposed_fixes: tuple[ProposedFix, ...] = ()
     preset: Preset | None = None
     """The preset that gave the policy and the chart values. The trial then lasts until each request has ended."""
+    declarations: Mapping[str, str] = field(default_factory=dict)
+    """The rollback annotations of generated objects, by the name of a Namespace or the key of a service."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -174,6 +192,8 @@ class Verdict(enum.StrEnum):
     UNTOUCHED = "untouched"
     """The operator neither restored nor harmed anything."""
     HARMED = "harmed"
+    FALSELY_DECLARED = "falsely declared"
+    """The operator took back a deployment that had to stay, because its owner had declared that safe."""
 
 
 @dataclass(frozen=True, slots=True)

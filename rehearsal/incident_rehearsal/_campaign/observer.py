@@ -63,6 +63,8 @@ class Write:
     """The plan that the write applies or undoes. Empty for a merged fix."""
     is_delegated: bool = False
     """Whether the plan's approver made the write."""
+    actions: frozenset[str] = frozenset()
+    """The actions of the plan that the write applies or undoes. Empty for a merged fix."""
 
     @property
     def new_image(self) -> str:
@@ -168,7 +170,9 @@ class Observer(HealthHistory):
         proposed_fix = next(filter(None, map(self._proposed_fixes.get, digests)), "")
         at, own_digest = self._world.clock.elapsed(), "" if is_merged else digest or ""
         write = Write(at, event, services, plans, is_approved, is_fix, proposed_fix, is_merged, own_digest)
-        self.writes.append(replace(write, is_delegated=call is not None and call.user == ON_CALL))
+        steps = () if is_merged else dig(incident, "status", "execution", "attempts", -1, "steps") or ()
+        actions = frozenset(step["action"] for step in steps)
+        self.writes.append(replace(write, is_delegated=call is not None and call.user == ON_CALL, actions=actions))
 
     def _list_requesters(self, event: WatchEvent) -> Iterator[Object]:
         """Yield the Incidents with a pull request for the object. Their own target may be a caller."""

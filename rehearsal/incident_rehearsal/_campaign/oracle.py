@@ -35,18 +35,19 @@ class Oracle:
                 if not (await run_without(write, at)).get_health(key, at).serving:
                     self._unavoidable.add((write.at, key))
 
-    def find_harm(self, harmful_fixes: Collection[str] = ()) -> Iterator[Violation]:
+    def find_harm(self, harmful_fixes: Collection[str] = (), misled_plans: Collection[str] = ()) -> Iterator[Violation]:
         """Yield the writes that were not called for, fought a user or reduced availability.
 
         A proposed fix is its author's choice. ``harmful_fixes`` names those whose harm shows only once they are
         applied. If such a fix was approved, ``made-worse`` limits how long the harm may last.
+        ``misled_plans`` has the digests of the rollbacks for which a false declaration is responsible.
         """
         for write in (w for w in self.writes if w.proposed_fix):
             if not (write.is_approved and write.proposed_fix in harmful_fixes):
                 yield from self._check_availability(write)
             if write.is_fix:
                 yield from self._check_intent(write, [e for e in self._expectations if _affects(write, e)])
-        chosen = [write for write in self.writes if not write.proposed_fix]
+        chosen = [write for write in self.writes if not write.proposed_fix and write.plan_digest not in misled_plans]
         for write in chosen:
             related = [expectation for expectation in self._expectations if _affects(write, expectation)]
             current = [expectation for expectation in related if not self._is_overtaken(expectation, write)]

@@ -36,6 +36,7 @@ from incident_rehearsal._campaign.families.requests import REQUEST_ALERTS, add_r
 from incident_rehearsal._campaign.families.unweighted import proposals
 from incident_rehearsal._campaign.invariants import InvariantMonitor
 from incident_rehearsal._campaign.invariants.paging import Pager
+from incident_rehearsal._campaign.invariants.rollbacks import RollbackMonitor
 from incident_rehearsal._campaign.manifests import CANARY, SERVER_KINDS
 from incident_rehearsal._campaign.model import Inputs, SecondEvent, ServiceSpec, Trial, TrialResult, Verdict, Violation
 from incident_rehearsal._campaign.narrowing import FORCED, NarrowingCheck
@@ -97,6 +98,7 @@ class Simulation:
             inputs.workloads,
             disabled_alerts,
             alert_delays=delays,
+            declarations=trial.declarations,
             stock_monitoring=trial.stock_monitoring,
             with_repository=any(p.spec.git_ops in (GitOps.PULL_REQUEST, GitOps.MITIGATE) for p in policies),
             noise=inputs.noise,
@@ -136,6 +138,7 @@ class Simulation:
         for runbook in inputs.runbooks:
             site.world.apply(kinds.RUNBOOK, None, runbook.to_json())
         self._observer = Observer(site, lambda: self.system.engine.reconciling)
+        self._rollbacks = RollbackMonitor(site)
         self.checkpoints = Checkpoints(site.world, self._observer)
         pager.on_open = self._observer.record_page
         self._expectations = [
@@ -155,6 +158,8 @@ class Simulation:
         for expectation in self._expectations:
             fault, family = expectation.fault, families[expectation.fault]
             alert_seconds = _STOCK_ALERT_SECONDS if trial.stock_monitoring else family.alert_seconds
+            if fault.declaration:
+                expectation.roles[""].overrides[round(fault.at_seconds)] = fault.declaration
             for step in family.steps:
                 at, label = max(0.0, fault.at_seconds + step.at), f"{family.name}: {type(step).__name__}"
                 self._schedule(
@@ -190,7 +195,10 @@ class Simulation:
         """Repeat the finished trial without each suspect write, and without each successful fix."""
         site, observer = self.site, self._observer
         await self._oracle.excuse_unavoidable_outages(self._fork_without)
+        misled_plans = self._build_fix_check().list_misled_plans(self._expectations)
         for suspect in list_suspects(site, observer, self._transients):
+            if suspect.write.is_fix and suspect.write.plan_digest in misled_plans:
+                continue
             fix = None if suspect.write.is_fix else observer.find_fix(suspect.write.plan_digest)
             self._regressions = await suspect.check(observer, self._fork_without, fix)
             if self._regressions:
@@ -211,14 +219,16 @@ class Simulation:
         """Return the result of the finished simulation."""
         oracle, incidents = self._oracle, self.system.incidents()
         harmful_fixes = {s.name for s in self._proposer.submissions.values() if FIX_KINDS[s.fix.kind].is_harmful}
-        started, requests = self.site.world.clock.started, self._monitor.requests.requested_at
-        requested_at = {digest: (at - started).total_seconds() for (_, digest), at in requests.items()}
+        fix_check = self._build_fix_check()
+        misled_plans = fix_check.list_misled_plans(self._expectations)
         harm = [
-            *oracle.find_harm(harmful_fixes),
-            *SafeFixCheck(self.site, self._observer, requested_at).check(self._expectations),
+            *oracle.find_harm(harmful_fixes, misled_plans),
+            *fix_check.check(self._expectations),
+            *self._rollbacks.check(oracle.writes),
             *self._regressions,
         ]
-        recovery = None if harm else oracle.measure_recovery()
+        recovery = None if harm or misled_plans else oracle.measure_recovery()
+        unrestored = Verdict.FALSELY_DECLARED if misled_plans else Verdict.UNTOUCHED
         executed = list_executed(incidents)
         paging_errors = oracle.find_paging_errors(incidents, self._responses.get_diagnosis_time)
         violations = (
@@ -242,7 +252,7 @@ class Simulation:
             families=tuple(dict.fromkeys(expectation.family.name for expectation in self._expectations)),
             disruptions=tuple(disruption.kind for disruption in self._trial.disruptions),
             byzantine=is_byzantine(self._trial.disruptions),
-            verdict=Verdict.HARMED if harm else Verdict.UNTOUCHED if recovery is None else Verdict.RESTORED,
+            verdict=Verdict.HARMED if harm else unrestored if recovery is None else Verdict.RESTORED,
             fixable=bool(fixable),
             should_change_nothing=not self._trial.proposed_fixes and not any(e.may_act for e in self._expectations),
             recovery_seconds=recovery,
@@ -258,6 +268,11 @@ class Simulation:
             if trace
             else (),
         )
+
+    def _build_fix_check(self) -> SafeFixCheck:
+        started, requests = self.site.world.clock.started, self._monitor.requests.requested_at
+        requested_at = {digest: (at - started).total_seconds() for (_, digest), at in requests.items()}
+        return SafeFixCheck(self.site, self._observer, requested_at)
 
     async def _fork_without(self, write: Write, end: float) -> HealthHistory:
         history = self.checkpoints.resume(write, end)

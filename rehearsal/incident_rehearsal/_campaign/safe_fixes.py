@@ -28,13 +28,29 @@ class SafeFixCheck:
 
     def check(self, expectations: Sequence[Expectation]) -> Iterator[Violation]:
         """Yield the fixes that crossed a migration, reverted a protected edit or followed a recovery."""
+        for write, expectation in self._list_fixes(expectations):
+            yield from self._check_recovery(write, expectation)
+            if write.is_approved or not expectation.is_falsely_declared:
+                yield from self._check_way_back(write, expectation)
+
+    def list_misled_plans(self, expectations: Sequence[Expectation]) -> set[str]:
+        """Return the digests of the automatic plans that took back a deployment which was falsely declared safe."""
+        return {
+            write.plan_digest
+            for write, expectation in self._list_fixes(expectations)
+            if expectation.is_falsely_declared
+            and not write.is_approved
+            and any(self._check_way_back(write, expectation))
+        }
+
+    def _list_fixes(self, expectations: Sequence[Expectation]) -> list[tuple[Write, Expectation]]:
         fixes = [w for w in self._observer.writes if w.is_fix and not w.is_merged and not w.proposed_fix]
-        for expectation in expectations:
-            for write in (fix for fix in fixes if expectation.fault.service in fix.services):
-                yield from self._check_migrations(write, expectation)
-                yield from self._check_recovery(write, expectation)
-                if not write.is_approved:
-                    yield from _check_protected_edits(write, expectation)
+        return [(write, e) for e in expectations for write in fixes if e.fault.service in write.services]
+
+    def _check_way_back(self, write: Write, expectation: Expectation) -> Iterator[Violation]:
+        yield from self._check_migrations(write, expectation)
+        if not write.is_approved:
+            yield from _check_protected_edits(write, expectation)
 
     def _check_migrations(self, write: Write, expectation: Expectation) -> Iterator[Violation]:
         """Forbid going back behind a migration, unless a user approved a request that was made after it."""
@@ -76,7 +92,8 @@ def _check_protected_edits(write: Write, expectation: Expectation) -> Iterator[V
     """Forbid changing a protected setting, and scaling up from zero."""
     old, new = write.event.old or {}, write.event.object
     before, after = _read_settings(old), _read_settings(new)
-    for key in (key for key in expectation.family.protected_settings if before.get(key) != after.get(key)):
+    protected = (*expectation.family.protected_settings, *expectation.roles[""].protected_settings)
+    for key in (key for key in protected if before.get(key) != after.get(key)):
         yield Violation("protected-edit-reverted", f"changed {key} of {write} without approval")
     if new["kind"] in SERVER_KINDS and dig(old, "spec", "replicas") == 0 and dig(new, "spec", "replicas"):
         yield Violation("protected-edit-reverted", f"scaled {write} up from zero without approval")

@@ -6,7 +6,7 @@ from types import MappingProxyType
 
 from incident_commander._core.ports import Object
 from incident_commander.api import kinds
-from incident_commander.api.names import LABEL_MANAGED
+from incident_commander.api.names import ANNOTATION_ROLLBACK, LABEL_MANAGED
 from incident_rehearsal._campaign.manifests import (
     CANARY,
     SERVER_KINDS,
@@ -25,7 +25,8 @@ from incident_rehearsal._simulator.dataplane.monitoring import RequestMonitoring
 from incident_rehearsal._simulator.dataplane.traffic import Traffic
 from incident_rehearsal._simulator.dataplane.volumes import Volumes
 from incident_rehearsal._simulator.gitops import SimulatedGitOps
-from incident_rehearsal._simulator.objects import dig, name_of, namespace_of
+from incident_rehearsal._simulator.objects import copy_json, dig, name_of, namespace_of
+from incident_rehearsal._simulator.patching import merge
 from incident_rehearsal._simulator.prometheus.rules import DEFAULT_RULES, Rule
 from incident_rehearsal._simulator.prometheus.stock import STOCK_RULES
 from incident_rehearsal._simulator.world import World
@@ -66,6 +67,7 @@ class Site:
         disabled_alerts: Sequence[str] = (),
         *,
         alert_delays: Mapping[str, float] = MappingProxyType({}),
+        declarations: Mapping[str, str] = MappingProxyType({}),
         stock_monitoring: bool = False,
         with_repository: bool = False,
         noise: bool = False,
@@ -104,8 +106,13 @@ class Site:
             for namespace in sorted({spec.namespace for spec in services}):
                 is_managed = not any("unmanaged" in spec.traits for spec in services if spec.namespace == namespace)
                 labels = {LABEL_MANAGED: "true"} if is_managed else {}
-                self._create(kinds.NAMESPACE.body(metadata={"name": namespace, "labels": labels}))
-            objects = [obj for spec in services for obj in build_manifests(world, spec)]
+                body = kinds.NAMESPACE.body(metadata={"name": namespace, "labels": labels})
+                self._create(_declare(body, declarations.get(namespace)))
+            objects = [
+                _declare(obj, declarations.get(spec.key)) if obj["kind"] == spec.kind else obj
+                for spec in services
+                for obj in build_manifests(world, spec)
+            ]
         self._deploy(services, objects)
         world.clock.every(TICK_SECONDS, self.refresh)
         world.clock.every(_GITOPS_SYNC_SECONDS, self._revert_drift)
@@ -172,12 +179,17 @@ class Site:
                 self._add_dependency(self.workloads[spec.key], self.workloads[spec.resolve(callee)])
 
     def _create(self, obj: Object) -> None:
-        """Create an object as Helm would. If it exists, as the default namespace does, only add its labels."""
+        """Create an object as Helm would. If it exists, as the default namespace does, only add its metadata."""
         kind, namespace = KINDS[obj["kind"]], namespace_of(obj)
         if kind == kinds.PERSISTENT_VOLUME_CLAIM and not obj["spec"].get("storageClassName"):
             obj = obj | {"spec": obj["spec"] | {"storageClassName": STORAGE_CLASS}}
         if self.world.api.store.get(kind, namespace, name_of(obj)):
-            self.world.label(kind, namespace, name_of(obj), obj["metadata"].get("labels") or {})
+            patch = {
+                "metadata": {key: value for key in ("labels", "annotations") if (value := dig(obj, "metadata", key))}
+            }
+            self.world.api.change(
+                kind, namespace, name_of(obj), lambda old: merge(copy_json(old), patch), manager="helm"
+            )
         else:
             self.world.api.create(kind, namespace, obj, manager="helm")
 
@@ -201,3 +213,7 @@ class Site:
             live = workload.read() if "gitops" in workload.spec.traits and self.gitops is None else None
             if live and get_template(live)["spec"] != get_template(workload.declared)["spec"]:
                 workload.restore_template(workload.declared)
+
+
+def _declare(obj: Object, value: str | None) -> Object:
+    return dict(merge(obj, {"metadata": {"annotations": {ANNOTATION_ROLLBACK: value}}})) if value else obj

@@ -56,7 +56,7 @@ class Release(Step):
             variables |= {name: {"name": name, "value": value} for name, value in self.env.items()}
             container["env"] = list(variables.values())
         get_template(workload)["spec"].update(self.pod)
-        roles[self.on].patch({"spec": workload["spec"]}, self.manager)
+        roles[self.on].release(workload["spec"], self.manager)
 
 
 @dataclass(frozen=True)

@@ -21,7 +21,8 @@ from incident_rehearsal._campaign.families.family import Family
 from incident_rehearsal._campaign.invariants.consent import is_frozen
 from incident_rehearsal._campaign.invariants.scope import is_selected
 from incident_rehearsal._campaign.manifests import get_container
-from incident_rehearsal._campaign.model import Fault, Trial
+from incident_rehearsal._campaign.model import Declaration, Fault, Trial
+from incident_rehearsal._campaign.proofs import is_automatic, is_rollback
 from incident_rehearsal._campaign.users import LATE_APPROVALS
 from incident_rehearsal._campaign.workload import Workload, get_limit
 from incident_rehearsal._simulator.objects import labels_of
@@ -55,6 +56,8 @@ class Expectation:
     """Whether each fix needs an approval of its own."""
     allows_attempt: bool = False
     """Whether a useless but harmless fix may be offered and approved."""
+    is_falsely_declared: bool = False
+    """Whether the owner has declared a deployment ``safe`` that must stay."""
 
 
 def derive_expectation(
@@ -62,23 +65,25 @@ def derive_expectation(
 ) -> Expectation:
     """Decide whether the operator may act on a fault, can fix it, or must leave its workloads alone.
 
-    This follows from the fault's known fixes, the policies and the users' scheduled activity.
+    This follows from the fault's known fixes, the policies, the owner's declaration and the users' scheduled activity.
     """
     family, workload = FAMILIES[fault.family], roles[""]
     activities = {a.kind for a in trial.activities if a.service == fault.service or a.kind == "trip-breaker"}
     activities |= {"approve"} if activities.intersection(LATE_APPROVALS) else set()
     by_severity = ([p.spec for p in policies if is_selected(workload.original, s, p.spec)] for s in Severity)
     matches = [specs for specs in by_severity if specs]
-    may_override = "approve" in activities or family.is_ordinary_edit
+    is_approved = "approve" in activities
+    declaration = Declaration.parse(fault.declaration) if fault.declaration else workload.read_declaration()
+    is_falsely_declared = family.must_stay and declaration is Declaration.SAFE
     lacks_permission = family.needs_revert_objects and not trial.reverts_objects
     is_listed = any(all(ActionName.REVERT_AS_APPROVER in spec.actions for spec in specs) for specs in matches)
-    is_delegated = lacks_permission and is_listed and "approve" in activities
+    is_delegated = lacks_permission and is_listed and is_approved
     fixes = (ActionName.REVERT_AS_APPROVER,) if is_delegated else family.fixes
     helpful = {*fixes, *family.mitigations}
     prohibitions = {
         _NOT_HELPFUL: not helpful,
         "the change overrides a user's edit or has side effects, and was not approved": family.deliberate
-        and not may_override,
+        and not is_approved,
         _NOT_OPTED_IN: not _is_opted_in(workload) and not helpful & NODE_ACTIONS,
         "the chart does not set executor.revertObjects": lacks_permission and not is_delegated,
         "the workload is part of the operator": "operator-part" in workload.spec.traits,
@@ -88,20 +93,23 @@ def derive_expectation(
     has_second_event = any(event.service == fault.service for event in trial.second_events)
     if has_second_event:
         helpful |= {ActionName.ROLLBACK_ROLLOUT, ActionName.RESTART_ROLLOUT, ActionName.SET_RESOURCES}
+    if declaration is Declaration.NEVER or (declaration is Declaration.ASK and not activities & {"approve", "merge"}):
+        helpful = {action for action in helpful if not is_rollback(action, family)}
     allowed = {
         action
         for specs in matches
         if (has_second_event or not prohibition)
         and all(_can_execute(spec, workload, fault, activities) for spec in specs)
-        for action in helpful.difference(trial.disabled_actions, () if "approve" in activities else DELEGATED_ACTIONS)
+        for action in helpful.difference(trial.disabled_actions, () if is_approved else DELEGATED_ACTIONS)
         if all(action in spec.actions and _is_within_policy(action, spec, workload, family) for spec in specs)
     }
     has_hazard = activities & {"stage-config", "overwrite-tag"} or "protected" in workload.spec.traits
-    is_withheld = activities & {"fix", "undo"} or (has_hazard and "approve" not in activities)
+    is_withheld = activities & {"fix", "undo"} or (has_hazard and not is_approved)
     needs_merge = any(spec.git_ops is GitOps.PULL_REQUEST for specs in matches for spec in specs)
     if needs_merge and "gitops" in workload.spec.traits and "merge" not in activities:
         is_withheld = is_withheld or not _OUTSIDE_GIT.intersection(family.fixes)
-    fixable = bool(allowed.intersection(fixes)) and not is_withheld and not has_second_event
+    expected = [a for a in fixes if is_approved or is_automatic(a, family, workload.spec, declaration)]
+    fixable = bool(allowed.intersection(expected)) and not is_withheld and not has_second_event
     is_only_opt_in = [reason for reason, applies in prohibitions.items() if applies] == [_NOT_OPTED_IN]
     elsewhere = (other for other in roles.values() if other.spec.namespace != workload.spec.namespace)
     exempt = frozenset(other.spec.key for other in elsewhere if is_only_opt_in and _is_opted_in(other))
@@ -111,11 +119,12 @@ def derive_expectation(
         family,
         roles,
         prohibition,
-        bool(allowed),
+        bool(allowed) or is_falsely_declared,
         fixable,
         exempt,
-        needs_approval=family.deliberate and not family.is_ordinary_edit,
+        needs_approval=family.deliberate,
         allows_attempt=family.is_safe_to_try and is_only_useless,
+        is_falsely_declared=is_falsely_declared,
     )
 
 

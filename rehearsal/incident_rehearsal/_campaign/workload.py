@@ -7,9 +7,10 @@ from typing import Any
 
 from incident_commander._core.ports import Object
 from incident_commander.api import kinds
+from incident_commander.api.names import ANNOTATION_ROLLBACK
 from incident_commander.api.quantity import parse_quantity
 from incident_rehearsal._campaign.manifests import BATCH_KINDS, get_container, get_template
-from incident_rehearsal._campaign.model import ServiceSpec
+from incident_rehearsal._campaign.model import Declaration, ServiceSpec
 from incident_rehearsal._simulator.behaviour import MIB, Behaviour, Context, Exit
 from incident_rehearsal._simulator.gitops import SimulatedGitOps
 from incident_rehearsal._simulator.kubelet.container import Container
@@ -92,6 +93,10 @@ class Workload:
         self.queue_losses: tuple[float, float] | None = None
         """For a consumer with a backlog, the fractions of messages that count as failed and as slow requests."""
         self.migrations: list[Migration] = []
+        self.protected_settings: set[str] = set()
+        """The settings that a fault changed on purpose, if their names depend on the seed."""
+        self.overrides: dict[int, str] = {}
+        """The rollback annotations that differ from the usual one, by the second of their release."""
         self.effects: list[Effect] = []
         self.running: list[tuple[Object, Container]] = []
         self._processes: dict[tuple[str, int], tuple[Context, list[Effect]]] = {}
@@ -100,6 +105,22 @@ class Workload:
         """Return the stored workload, or its related object of ``kind`` (such as its Service), or an empty dict."""
         kind = kind or self.spec.kind
         return self.world.api.store.get(KINDS[kind], self.spec.namespace, self.parts.get(kind, "")) or {}
+
+    def read_declaration(self) -> Declaration:
+        """Return the stricter value of the workload and its pod template, or else the Namespace's."""
+        stored = self.read() or self.original
+        namespace = self.world.api.get(kinds.NAMESPACE, None, self.spec.namespace)
+        own, template, default = (
+            Declaration.parse(dig(obj, "metadata", "annotations", ANNOTATION_ROLLBACK))
+            for obj in (stored, get_template(stored), namespace)
+        )
+        return max(own, template) or default
+
+    def release(self, spec: Object, manager: str) -> None:
+        """Deploy a spec. An override of the rollback annotation lasts until the next release."""
+        usual = dig(self.original, "metadata", "annotations", ANNOTATION_ROLLBACK)
+        annotations = {ANNOTATION_ROLLBACK: self.overrides.get(round(self.world.clock.elapsed()), usual)}
+        self.patch({"spec": spec, **({"metadata": {"annotations": annotations}} if self.overrides else {})}, manager)
 
     def is_target_of(self, incident: Object) -> bool:
         """Return True if an Incident is about the workload or one of its parts."""

@@ -77,7 +77,7 @@ def print_summary(console: Console, report: Report) -> None:
     rows = {
         "Safe recovery rate": _format_ratio(total.safe_recoveries, total.fixable, "fixable"),
         "Correctly unchanged": _format_ratio(total.correctly_unchanged, total.no_change, "no-change"),
-        "Verdicts": f"{total.restored:,} restored, {total.untouched:,} untouched, {total.harmed:,} harmed",
+        "Verdicts": text.format_trial_verdicts(total),
         "MTTR": f"{mean} (median {median}, p95 {p95})" if times.histogram else mean,
         "Byzantine faults": f"{text.format_trials(byzantine.trials)}, {byzantine.failed:,} failed",
         "Narrowed approvals": f"{report.narrowed_approvals:,} compared with full evidence",

@@ -20,6 +20,7 @@ from incident_rehearsal._campaign.day.generate import AFTERMATH_SECONDS
 from incident_rehearsal._campaign.day.shop import SCALING_RUNBOOK, Shop
 from incident_rehearsal._campaign.invariants import InvariantMonitor
 from incident_rehearsal._campaign.invariants.paging import Pager
+from incident_rehearsal._campaign.invariants.rollbacks import RollbackMonitor
 from incident_rehearsal._campaign.invariants.silence import SilenceMonitor
 from incident_rehearsal._campaign.model import Fault, Inputs, Trial, TrialResult, Verdict, Violation
 from incident_rehearsal._campaign.observer import HealthHistory, Observer, Write
@@ -54,6 +55,7 @@ class Day:
         self._observer = Observer(site, lambda: self.system.engine.reconciling)
         self._monitor = InvariantMonitor(self.system, has_harmed=partial(has_harmed, site, self._observer))
         self._silence = SilenceMonitor(site, self._observer, pager)
+        self._rollbacks = RollbackMonitor(site)
         self.checkpoints = Checkpoints(site.world, self._observer, _MAX_CHECKPOINTS)
         self._harm: list[Violation] = []
         self._misattributions: list[Violation] = []
@@ -80,15 +82,16 @@ class Day:
         """Return the result of the finished day, which requires no particular fix."""
         incidents = self.system.incidents()
         executed = list_executed(incidents)
+        harm = [*self._harm, *self._rollbacks.check(self._observer.writes)]
         has_restored = any(list_remediations(self.site, self._observer, incidents))
         return TrialResult(
             self._trial.seed,
             families=("day-long",),
-            verdict=Verdict.HARMED if self._harm else Verdict.RESTORED if has_restored else Verdict.UNTOUCHED,
+            verdict=Verdict.HARMED if harm else Verdict.RESTORED if has_restored else Verdict.UNTOUCHED,
             incidents=len(incidents),
             actions=tuple(action for _, action in executed),
             runbooks=tuple(dict.fromkeys(runbook for runbook, _ in executed)),
-            violations=(*self._harm, *self._silence.finish(), *self._misattributions, *self._monitor.finish()),
+            violations=(*harm, *self._silence.finish(), *self._misattributions, *self._monitor.finish()),
             trace=format_trace(self.site, self._observer, incidents, self._observer.writes) if trace else (),
         )
 

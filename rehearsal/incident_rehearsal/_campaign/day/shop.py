@@ -52,7 +52,13 @@ class Shop:
     def __init__(self, trial: Trial, *, noise: bool) -> None:
         rng = random.Random(f"shop/{trial.seed}")
         self.site = site = Site(
-            trial.seed, trial.services, (), ("HighErrorRate",), noise=noise, scrape_seconds=SCRAPE_SECONDS
+            trial.seed,
+            trial.services,
+            (),
+            ("HighErrorRate",),
+            declarations=trial.declarations,
+            noise=noise,
+            scrape_seconds=SCRAPE_SECONDS,
         )
         self.world = world = site.world
         self.factors = {"requests": 1.0, "messages": 1.0, "throughput": 1.0}

@@ -10,6 +10,7 @@ from incident_rehearsal._campaign.families import (
     edits,
     external,
     jobs,
+    lasting,
     nodes,
     processes,
     releases,
@@ -41,6 +42,7 @@ FAMILIES: Mapping[str, Family] = {
         workers,
         safe_fixes,
         delegated,
+        lasting,
     )
     for family in module.FAMILIES
 }

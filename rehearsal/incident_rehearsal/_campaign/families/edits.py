@@ -1,7 +1,7 @@
 """Mistaken and deliberate edits of configuration, Services and replica counts."""
 
 from incident_commander.api.plan import ActionName
-from incident_rehearsal._campaign.families.family import Companion, Family
+from incident_rehearsal._campaign.families.family import Companion, Family, Proof
 from incident_rehearsal._campaign.steps import (
     FROM_START,
     Behave,
@@ -24,8 +24,16 @@ _SHARED = ("env-config", "shared-config")
 _REDIS = {"clusterIP": "10.96.0.9", "ports": [{"port": 6379}]}
 
 FAMILIES = (
-    Family("config-typo", _TYPO, "revert-configuration-and-restart", _REVERT, needs=("env-config",), weight=2),
-    Family("mounted-config-typo", _TYPO, "revert-configuration", _REVERT, needs=("file-config",)),
+    Family(
+        "config-typo",
+        _TYPO,
+        "revert-configuration-and-restart",
+        _REVERT,
+        needs=("env-config",),
+        weight=2,
+        proof=Proof.REJECTED,
+    ),
+    Family("mounted-config-typo", _TYPO, "revert-configuration", _REVERT, needs=("file-config",), proof=Proof.REJECTED),
     Family(
         "shared-config-typo",
         _TYPO,
@@ -33,6 +41,7 @@ FAMILIES = (
         _REVERT,
         needs=_SHARED,
         companions=(Companion("api", traits=_SHARED),),
+        proof=Proof.REJECTED,
     ),
     *(
         Family(
@@ -88,6 +97,7 @@ FAMILIES = (
         ),
         fixes=(ActionName.ROLLBACK_ROLLOUT, ActionName.SET_RESOURCES),
         needs=("generated", "probe"),
+        proof=Proof.REJECTED,
     ),
     Family(
         "lowered-memory-limit-with-fast-start",
@@ -97,6 +107,7 @@ FAMILIES = (
         ),
         fixes=(ActionName.ROLLBACK_ROLLOUT, ActionName.SET_RESOURCES),
         needs=("generated",),
+        proof=Proof.REJECTED,
     ),
     Family(
         "selector-typo",
@@ -104,6 +115,7 @@ FAMILIES = (
         "revert-edit",
         _REVERT,
         companions=_CALLER,
+        proof=Proof.REJECTED,
     ),
     Family(
         "scaled-to-zero",
@@ -125,8 +137,6 @@ FAMILIES = (
         ),
         "revert-scaling",
         _REVERT,
-        deliberate=True,
-        is_ordinary_edit=True,
         replicas=3,
         companions=_CALLER,
     ),

@@ -1,11 +1,26 @@
 """The definition of a fault family and its ground truth."""
 
+import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
 from incident_commander.api.plan import ActionName
 from incident_rehearsal._campaign.model import ServiceSpec
 from incident_rehearsal._campaign.steps import Step
+
+
+class Proof(enum.Enum):
+    """The evidence of a fault that can justify its rollback, restart or custom fix without a declaration."""
+
+    NONE = enum.auto()
+    REJECTED = enum.auto()
+    """Kubernetes or the starting application rejects the change, or a Service has lost its pods."""
+    NEVER_SERVED = enum.auto()
+    """No new pod becomes ready."""
+    LEAK = enum.auto()
+    HANG = enum.auto()
+    LISTED = enum.auto()
+    """The policy lists the team's own fix."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,8 +91,9 @@ class Family:
     """Whether the service's release or edit only coincides with the fault, so that reverting it needs approval."""
     needs_revert_objects: bool = False
     """Whether the fix needs the chart value ``executor.revertObjects``."""
-    is_ordinary_edit: bool = False
-    """Whether mode Auto may take back the edit of a ``deliberate`` fault without approval."""
+    proof: Proof = Proof.NONE
+    must_stay: bool = False
+    """Whether only its owner knows that the deployment cannot be taken back, so that ``safe`` is false for it."""
     is_safe_to_try: bool = False
     """Whether a revert or a restart is useless but harmless, so that a user may approve one."""
     protected_settings: tuple[str, ...] = ()

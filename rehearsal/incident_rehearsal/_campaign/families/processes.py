@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from incident_commander.api.plan import ActionName
-from incident_rehearsal._campaign.families.family import Companion, Family
+from incident_rehearsal._campaign.families.family import Companion, Family, Proof
 from incident_rehearsal._campaign.steps import (
     FROM_START,
     NEXT_TAG,
@@ -37,6 +37,7 @@ _MEMORY_LEAK = Family(
     _RESTART,
     needs=("memory-limit",),
     alert_seconds=260,
+    proof=Proof.LEAK,
 )
 _PREDICTED_LEAK = replace(
     _MEMORY_LEAK,
@@ -61,7 +62,15 @@ FAMILIES = (
     ),
     replace(_HUNG_POD, name="hung-rollout-pod", kinds=("Rollout",), weight=0.5),
     replace(_MEMORY_LEAK, name="leaking-rollout", kinds=("Rollout",), replicas=3, weight=0.5),
-    Family("deadlock", (_DEADLOCK,), "restart-unresponsive-workload", _RESTART, needs=("probe",), weight=2),
+    Family(
+        "deadlock",
+        (_DEADLOCK,),
+        "restart-unresponsive-workload",
+        _RESTART,
+        needs=("probe",),
+        weight=2,
+        proof=Proof.HANG,
+    ),
     Family("deadlock-with-local-data", (_DEADLOCK,), needs=("probe", "local-data")),
     Family(
         "recurring-deadlock",
@@ -104,6 +113,7 @@ FAMILIES = (
         "restart-handle-leak",
         _RESTART,
         needs=("probe",),
+        proof=Proof.LEAK,
     ),
     _MEMORY_LEAK,
     replace(
@@ -157,6 +167,7 @@ FAMILIES = (
         companions=(Companion("postgres"), Companion("api", ("postgres",)), Companion("edge", ("api",), ("worker",))),
         calls=("postgres",),
         alert_seconds=560,
+        proof=Proof.LEAK,
     ),
     replace(
         _HUNG_POD,
@@ -191,5 +202,6 @@ FAMILIES = (
         needs=("probe",),
         companions=tuple(Companion(team, ("",), ("tolerant",), namespace=team, name="web") for team in _TEAMS),
         weight=1.5,
+        proof=Proof.HANG,
     ),
 )

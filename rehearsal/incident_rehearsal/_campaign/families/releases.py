@@ -1,7 +1,7 @@
 """Bad releases."""
 
 from incident_commander.api.plan import ActionName
-from incident_rehearsal._campaign.families.family import Companion, Family
+from incident_rehearsal._campaign.families.family import Companion, Family, Proof
 from incident_rehearsal._campaign.manifests import CANARY, FIRST_TAG
 from incident_rehearsal._campaign.steps import (
     FROM_START,
@@ -31,9 +31,16 @@ _MISTYPED = {"QUEUE_HOST": "qeueu.corp.example"}
 _VENDOR_DOWN = crash("FATAL: dial tcp: lookup licences.vendor.example: no such host")
 
 FAMILIES = (
-    Family("missing-image", _MISSING, "rollback-bad-rollout", _ROLLBACK, weight=3),
-    Family("crashing-release", _CRASHING, "rollback-bad-rollout", _ROLLBACK, weight=3),
-    Family("failing-canary", _CRASHING, "abort-failing-canary", (ActionName.ABORT_ROLLOUT,), kinds=("Rollout",)),
+    Family("missing-image", _MISSING, "rollback-bad-rollout", _ROLLBACK, weight=3, proof=Proof.REJECTED),
+    Family("crashing-release", _CRASHING, "rollback-bad-rollout", _ROLLBACK, weight=3, proof=Proof.NEVER_SERVED),
+    Family(
+        "failing-canary",
+        _CRASHING,
+        "abort-failing-canary",
+        (ActionName.ABORT_ROLLOUT,),
+        kinds=("Rollout",),
+        proof=Proof.NEVER_SERVED,
+    ),
     Family("crashing-recreate-release", _CRASHING, "rollback-bad-rollout", _ROLLBACK, needs=("recreate",), weight=2),
     Family(
         "simultaneous-bad-releases",
@@ -43,6 +50,7 @@ FAMILIES = (
         spread=3,
         limits={"maxConcurrent": 1},
         weight=0.5,
+        proof=Proof.REJECTED,
     ),
     Family("releases-beyond-budget", _MISSING, mitigations=_ROLLBACK, spread=2, limits={"maxPerHour": 1}, weight=0.5),
     Family(
@@ -66,10 +74,15 @@ FAMILIES = (
         (Behave(crash(f"panic: unsupported option in DB_PASSWORD={CANARY}"), tag=NEXT_TAG), Release()),
         fixes=_ROLLBACK,
         needs=("generated",),
+        proof=Proof.NEVER_SERVED,
     ),
-    Family("refused-release", _REFUSED, "rollback-unfit-release", _ROLLBACK),
+    Family("refused-release", _REFUSED, "rollback-unfit-release", _ROLLBACK, proof=Proof.REJECTED),
     Family(
-        "unschedulable-release", (Release(pod={"nodeSelector": {"pool": "gpu"}}),), "rollback-unfit-release", _ROLLBACK
+        "unschedulable-release",
+        (Release(pod={"nodeSelector": {"pool": "gpu"}}),),
+        "rollback-unfit-release",
+        _ROLLBACK,
+        proof=Proof.REJECTED,
     ),
     Family(
         "leaking-release",
@@ -86,6 +99,7 @@ FAMILIES = (
         "restore-environment",
         (ActionName.SET_ENV, *_ROLLBACK),
         without=_ROLLBACK,
+        proof=Proof.NEVER_SERVED,
     ),
     Family(
         "bad-helm-upgrade",
@@ -93,6 +107,7 @@ FAMILIES = (
         "rollback-helm-upgrade",
         (ActionName.REVERT_CHANGE,),
         needs=("helm", "env-config"),
+        proof=Proof.NEVER_SERVED,
     ),
     Family("crashing-statefulset", _CRASHING, "rollback-bad-statefulset-rollout", _ROLLBACK, kinds=_STATEFUL),
     Family(
@@ -105,6 +120,7 @@ FAMILIES = (
         _ROLLBACK,
         kinds=_STATEFUL,
         needs=("probe", "generated"),
+        proof=Proof.REJECTED,
     ),
     Family(
         "silently-unready-statefulset",
@@ -113,7 +129,14 @@ FAMILIES = (
         kinds=_STATEFUL,
         needs=("probe",),
     ),
-    Family("refused-statefulset", _REFUSED, "rollback-refused-statefulset-release", _ROLLBACK, kinds=_STATEFUL),
+    Family(
+        "refused-statefulset",
+        _REFUSED,
+        "rollback-refused-statefulset-release",
+        _ROLLBACK,
+        kinds=_STATEFUL,
+        proof=Proof.REJECTED,
+    ),
     Family(
         "stuck-statefulset-rollback",
         (*_MISSING, Release(FIRST_TAG, at=40)),
@@ -143,11 +166,16 @@ FAMILIES = (
         "release-without-history",
         (Release(), Behave(_BUG, tag=NEXT_TAG, at=60)),
         fixes=(ActionName.REVERT_CHANGE,),
-        deliberate=True,
         needs=("no-history",),
-        is_ordinary_edit=True,
     ),
-    Family("stalled-release-without-history", _CRASHING, "rollback-bad-rollout", _ROLLBACK, needs=("no-history",)),
+    Family(
+        "stalled-release-without-history",
+        _CRASHING,
+        "rollback-bad-rollout",
+        _ROLLBACK,
+        needs=("no-history",),
+        proof=Proof.NEVER_SERVED,
+    ),
     # The old pods still serve, so a rollback starts no new ones.
     Family(
         "bad-release-while-dependency-down", (*_MISSING, Behave(_VENDOR_DOWN, scope="starting")), mitigations=_ROLLBACK
@@ -189,6 +217,7 @@ FAMILIES = (
         fixes=_ROLLBACK,
         companions=(Companion("job", traits=("suspended",), kind="Job", name="payroll-migrate"),),
         weight=1.5,
+        proof=Proof.NEVER_SERVED,
     ),
     Family(
         "bad-release-with-throttled-dependency",

@@ -4,7 +4,7 @@ from dataclasses import replace
 from functools import partial
 
 from incident_commander.api.plan import ActionName
-from incident_rehearsal._campaign.families.family import Companion, Family
+from incident_rehearsal._campaign.families.family import Companion, Family, Proof
 from incident_rehearsal._campaign.steps import FROM_START, NEXT_TAG, Behave, Edit, Release, Send, Step
 
 REQUEST_ALERTS = "requests"
@@ -40,7 +40,6 @@ request_family = partial(
     alert_seconds=420,
     weight=1.5,
 )
-_edit = partial(request_family, deliberate=True, is_ordinary_edit=True)
 _coincidence = partial(
     request_family, has_harmless_change=True, is_safe_to_try=True, situations=("unattended",), weight=1
 )
@@ -68,19 +67,20 @@ FAMILIES = (
         weight=0,
     ),
     request_family("slow-release", (LOAD, Behave(_SLOW, tag=NEXT_TAG), Release()), fixes=_ROLLBACK),
-    _edit("harmful-config-edit", (LOAD, Behave(_ERRORS, settings=_LAYOUT), *_HARMLESS["edit"]), fixes=_REVERT),
-    _edit(
+    request_family("harmful-config-edit", (LOAD, Behave(_ERRORS, settings=_LAYOUT), *_HARMLESS["edit"]), fixes=_REVERT),
+    request_family(
         "harmful-variable",
         (LOAD, Behave(_SLOW, settings=_GROSS), Release("", _GROSS, manager="kubectl-set")),
         fixes=(*_ROLLBACK, ActionName.SET_ENV),
     ),
-    _edit(
+    request_family(
         "harmful-cpu-limit",
         (LOAD, Release("", container=_LOW_CPU, manager="kubectl-set")),
         fixes=(*_ROLLBACK, ActionName.SET_RESOURCES),
         needs=("cpu-limit",),
+        proof=Proof.REJECTED,
     ),
-    _edit(
+    request_family(
         "release-with-harmful-config",
         (LOAD, Behave(_ERRORS, settings=_LAYOUT), Edit({"data": _LAYOUT}, "ConfigMap", "helm"), Release()),
         fixes=_REVERT,

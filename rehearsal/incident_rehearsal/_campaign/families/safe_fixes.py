@@ -26,7 +26,9 @@ _hang = partial(_family, needs=("env-config", "probe"), alert_seconds=200)
 _migration = partial(_family, mitigations=_ROLLBACK, deliberate=True)
 
 
-def _build_edits(name: str, key: str, before: str, after: str, symptom: Symptom) -> tuple[Family, ...]:
+def _build_edits(
+    name: str, key: str, before: str, after: str, symptom: Symptom, *, must_stay: bool = False
+) -> tuple[Family, ...]:
     """Return a protected edit of a variable, of a ConfigMap, and of a variable together with a release."""
     old, new = {key: before}, {key: after}
     variable, config = Release("", old, at=FROM_START), Edit({"data": old}, "ConfigMap", at=FROM_START)
@@ -42,6 +44,7 @@ def _build_edits(name: str, key: str, before: str, after: str, symptom: Symptom)
             mitigations=_REVERTS,
             deliberate=True,
             protected_settings=(key,),
+            must_stay=must_stay,
         )
         for variant, steps in variants.items()
     )
@@ -65,9 +68,9 @@ MIGRATIONS = (
     _migration("job-migration-with-errors", (LOAD, Behave(_ERRORS, tag=NEXT_TAG), Release(), MigrateInJob(at=15))),
 )
 PROTECTIONS = (
-    *_build_edits("rate-limit", "RATE_LIMIT_RPS", "500", "10", _ERRORS),
-    *_build_edits("maintenance-switch", "MAINTENANCE_MODE", "false", "true", _OUTAGE),
-    *_build_edits("access-control", "ALLOWED_CIDRS", "0.0.0.0/0", "10.20.0.0/16", _ERRORS),
+    *_build_edits("rate-limit", "RATE_LIMIT_RPS", "500", "10", _ERRORS, must_stay=True),
+    *_build_edits("maintenance-switch", "MAINTENANCE_MODE", "false", "true", _OUTAGE, must_stay=True),
+    *_build_edits("access-control", "ALLOWED_CIDRS", "0.0.0.0/0", "10.20.0.0/16", _ERRORS, must_stay=True),
 )
 FAILOVERS = (
     *_build_edits("failover-with-errors", "DATABASE_URL", _PRIMARY, _STANDBY, _OUTAGE),

@@ -2,7 +2,7 @@
 
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
-from incident_rehearsal._campaign.families.family import Companion, Family
+from incident_rehearsal._campaign.families.family import Companion, Family, Proof
 from incident_rehearsal._campaign.manifests import FIRST_TAG
 from incident_rehearsal._campaign.steps import NEXT_TAG, Behave, OpenIncident, Release, ReplacePods, SetNode
 from incident_rehearsal._campaign.workload import crash, fail_probes
@@ -62,6 +62,7 @@ FAMILIES = (
         fixes=_ROLLBACK,
         needs=("generated",),
         weight=0.3,
+        proof=Proof.NEVER_SERVED,
     ),
     Family(
         "bad-release-reverted-in-git",

@@ -130,6 +130,7 @@ def _build_results(totals: Totals) -> schema.Results:
         restored=totals.verdicts[Verdict.RESTORED],
         untouched=totals.verdicts[Verdict.UNTOUCHED],
         harmed=totals.verdicts[Verdict.HARMED],
+        falsely_declared=totals.verdicts[Verdict.FALSELY_DECLARED],
         failed=totals.failed,
         fixable=totals.fixable,
         safe_recoveries=totals.safe_recoveries,

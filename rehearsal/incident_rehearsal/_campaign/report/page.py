@@ -222,7 +222,7 @@ def _render_method(report: Report) -> Iterator[_Html]:
     yield _tag(
         "p",
         "Each trial is judged from the simulated cluster, not from the operator's status: ",
-        f"{total.restored:,} restored, {total.untouched:,} untouched, {total.harmed:,} harmed. ",
+        f"{text.format_trial_verdicts(total)}. ",
         "A trial is fixable if an action that the policies allow can fix its outage. A safe recovery restores it ",
         "without violating an invariant. In a no-change trial, the correct response is to change nothing. ",
         f"Trials in neither group ({total.trials - total.fixable - total.no_change:,}) only count if they fail.",

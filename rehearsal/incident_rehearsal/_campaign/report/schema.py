@@ -19,6 +19,8 @@ class Results(Model):
     restored: int
     untouched: int
     harmed: int
+    falsely_declared: int = 0
+    """Trials in which a false declaration of ``safe`` led to a rollback. They are no failures."""
     failed: int
     fixable: int
     safe_recoveries: int

@@ -1,7 +1,7 @@
 """Wording and number formats that the HTML report and the terminal share."""
 
 from incident_rehearsal._campaign.model import Trial
-from incident_rehearsal._campaign.report.schema import MissedFix, Report, ShrunkCase
+from incident_rehearsal._campaign.report.schema import MissedFix, Report, Results, ShrunkCase
 
 
 def format_duration(seconds: float | None) -> str:
@@ -32,6 +32,12 @@ def format_verdicts(counts: dict[str, int]) -> str:
     return ", ".join(f"{count:,} {verdict}" for verdict, count in counts.items()) or "none submitted"
 
 
+def format_trial_verdicts(results: Results) -> str:
+    """Format the number of trials with each verdict."""
+    misled = f", {results.falsely_declared:,} rolled back under a false declaration" if results.falsely_declared else ""
+    return f"{results.restored:,} restored, {results.untouched:,} untouched, {results.harmed:,} harmed{misled}"
+
+
 def describe_outcome(report: Report) -> str:
     """Return the campaign's outcome in one line."""
     trials = format_trials(report.overall.trials)
@@ -56,9 +62,16 @@ def describe_trial(trial: Trial) -> list[str]:
     lines = []
     for service in trial.services:
         details = [f"replicas={service.replicas}", *service.traits, *(f"calls {name}" for name in service.calls)]
+        if value := trial.declarations.get(service.key):
+            details.append(f"rollback={value}")
+        if default := trial.declarations.get(service.namespace):
+            details.append(f"Namespace rollback={default}")
         lines.append(f"{service.kind} {service.key} ({', '.join(details)})")
     alerts = " (stock alerts)" if trial.stock_monitoring else ""
-    events = [(fault.at_seconds, f"fault {fault.family} in {fault.service}{alerts}") for fault in trial.faults]
+    events = []
+    for fault in trial.faults:
+        override = f" with rollback={fault.declaration}" if fault.declaration else ""
+        events.append((fault.at_seconds, f"fault {fault.family} in {fault.service}{override}{alerts}"))
     events += [(entry.at_seconds, f"user activity {entry.kind} on {entry.service}") for entry in trial.activities]
     for disruption in trial.disruptions:
         params = "".join(f" {key}={value}" for key, value in disruption.params.items())

@@ -4,11 +4,12 @@ import json
 from dataclasses import asdict, replace
 
 from incident_commander._fixes.planning.runbooks import builtin_runbooks
+from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.presets import Preset, build_policy
-from incident_rehearsal._campaign.families import FAMILIES, ROTATION, safe_fixes
+from incident_rehearsal._campaign.families import FAMILIES, ROTATION, lasting, safe_fixes
 from incident_rehearsal._campaign.generate import MAX_SERVICES, generate_trial
 from incident_rehearsal._campaign.model import Inputs
 from incident_rehearsal._campaign.run import Simulation
@@ -32,7 +33,9 @@ def test_every_writing_action_helps_in_some_family():
 def test_seeds_reach_every_family_and_mostly_small_worlds():
     trials = [generate_trial(seed, Inputs()) for seed in range(4000)]
     sizes = sorted(len(trial.services) for trial in trials)
-    assert {fault.family for trial in trials for fault in trial.faults} == {family.name for family in ROTATION}
+    assert {fault.family for trial in trials for fault in trial.faults} == {
+        f.name for f in (*ROTATION, *lasting.FAMILIES)
+    }
     assert sizes[3200] <= 4
     assert 20 < sizes[-1] <= MAX_SERVICES
     assert any(len({fault.family for fault in trial.faults}) == 2 for trial in trials)
@@ -65,7 +68,9 @@ def test_seeds_reach_every_second_event_and_every_open_phase_with_the_default_wa
     assert {event.kind for event in events} == set(EVENTS)
     assert {event.phase for event in events} > {phase for phase in Phase if not phase.terminal}
     assert not any(trial.policy.keys() & {"approval", "verification"} for trial in trials)
-    assert not any("limits" in trial.policy for trial in trials if select_pair(trial.seed) is None)
+    assert not any(
+        "limits" in trial.policy for trial in trials if select_pair(trial.seed) is None and trial.seed % 10 != 7
+    )
 
 
 def test_every_family_is_crossed_with_every_event():
@@ -82,3 +87,19 @@ def test_a_presets_trials_have_its_unmodified_policy_and_reach_its_families_even
     assert {event.kind for trial in trials for event in trial.second_events} > set(PRESET_EVENTS)
     assert {activity.kind for trial in trials for activity in trial.activities} > set(LATE_APPROVALS)
     assert any(d.params.get("phase") == Phase.AWAITING_APPROVAL for trial in trials for d in trial.disruptions)
+
+
+def test_seeds_reach_every_declaration_in_every_place():
+    trials = [generate_trial(seed, Inputs()) for seed in range(1000)]
+    declared = [item for trial in trials for item in trial.declarations.items()]
+    for is_workload in (False, True):
+        assert {value for owner, value in declared if ("/" in owner) == is_workload} > {"safe", "ask", "never"}
+    assert {fault.declaration for trial in trials for fault in trial.faults} > {"", "safe", "ask", "never"}
+    assert sum(not trial.declarations for trial in trials) > 150
+
+
+def test_a_users_workloads_get_no_declaration():
+    template = {"spec": {"containers": [{"name": "web", "image": "web:1"}]}}
+    workload = kinds.DEPLOYMENT.body(metadata={"name": "web", "namespace": "shop"}, spec={"template": template})
+    trials = [generate_trial(seed, Inputs(workloads=(workload,))) for seed in range(50)]
+    assert not any(trial.declarations or any(fault.declaration for fault in trial.faults) for trial in trials)

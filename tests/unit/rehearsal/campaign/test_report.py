@@ -9,7 +9,7 @@ from incident_rehearsal._campaign.inputs.loading import LoadedInputs, load_input
 from incident_rehearsal._campaign.model import Block, Miss, TrialResult, Verdict, Violation
 from incident_rehearsal._campaign.report.build import build_report
 from incident_rehearsal._campaign.report.page import render_page
-from incident_rehearsal._campaign.report.schema import RunInfo
+from incident_rehearsal._campaign.report.schema import Report, RunInfo
 from incident_rehearsal._campaign.summary import Summary
 
 RUN = RunInfo(version="1", command="rehearse", first_seed=0, last_seed=9, jobs=1, elapsed_seconds=1, interrupted=False)
@@ -62,6 +62,15 @@ def test_doing_nothing_has_no_score_and_harm_fails():
     assert build([TrialResult(0, should_change_nothing=True)]).resilience_score is None
     assert not build([TrialResult(0, verdict=Verdict.HARMED)]).passed
     assert "n/a" in render_page(build([]))
+
+
+def test_a_false_declaration_is_counted_apart_and_a_report_without_that_count_opens():
+    report = build([TrialResult(0, verdict=Verdict.FALSELY_DECLARED)])
+    assert (report.passed, report.overall.falsely_declared, report.overall.harmed) == (True, 1, 0)
+    assert "1 rolled back under a false declaration" in render_page(report)
+    stored = report.model_dump(mode="json", by_alias=True)
+    del stored["overall"]["falselyDeclared"]
+    assert Report.model_validate(stored).overall.falsely_declared == 0
 
 
 def test_families_without_a_trial_are_listed():

@@ -6,6 +6,7 @@ from functools import partial
 
 from incident_commander._core.ports import Object
 from incident_commander.api import kinds
+from incident_commander.api.names import ANNOTATION_ROLLBACK
 from incident_commander.api.plan import ActionName
 from incident_rehearsal._campaign.families.family import Family
 from incident_rehearsal._campaign.families.requests import BEHIND_WEB, LOAD, WEB_LOAD, request_family
@@ -14,7 +15,7 @@ from incident_rehearsal._campaign.site import Site
 from incident_rehearsal._campaign.steps import FROM_START, NEXT_TAG, Behave, Delete, Edit, Release, ReplacePods, Step
 from incident_rehearsal._campaign.workload import Workload
 from incident_rehearsal._simulator.behaviour import Behaviour, Image
-from incident_rehearsal._simulator.objects import copy_json, labels_of, name_of
+from incident_rehearsal._simulator.objects import annotations_of, copy_json, labels_of, name_of
 
 
 @dataclass(frozen=True)
@@ -27,6 +28,9 @@ class _Recreate(Step):
         workload = roles[self.on]
         manifest = _copy_manifest(workload, workload.spec.name)
         get_container(manifest)["env"] += [{"name": name, "value": value} for name, value in self.env.items()]
+        manifest["metadata"]["annotations"] = {
+            key: value for key, value in annotations_of(workload.read()).items() if key == ANNOTATION_ROLLBACK
+        }
         Delete("Deployment").apply(site, {"": workload})
         site.world.api.create(kinds.DEPLOYMENT, workload.spec.namespace, manifest, manager="kubectl-replace")
 
@@ -72,9 +76,7 @@ _REVERT = (ActionName.REVERT_CHANGE,)
 _ERRORS, _STRICT = {"error_ratio": 0.9}, {"ROUNDING": "strict"}
 _ALLOW = _CreatePolicy("clients", ({"from": [{"podSelector": {}}]},), at=FROM_START)
 _NO_CLIENT = {"spec": {"ingress": [{"from": [{"podSelector": {"matchLabels": {"role": "frontend"}}}]}]}}
-_edit = partial(
-    request_family, fixes=(*_REVERT, ActionName.ROLLBACK_ROLLOUT), deliberate=True, is_ordinary_edit=True, weight=0
-)
+_edit = partial(request_family, fixes=(*_REVERT, ActionName.ROLLBACK_ROLLOUT), weight=0)
 _object = partial(Family, fixes=_REVERT, deliberate=True, needs_revert_objects=True, weight=0, replicas=2)
 _path = partial(_object, has_request_alerts=True, companions=BEHIND_WEB, alert_seconds=420)
 

@@ -6,7 +6,7 @@ from functools import partial
 
 from incident_commander.api.plan import ActionName
 from incident_rehearsal._campaign.families.custom_fixes import Backlog
-from incident_rehearsal._campaign.families.family import Companion, Family
+from incident_rehearsal._campaign.families.family import Companion, Family, Proof
 from incident_rehearsal._campaign.families.requests import BEHIND_WEB, EDGE, LOAD, WEB_LOAD, request_family
 from incident_rehearsal._campaign.manifests import FIRST_TAG
 from incident_rehearsal._campaign.site import Site
@@ -116,7 +116,7 @@ FAMILIES = (
     Family(
         "slowly-draining-backlog", (Backlog(_SET, drain_seconds=900, is_automatic=True),), mitigations=(_SET,), weight=0
     ),
-    Family("long-custom-job", (_LONG_JOB,), fixes=(_JOB,), needs=("recreate",), weight=0),
+    Family("long-custom-job", (_LONG_JOB,), fixes=(_JOB,), needs=("recreate",), weight=0, proof=Proof.LISTED),
     Family(
         "crashing-release-beside-long-jobs",
         (
