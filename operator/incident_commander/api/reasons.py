@@ -72,6 +72,7 @@ class Reason(enum.StrEnum):
     NOT_TAKEN_BACK = "NotTakenBack"
     """The attempt remains applied: the time for an automatic undo has passed and no user has requested one."""
     UNDO_REQUESTED = "UndoRequested"
+    ROLLBACK_FORBIDDEN = "RollbackForbidden"
     REMEDIATED = "Remediated"
     NO_HARM = "NoHarm"
     SELF_HEALED = "SelfHealed"

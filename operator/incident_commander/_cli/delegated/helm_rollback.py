@@ -15,6 +15,8 @@ from incident_commander._cli.delegated.helm_diff import (
     render_rollback,
 )
 from incident_commander._cli.render.text import styled
+from incident_commander._cli.revert.barriers import Reversal, explain_barrier
+from incident_commander._cli.revert.writes import read_objects
 from incident_commander._cli.work.failure import CommandError
 from incident_commander._cli.work.session import FIELD_MANAGER, CommandContext
 from incident_commander._core.ports import Object
@@ -48,13 +50,15 @@ class _Revisions:
     last: HistoryEntry
     wanted: int
     wanted_at: datetime | None
+    replaced_at: datetime | None
+    """When the revision after the wanted one was made."""
     current_objects: Sequence[Object]
     wanted_objects: Sequence[Object]
     hooks: Sequence[Object]
 
 
 async def prepare_rollback(
-    ctx: CommandContext, plan: Plan, steps: Sequence[Step], *, is_undo: bool
+    ctx: CommandContext, plan: Plan, steps: Sequence[Step], operator_namespace: str, *, is_undo: bool
 ) -> Callable[[], Awaitable[None]] | None:
     """Print and check the rollback or its undo. Return the function that runs it, or None if it has already run."""
     names = {step.delegation.helm_release for step in steps if step.delegation}
@@ -78,6 +82,7 @@ async def prepare_rollback(
     for step, situation in () if is_undo else zip(steps, situations, strict=True):
         await _require_certified_upgrade(ctx, release, revisions, plan, step, situation)
     objects = await _pair_objects(ctx, revisions.current_objects, revisions.wanted_objects)
+    await _require_no_barrier(ctx, release, revisions, () if is_undo else objects, operator_namespace)
     hooks = await _pair_objects(ctx, (), revisions.hooks)
     ctx.out.print(
         styled(f"helm rollback {release.name} {revisions.wanted}, from revision {revisions.last.revision}", "bold")
@@ -122,6 +127,7 @@ async def _read_revisions(ctx: CommandContext, release: HelmRelease, *, is_undo:
         last,
         wanted.revision,
         wanted.updated,
+        [last, *earlier][earlier.index(wanted)].updated,
         await release.read_objects("manifest", last.revision),
         await release.read_objects("manifest", wanted.revision),
         list(filter(list_rollback_events, await release.read_objects("hooks", wanted.revision))),
@@ -153,6 +159,32 @@ async def _require_certified_upgrade(
     restored = find_restored_revision(step, situation)
     if restored is None or not _has_annotations(wanted, restored.template):
         raise _refuse(ctx, release, f"revision {revisions.wanted} does not have the planned pod template of {name}")
+
+
+async def _require_no_barrier(
+    ctx: CommandContext,
+    release: HelmRelease,
+    revisions: _Revisions,
+    objects: Sequence[ReleaseObject],
+    operator_namespace: str,
+) -> None:
+    """Raise if the rollback crosses a deployment marked ``never``. Helm also writes objects that the plan lacks."""
+    manifests = list(revisions.current_objects)
+    for number in range(revisions.wanted + 1, revisions.last.revision):
+        manifests += await release.read_objects("manifest", number)
+    reversals = [
+        Reversal(
+            obj.kind.body(**obj.live),
+            obj.wanted,
+            revisions.replaced_at or ctx.now(),
+            [m for m in manifests if (fields.text(m, "kind"), fields.name(m)) == (obj.kind.kind, obj.name)],
+        )
+        for obj in objects
+        if obj.live and obj.effect is not Effect.NONE
+    ]
+    workloads = await read_objects(ctx, [ctx.namespace] if reversals else [])
+    if barrier := await explain_barrier(ctx, reversals, workloads, operator_namespace, is_undo=False):
+        raise ctx.build_error(barrier, "nothing was written; fix it forward with another helm upgrade")
 
 
 def _find_template(objects: Sequence[Object], ref: TargetRef) -> Object:

@@ -34,4 +34,4 @@ async def prepare_writes(
     """Print and validate the steps' remaining writes. Return the function that makes them, or None if none is left."""
     if reverts := [step.delegation.revert for step in steps if step.delegation and step.delegation.revert]:
         return await prepare_reverts(ctx, reverts, operator_namespace, is_undo=is_undo)
-    return await prepare_rollback(ctx, plan, steps, is_undo=is_undo)
+    return await prepare_rollback(ctx, plan, steps, operator_namespace, is_undo=is_undo)

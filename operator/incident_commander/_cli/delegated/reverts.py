@@ -6,6 +6,7 @@ from functools import partial
 from incident_commander._cli.delegated.access import require_access
 from incident_commander._cli.render.text import styled
 from incident_commander._cli.revert import plan
+from incident_commander._cli.revert.barriers import IGNORE_FLAG, explain_barrier, list_reversals
 from incident_commander._cli.revert.preview import render_preview
 from incident_commander._cli.revert.writes import History, apply_writes, compute_writes, dry_run_writes, read_objects
 from incident_commander._cli.work.changes import read_confirmed_change
@@ -35,6 +36,10 @@ async def prepare_reverts(
     objects = await read_objects(ctx, {ctx.namespace, *filter(None, (c.version.namespace for c in changes))})
     if not (restores := await compute_writes(ctx, changes, history, objects)):
         return None
+    reversals = list_reversals(restores, changes, history)
+    if barrier := await explain_barrier(ctx, reversals, objects, operator_namespace, is_undo=is_undo):
+        command = " ".join([ctx.program, "revert", *(change.id for change in changes), ctx.flag(), IGNORE_FLAG])
+        raise ctx.build_error(barrier, f"nothing was written; fix it forward, or override that with `{command}`")
     follow_ups = list(plan.list_follow_ups(restores, objects, min(change.version.at for change in changes)))
     for line in render_preview(restores, follow_ups, () if is_undo else changes):
         ctx.out.print(line, soft_wrap=True)

@@ -30,6 +30,9 @@ def revert(
     namespace: NamespaceOption = None,
     dry_run: Annotated[bool, typer.Option("--dry-run", help="Preview and validate, without writing.")] = False,
     restart: Annotated[bool, typer.Option(help="Restart workloads that started with a reverted ConfigMap.")] = True,
+    ignore_never: Annotated[
+        bool, typer.Option("--ignore-never", help="Go back even across a deployment marked `rollback: never`.")
+    ] = False,
     undo_file: Annotated[
         Path | None, typer.Option(metavar="FILE", help="Where to save the undo file; default: revert-TIME.json.")
     ] = None,
@@ -45,7 +48,8 @@ def revert(
     """Revert recorded changes as yourself.
 
     Shows the whole diff, asks for confirmation and saves an undo file. Later edits of other fields are kept. The write
-    uses your credentials, so the operator's policies and guards do not apply.
+    uses your credentials, so the operator's policies and guards do not apply. It refuses to go back across a deployment
+    marked `incidentcommander.io/rollback: never`, unless you pass --ignore-never.
 
     After the write, exits with 0 if the service recovered, 8 if it did not, and 6 if that is unknown.
     """
@@ -55,6 +59,7 @@ def revert(
         undo_file=undo_file,
         dry_run=dry_run,
         restart=restart,
+        ignore_never=ignore_never,
         yes=yes,
         timeout=timeout,
         addresses=Addresses.from_options(ctx, prometheus_url, None),

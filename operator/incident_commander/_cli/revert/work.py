@@ -8,6 +8,7 @@ from pathlib import Path
 
 from incident_commander._cli.render.text import styled
 from incident_commander._cli.revert import plan, recovery
+from incident_commander._cli.revert.barriers import IGNORE_FLAG, Reversal, explain_barrier, list_reversals
 from incident_commander._cli.revert.preview import render_preview
 from incident_commander._cli.revert.undo_file import load_changes
 from incident_commander._cli.revert.writes import History, apply_writes, compute_writes, dry_run_writes, read_objects
@@ -43,6 +44,7 @@ class Options:
     undo_file: Path | None
     dry_run: bool
     restart: bool
+    ignore_never: bool
     yes: bool
     timeout: str
     addresses: Addresses
@@ -76,10 +78,10 @@ async def revert(ctx: CommandContext, options: Options) -> ExitCode:
     _print_leftovers(ctx, leftovers)
     if not options.undo:
         _print_risks(ctx, changes, stored)
+    await _check_barrier(ctx, list_reversals(restores, changes, history), objects, options)
     if options.dry_run:
         ctx.out.print(styled("The dry run passed. Nothing was written."))
         return ExitCode.DONE
-    ctx.set_operation("revert")
     ctx.confirm("Make these changes with your own credentials?", yes=options.yes)
     async with open_prometheus(options.addresses) as metrics:
         workloads = _list_affected(restores, follow_ups, incidents, objects) if max_wait else []
@@ -101,6 +103,20 @@ async def revert(ctx: CommandContext, options: Options) -> ExitCode:
     if metrics is None and not unmeasured:
         ctx.out.print(styled("Errors and latency were not measured, because --prometheus-url is not set."))
     return _EXIT_CODES.get(result, ExitCode.REGRESSED)
+
+
+async def _check_barrier(
+    ctx: CommandContext, reversals: Sequence[Reversal], objects: Objects, options: Options
+) -> None:
+    ctx.set_operation("revert")
+    barrier = await explain_barrier(ctx, reversals, objects, options.operator_namespace, is_undo=bool(options.undo))
+    if barrier and not options.ignore_never:
+        advice = (
+            f"nothing was written; fix it forward, or add {IGNORE_FLAG} if the earlier state works with today's data"
+        )
+        raise ctx.build_error(barrier, advice)
+    if barrier:
+        ctx.out.print(styled(f"Caution: {barrier}.", "bold red", sys.maxsize), soft_wrap=True)
 
 
 def _print_leftovers(ctx: CommandContext, leftovers: Sequence[str]) -> None:

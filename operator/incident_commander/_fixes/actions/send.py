@@ -7,10 +7,12 @@ from incident_commander._core.ports.cluster import StrictPatch
 from incident_commander._fixes.actions.deployers.identify import find_previous_applier
 from incident_commander._fixes.actions.handover import prepare_recreation
 from incident_commander._fixes.actions.job_template import build_stage_job
+from incident_commander._fixes.actions.json_patch import is_untouched
 from incident_commander._fixes.actions.patch.result import check_dry_run, redact_rejection
 from incident_commander._fixes.actions.value_sources import restore_values
-from incident_commander._fixes.actions.write import Address, Write
+from incident_commander._fixes.actions.write import Address, Write, is_done, written_address
 from incident_commander.api import kinds
+from incident_commander.api.incident import StepOutcome, StepRecord
 from incident_commander.api.jobs import JobStage, PlannedJob
 from incident_commander.api.names import GROUP
 from incident_commander.api.plan import Step, Verb
@@ -103,3 +105,13 @@ async def _explain_mutation(
     except ClusterError:
         return
     check_dry_run(*proposed, at.kind.body(**result))
+
+
+async def is_in_effect(cluster: Cluster, step: StepRecord) -> bool:
+    """Return True if undoing the step would change something."""
+    if step.outcome not in (StepOutcome.APPLIED, StepOutcome.FAILED) or not step.undo_possible:
+        return False
+    if step.job:
+        return True
+    current = await fetch_object(cluster, written_address(step))
+    return is_done(step, current) or (step.verb is Verb.PATCH and current is not None and is_untouched(step, current))

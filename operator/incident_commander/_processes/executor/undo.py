@@ -15,6 +15,7 @@ from incident_commander._fixes.guards.breaker import get_scope_breaker
 from incident_commander._fixes.guards.claim import describe_claim
 from incident_commander._fixes.guards.gather import read_breaker
 from incident_commander._fixes.guards.past_attempts import WRITE_NOT_FOUND
+from incident_commander._fixes.guards.undo_barrier import explain_forbidden_undo
 from incident_commander._fixes.planning.fix_proposals.withdrawal import REVERT_NEEDS_APPROVER, is_applied_revert
 from incident_commander._fixes.verification.observation import was_reverted
 from incident_commander._processes.executor import journal, record
@@ -65,6 +66,10 @@ async def undo_last_attempt(
     refusal = await _explain_unauthorised_undo(cluster, incident, attempt, now)
     if attempt.outcome is StepOutcome.INTENDED:
         attempt = await _recover_outcomes(cluster, attempt, now)
+    if barrier := await _explain_barrier(cluster, attempt, clearance):
+        refusal = f"the change was not undone because {barrier}, so it must be fixed forward"
+    if barrier and incident.undo_asked(attempt):
+        attempt = record.finish(attempt, StepOutcome.UNDO_FAILED, Reason.ROLLBACK_FORBIDDEN.value, refusal, now)
     refusal = refusal or await explain_kept_fix(cluster, incident, attempt, now, clearance)
     if refusal and is_still_applied(attempt):
         attempt = attempt.model_copy(update={"reason": Reason.NOT_TAKEN_BACK.value, "message": refusal})
@@ -140,6 +145,14 @@ async def _explain_unauthorised_undo(cluster: Cluster, incident: Incident, attem
     if has_failed or attempt.outcome is not StepOutcome.APPLIED:
         return late  # This undo is due with or without the withdrawal.
     return _describe_kept_fix(incident, REVERT_NEEDS_APPROVER)
+
+
+async def _explain_barrier(cluster: Cluster, attempt: Attempt, clearance: Clearance | None) -> str:
+    """Return why not even a user's request allows the undo. One that has begun is always completed."""
+    if attempt.outcome is StepOutcome.UNDOING:
+        return ""
+    with require_fresh_reads():
+        return await explain_forbidden_undo(cluster, attempt, clearance.history if clearance else None)
 
 
 async def _is_withdrawn(cluster: Cluster, incident: Incident, attempt: Attempt, now: datetime) -> bool:

@@ -21,10 +21,9 @@ from incident_commander._facts.collect.situation import read_situation
 from incident_commander._facts.kube.migrators import is_migration_job
 from incident_commander._facts.kube.revisions import is_in_newest_revision, list_revisions
 from incident_commander._facts.metrics.service.pods import MEASURED_KINDS, NOT_STARTED, measure_state
-from incident_commander._fixes.actions.json_patch import is_untouched
 from incident_commander._fixes.actions.patch.effects import stops_workload
-from incident_commander._fixes.actions.send import fetch_object
-from incident_commander._fixes.actions.write import is_done, written_address
+from incident_commander._fixes.actions.send import fetch_object, is_in_effect
+from incident_commander._fixes.actions.write import written_address
 from incident_commander._fixes.guards.stored.policies import read_policy
 from incident_commander._fixes.planning.change_steps import REQUEST_HARM
 from incident_commander._fixes.planning.replacement.gate import StateChange, explain_unsafe_change
@@ -41,7 +40,7 @@ from incident_commander._fixes.verification.outage.signals import Signal, read_c
 from incident_commander._reporting.history.attempts import is_partial_revert
 from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.effect import WorkloadState
-from incident_commander.api.incident import Attempt, CheckResult, Incident, StepOutcome, StepRecord, Verification
+from incident_commander.api.incident import Attempt, CheckResult, Incident, StepOutcome, Verification
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Plan, Verb
 from incident_commander.errors import NotFound
@@ -76,7 +75,7 @@ async def explain_unsafe_undo(
     """
     plan, verification = incident.status.plan, incident.status.verification
     # The undo itself reports the steps that another client has reverted or overwritten.
-    applied = {step.name for step in attempt.steps if await _is_in_effect(cluster, step)}
+    applied = {step.name for step in attempt.steps if await is_in_effect(cluster, step)}
     if not applied:
         return hold
     if plan is None or plan_digest(plan) != attempt.plan_digest:
@@ -206,13 +205,3 @@ def _has_valid_approval(incident: Incident, attempt: Attempt, now: datetime) -> 
     if approval is None or request is None or request.expires_at is None:
         return False
     return (approval.decision, approval.plan_digest) == ("Approve", attempt.plan_digest) and now <= request.expires_at
-
-
-async def _is_in_effect(cluster: Cluster, step: StepRecord) -> bool:
-    """Return True if undoing the step would change something."""
-    if step.outcome not in (StepOutcome.APPLIED, StepOutcome.FAILED) or not step.undo_possible:
-        return False
-    if step.job:
-        return True
-    current = await fetch_object(cluster, written_address(step))
-    return is_done(step, current) or (step.verb is Verb.PATCH and current is not None and is_untouched(step, current))

@@ -14,6 +14,7 @@ from incident_commander._fixes.actions.fields import has_recorded_value
 from incident_commander._fixes.actions.restore.span import is_target_recreated
 from incident_commander._fixes.actions.send import fetch_object, read_stage_job
 from incident_commander._fixes.actions.write import build_undo_request, is_undone, written_address
+from incident_commander._fixes.guards.undo_barrier import explain_forbidden_undo
 from incident_commander._processes.user_requests.errors import PlanRefused, StaleRequest
 from incident_commander._reporting.formatting.plans import describe_manual_undo
 from incident_commander.api import kinds
@@ -83,6 +84,10 @@ async def check_guards(cluster: Cluster, incident: Incident, plan: Plan, operato
 
 async def check_undo(cluster: Cluster, attempt: Attempt) -> None:
     """Raise ``StaleRequest`` if the executor would refuse to undo a step of the attempt."""
+    with suppress(Forbidden):
+        if barrier := await explain_forbidden_undo(cluster, attempt):
+            advice = "fix it forward, or revert the change with `kubectl incident revert ID --ignore-never`"
+            raise StaleRequest(f"the undo would be refused: {barrier}", advice, "")
     for step in attempt.steps:
         if not step.undo_possible or step.delegation:
             continue

@@ -109,7 +109,8 @@ class Stage:
         with contextlib.suppress(AlreadyExists):
             self.world.apply(kinds.RUNBOOK, None, self.runbook())
         uid = (await self.incident()).metadata.uid
-        cause = Cause.APP_NOT_ANSWERING
+        cause, answer = Cause.APP_NOT_ANSWERING, build_answer()
+        answer["autonomy"] = answer["autonomy"].model_copy(update={"proof": "ListedFix"})  # It fits any action.
         return with_digest(
             Plan(
                 incident_uid=uid,
@@ -119,7 +120,7 @@ class Stage:
                 object=step.target,
                 steps=[step],
                 risk=step.risk,
-                **build_answer(),
+                **answer,
             )
         )
 

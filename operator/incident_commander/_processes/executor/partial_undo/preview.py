@@ -11,6 +11,7 @@ from incident_commander._fixes.actions.rollback_rollout import get_template
 from incident_commander._fixes.actions.rollouts import KINDS
 from incident_commander._fixes.actions.send import fetch_object
 from incident_commander._fixes.actions.write import written_address
+from incident_commander._fixes.guards.undo_barrier import explain_forbidden_undo
 from incident_commander._processes.executor.undo_check import explain_unsafe_undo
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Attempt, Incident, StepOutcome, StepRecord
@@ -39,6 +40,8 @@ async def preview_partial_undo(
     plan = plan.model_copy(update={"steps": [s.model_copy(update=writes) for s in plan.steps if s.name == rest.name]})
     incident = incident.model_copy(update={"status": incident.status.model_copy(update={"plan": plan})})
     attempt = attempt.model_copy(update={"steps": [rest], "plan_digest": plan_digest(plan)})
+    if barrier := await explain_forbidden_undo(cluster, attempt, history):
+        raise Refusal(Reason.ROLLBACK_FORBIDDEN, barrier)
     if obstacle := await explain_unsafe_undo(cluster, incident, attempt, now, history):
         raise Refusal(Reason.NOT_TAKEN_BACK, obstacle)
     return undo

@@ -1,0 +1,95 @@
+"""Find the deployment marked ``never`` that a write with the user's credentials would go back across."""
+
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from datetime import datetime, timedelta
+from typing import NamedTuple
+
+from incident_commander._cli.render.text import styled
+from incident_commander._cli.revert.plan import get_subject
+from incident_commander._cli.work.session import CommandContext
+from incident_commander._core.ports import Object, Version
+from incident_commander._core.ports.revision_records import read_revision_records
+from incident_commander._facts.changes.edited import ObjectChange
+from incident_commander._facts.kube import fields
+from incident_commander._facts.kube.ownership import Objects
+from incident_commander._facts.snapshot.evidence import reference
+from incident_commander._facts.workloads.barriers import (
+    describe_barrier,
+    has_barrier,
+    has_barrier_since,
+    is_return_forbidden,
+    list_concerned_workloads,
+)
+from incident_commander._facts.workloads.revisions import RevisionHistory
+from incident_commander._fixes.actions.restore.compute import Restore
+from incident_commander._fixes.journal.memory import Memory
+from incident_commander.api import kinds
+from incident_commander.errors import Forbidden, NotFound
+
+IGNORE_FLAG = "--ignore-never"
+_SAME_APPLY = timedelta(seconds=10)
+"""One apply writes its objects in any order."""
+
+
+class Reversal(NamedTuple):
+    """One object's return to the state that it had before ``since``."""
+
+    subject: Object
+    result: Object | None
+    since: datetime
+    crossed: Sequence[Object] = ()
+    """The object's manifests from then on."""
+
+
+def list_reversals(
+    restores: Sequence[Restore], changes: Sequence[ObjectChange], history: Mapping[str, Sequence[Version]]
+) -> list[Reversal]:
+    """Describe the writes that revert the changes."""
+    reversals = []
+    for restore in restores:
+        ref = reference(get_subject(restore))
+        first = min((change.version for change in changes if change.ref == ref), key=lambda v: (v.at, v.order))
+        later = (version for version in history[ref] if (version.at, version.order) >= (first.at, first.order))
+        crossed = [version.content for version in later if version.content]
+        reversals.append(Reversal(get_subject(restore), restore.result, first.at, crossed))
+    return reversals
+
+
+async def explain_barrier(
+    ctx: CommandContext, reversals: Sequence[Reversal], objects: Objects, operator_namespace: str, *, is_undo: bool
+) -> str:
+    """Return why the writes are forbidden, or an empty string. The undo of a revert crosses only later releases."""
+    journal, names = Memory(ctx.cluster, ctx.now, operator_namespace), {fields.namespace(r.subject) for r in reversals}
+    namespaces = {name: await _read_namespace(ctx, name) for name in sorted(names) if name}
+    for reversal in reversals:
+        subject, namespace = reversal.subject, namespaces.get(fields.namespace(reversal.subject))
+        if not is_undo and has_barrier([subject, *reversal.crossed]):
+            return describe_barrier(subject)
+        since = reversal.since + (_SAME_APPLY if is_undo else -_SAME_APPLY)
+        destination = fields.mapping(reversal.result, "spec", "template")
+        for workload in list_concerned_workloads(subject, objects) or [subject]:
+            revisions = await _read_revisions(ctx, journal, workload, objects)
+            is_forbidden = not is_undo and is_return_forbidden(revisions, namespace, destination)
+            if is_forbidden or has_barrier_since(revisions, namespace, since):
+                return describe_barrier(workload)
+    return ""
+
+
+async def _read_namespace(ctx: CommandContext, name: str) -> Object | None:
+    try:
+        return await ctx.cluster.get(kinds.NAMESPACE, None, name)
+    except NotFound:
+        return None
+    except Forbidden:
+        ctx.out.print(styled(f"Note: you cannot read Namespace {name}, so its rollback declaration is not checked."))
+        return None
+
+
+async def _read_revisions(ctx: CommandContext, journal: Memory, workload: Object, objects: Objects) -> RevisionHistory:
+    """Return the workload's revisions, with the journals' records if the user may read them."""
+    uid, kind = fields.text(workload, "metadata", "uid"), kinds.CONTROLLER_REVISION
+    if fields.text(workload, "kind") in (kinds.STATEFUL_SET.kind, kinds.DAEMON_SET.kind):
+        with suppress(Forbidden):
+            objects = {**objects, kind.resource: await ctx.cluster.list(kind, fields.namespace(workload))}
+    return RevisionHistory(workload, objects, (await read_revision_records(journal, [uid])).get(uid, {}))
