@@ -31,6 +31,7 @@ from incident_commander._processes.scanner.detection.endpoints import (
     find_endpoint_loss,
     list_serving,
 )
+from incident_commander._processes.scanner.detection.invalid_declarations import report_invalid_declarations
 from incident_commander._processes.scanner.detection.recurrences import Recurrences, resolve_alert
 from incident_commander._processes.scanner.detection.rollbacks import (
     has_lost_capacity,
@@ -73,6 +74,8 @@ class _Namespace:
     """Firing alerts that the gateway may or may not have stored. They are resent, and resolved like the others."""
     logged_silences: set[tuple[_Key, str]] = field(default_factory=set)
     """Suppressed symptoms with the silence's ID, retained until the target is healthy."""
+    checked_deployments: set[str] = field(default_factory=set)
+    """The workloads' deployments whose rollback declaration has been checked."""
 
 
 @dataclass
@@ -142,6 +145,9 @@ class Detector:
             state.unacknowledged.discard(key)
         if due := {key: symptoms[key] for key, at in state.due.items() if at <= now}:
             await self._report(namespace, state, due)
+        state.checked_deployments = await report_invalid_declarations(
+            self.cluster, workloads, state.checked_deployments
+        )
         if not objects:
             del self._namespaces[namespace]
         waits = [at - now for at in state.due.values() if at > now]

@@ -9,12 +9,14 @@ from incident_commander._facts.kube.authors import last_alteration
 from incident_commander._facts.kube.mounts import read_by
 from incident_commander._facts.kube.ownership import HELM_RELEASE, Objects
 from incident_commander.api import kinds
+from incident_commander.api.names import ANNOTATION_ROLLBACK
 
 WORKLOAD_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.ROLLOUT)
 NAMESPACED_KINDS = (*WORKLOAD_KINDS, kinds.REPLICA_SET, kinds.CONTROLLER_REVISION, kinds.POD, kinds.SERVICE)
 WATCHED_KINDS = (*NAMESPACED_KINDS, kinds.REMEDIATION_POLICY)
 HELM_MANAGER = "helm"
 _METADATA = ("name", "namespace", "uid", "labels", "ownerReferences", "creationTimestamp", "deletionTimestamp")
+_ANNOTATIONS = (HELM_RELEASE, ANNOTATION_ROLLBACK)
 _CONTAINER_STATUS = ("name", "ready", "started", "restartCount", "state", "lastState")
 
 
@@ -70,15 +72,20 @@ def trim_object(kind: kinds.Kind, obj: Object) -> Object:
         metadata={
             **_pick(metadata, *_METADATA, "generation"),
             "annotations": {
-                key: text for key, text in annotations.items() if "/revision" in key or key == HELM_RELEASE
+                key: text for key, text in annotations.items() if "/revision" in key or key in _ANNOTATIONS
             },
             "managedFields": [_trim_manager(entry) for entry in fields.items(metadata, "managedFields")],
         },
-        spec={**spec, "template": {"metadata": _pick(fields.mapping(spec, "template", "metadata"), "labels")}},
+        spec={**spec, "template": {"metadata": _trim_template(fields.mapping(spec, "template", "metadata"))}},
         status=status,
         **({"configMaps": [name for source, name in sources if source == kinds.CONFIG_MAP]} if sources else {}),
         **_pick(obj, "revision"),
     )
+
+
+def _trim_template(metadata: Object) -> Object:
+    declaration = _pick(fields.mapping(metadata, "annotations"), ANNOTATION_ROLLBACK)
+    return {**_pick(metadata, "labels"), **({"annotations": declaration} if declaration else {})}
 
 
 def _trim_pod_spec(spec: Object) -> Object:
