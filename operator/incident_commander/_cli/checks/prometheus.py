@@ -4,6 +4,7 @@ import asyncio
 import json
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
+from datetime import datetime
 from typing import Any
 from urllib.parse import quote
 
@@ -11,6 +12,7 @@ from incident_commander._adapters.kubernetes.service_proxy import ServiceClient
 from incident_commander._adapters.prometheus.access import PrometheusAccess
 from incident_commander._adapters.prometheus.answers import explain_partial_response, parse_rules
 from incident_commander._adapters.prometheus.sigv4 import sign_request
+from incident_commander._core.ports import Series
 from incident_commander._core.ports.metrics import Rule
 from incident_commander._facts.kube import fields
 from incident_commander._facts.promql.results import parse_result
@@ -31,8 +33,12 @@ class PrometheusReader:
 
     async def list_series(self, query: str) -> list[dict[str, str]]:
         """Return the labels of each result of an instant query."""
+        return [dict(series.labels) for series in await self.read_series(query)]
+
+    async def read_series(self, query: str, at: datetime | None = None) -> list[Series]:
+        """Run an instant query, by default for the present."""
         path = f"query?query={quote(inject_label_matchers(query, self.cluster_labels))}"
-        return [dict(series.labels) for series in await self._read(path, parse_result)]
+        return await self._read(f"{path}&time={at.timestamp()}" if at else path, parse_result)
 
     async def list_rules(self) -> list[Rule]:
         """Return the alerting and recording rules."""

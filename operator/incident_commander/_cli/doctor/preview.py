@@ -17,11 +17,18 @@ from incident_commander._cli.checks.preview.prediction import Response
 from incident_commander._cli.render.text import styled
 from incident_commander._facts.collect.gaps import format_names
 from incident_commander._fixes.guards.blockers import Blocker
+from incident_commander.api.names import ANNOTATION_ROLLBACK
 
 _MAX_NAMES, _MAX_VARIANTS, _MAX_ALERT_GROUPS = 6, 3, 8
 _LEGEND = {
     "-": "not evaluated, such as an OOM kill without a memory limit, or a bad release without a revision history",
     "?": "alert coverage is unknown",
+}
+_DECLARATIONS = {
+    "safe": "a deployment that breaks the service is rolled back without a page",
+    "none": "only a proof makes a rollback automatic",
+    "ask": "every rollback needs approval",
+    "never": "no rollback is planned",
 }
 _STYLES: dict[str, str] = {
     **dict.fromkeys((Response.BLOCKED, Response.NO_ALERT), "red"),
@@ -54,10 +61,12 @@ class PreviewPrinter:
         self._name_counts = Counter(name for _, name in {(w.kind, w.name) for w in preview.workloads})
 
     def print(self) -> None:
-        """Print the table, the blockers, the alerts, the metrics, the dependencies and the warnings."""
+        """Print the table, the blockers, the declarations, the alerts, the metrics, and the other findings."""
         self._print_heading(f"Response to an outage in namespace {self._preview.namespace}, if correctly diagnosed")
         self._print_table()
         self._print_blockers()
+        self._print_declarations()
+        self._print_secrets()
         self._print_alerts()
         self._print_request_metrics()
         self._print_queues()
@@ -109,6 +118,29 @@ class PreviewPrinter:
             for blocker in workload.outages[outage.name].blockers:
                 titles[replace(blocker, message=own_name.sub("the workload", blocker.message))].append(outage.title)
         return titles
+
+    def _print_declarations(self) -> None:
+        groups = defaultdict(list)
+        for workload in self._preview.workloads:
+            if declared := workload.declaration:
+                source = f", from the {declared.source}" if declared.source else ""
+                summary = f"{declared.value}{source} ({_DECLARATIONS[declared.value]})"
+                groups[summary, tuple(declared.problems)].append(self._get_name(workload))
+        if groups:
+            self._print_heading(f"Rollback declarations ({ANNOTATION_ROLLBACK})")
+        for (summary, problems), names in groups.items():
+            self._print_line(f"{self._join_workloads(names)}: {summary}", 2)
+            for problem in problems:
+                self._print_line(f"→ {problem}", 4, "yellow")
+
+    def _print_secrets(self) -> None:
+        groups = defaultdict(list)
+        for workload in (workload for workload in self._preview.workloads if workload.secrets):
+            groups[workload.secrets].append(self._get_name(workload))
+        if groups:
+            self._print_heading("Secrets")
+        for problem, names in groups.items():
+            self._print_line(f"{self._join_workloads(names)}: {problem}", 2)
 
     def _print_alerts(self) -> None:
         covered, groups = defaultdict(list), defaultdict(list)

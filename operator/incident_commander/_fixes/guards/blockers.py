@@ -8,6 +8,7 @@ from incident_commander._facts.kube.storage import DISPOSABLE_ADVICE
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._fixes.actions.ownership import OwnershipKind, find_declared_owner
 from incident_commander.api.approval_reason import DATA_ON_VOLUME, MUTABLE_IMAGE
+from incident_commander.api.names import ANNOTATION_ROLLBACK
 from incident_commander.api.plan import Plan
 
 SOURCES = {
@@ -23,6 +24,7 @@ SOURCES = {
     "DependantRestricted": ("blast-radius", ""),
     "OthersRelyOnIt": ("blast-radius", ""),
     "LocalData": ("blast-radius", ""),
+    "RollbackForbidden": ("blast-radius", ""),
     "NoPreviousRevision": ("", ""),
     "OnDeleteStrategy": ("", ""),
     "NotSureEnough": ("confidence", ""),
@@ -52,6 +54,7 @@ _ADVICE = {
     "NoPolicy": "create a RemediationPolicy whose spec.match selects the workload (docs/policies.md)",
     "ObserveMode": "set spec.mode to Approve or Auto in the RemediationPolicy",
     "ActionNotAllowed": "add the action to spec.actions in the RemediationPolicy",
+    "RollbackForbidden": f"set {ANNOTATION_ROLLBACK}: never only on deployments that cannot be taken back",
     "NoPreviousRevision": "set the workload's spec.revisionHistoryLimit to at least 1",
     "OnDeleteStrategy": "set the workload's spec.updateStrategy.type to RollingUpdate",
     "GitOpsProposal": "for Argo CD or Flux, set the policy's spec.gitOps to PullRequest or Mitigate (docs/gitops.md)",
@@ -59,10 +62,17 @@ _ADVICE = {
 _APPROVAL_BLOCKERS = (
     ("SideEffects", MUTABLE_IMAGE, "MutableImage", "pin a digest, or a version tag with imagePullPolicy: IfNotPresent"),
     ("SideEffects", DATA_ON_VOLUME, "DataOnVolume", "no setting skips this approval"),
+    ("ChangedSecret", "", "ChangedSecret", "restart the workload after each change to its Secrets"),
+    ("UnknownSecret", "", "UnknownSecret", "let Prometheus retain that metric of kube-state-metrics"),
     ("LocalData", "", "LocalData", DISPOSABLE_ADVICE),
     ("TooFewPods", "", "BelowHealthyFloor", "add replicas, or use a rolling update with surge pods"),
 )
 """An approval rule's code, the finding if the rule has several, and the blocker's reason and advice."""
+_PROOF_ADVICE = {
+    "Undeclared": f"if its deployments can be taken back, annotate it or its Namespace with {ANNOTATION_ROLLBACK}=safe",
+    "OwnerAsks": f"set {ANNOTATION_ROLLBACK}: ask only on deployments whose rollback needs a decision",
+}
+"""By the row of the table of proofs, which is also the blocker's reason."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,5 +108,7 @@ def describe_approval(plan: Plan) -> Blocker:
         for code, finding, reason, advice in _APPROVAL_BLOCKERS
         if any(concern.code == code and finding in concern.message for concern in concerns)
     )
-    reason, advice = next(known, ("ApprovalRequired", ""))
+    proof = (plan.autonomy and plan.autonomy.proof) or ""
+    is_deciding = plan.lacks_only_declaration or proof == "OwnerAsks"
+    reason, advice = next(known, (proof, _PROOF_ADVICE.get(proof, "")) if is_deciding else ("ApprovalRequired", ""))
     return Blocker(reason, f"needs approval: {plan.approval_reason}", advice)

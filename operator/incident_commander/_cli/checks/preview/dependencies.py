@@ -6,6 +6,9 @@ from dataclasses import dataclass
 from datetime import datetime
 from functools import partial
 
+from incident_agents._diagnosis.case import Case
+from incident_agents._diagnosis.finding import Finding
+from incident_agents._diagnosis.reasons.dependency_health import add_dependency_health
 from incident_commander._cli.checks.facts import Unread
 from incident_commander._cli.checks.inputs import read
 from incident_commander._cli.checks.prometheus import PrometheusReader
@@ -19,6 +22,8 @@ from incident_commander._facts.workloads.graph.build import build_dependency_gra
 from incident_commander._facts.workloads.graph.edges import DEPENDENCIES, EdgeKind, EdgeSource
 from incident_commander._facts.workloads.graph.telemetry import OBSERVED_CALLS, build_call_query
 from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
+from incident_commander.api.meta import TargetRef
 from incident_commander.errors import Forbidden
 
 _KINDS = (*WORKLOAD_KINDS, kinds.REPLICA_SET, kinds.POD, *BINDING_KINDS, kinds.NAMESPACE)
@@ -34,10 +39,10 @@ class DependencySummary:
     inspected: bool
 
 
-async def read_dependencies(
+async def read_dependency_evidence(
     cluster: Cluster, prometheus: PrometheusReader | Unread, namespace: str, now: datetime, warnings: list[str]
-) -> Mapping[str, Sequence[DependencySummary]]:
-    """Return the dependencies by workload reference, and add a warning for each source that could not be read."""
+) -> Evidence:
+    """Read the sources of the dependency graph, and add a warning for each source that could not be read."""
     objects: dict[str, list[Object]] = {}
     for kind in _KINDS:
         try:
@@ -49,7 +54,7 @@ async def read_dependencies(
     objects[kinds.CONFIG_MAP.resource] = [trim(kinds.CONFIG_MAP, obj, services) for obj in config_maps]
     query = build_call_query(namespace, await read_group_namespaces(cluster, namespace))
     metrics = {} if isinstance(prometheus, Unread) else await _read_calls(prometheus, query, warnings)
-    return _summarise(Evidence(None, now, objects, metrics=metrics, namespace=namespace))
+    return Evidence(None, now, objects, metrics=metrics, namespace=namespace)
 
 
 async def _read_calls(prometheus: PrometheusReader, query: Query, warnings: list[str]) -> dict[str, QueryResult]:
@@ -60,7 +65,13 @@ async def _read_calls(prometheus: PrometheusReader, query: Query, warnings: list
     return {OBSERVED_CALLS: QueryResult(query, tuple(Series(labels, []) for labels in result))}
 
 
-def _summarise(evidence: Evidence) -> dict[str, list[DependencySummary]]:
+def assess_dependencies(case: Case, workload: TargetRef) -> Mapping[str, str]:
+    """Return the facts about the workload's dependencies that the diagnosis of a leak would have now."""
+    return add_dependency_health(case, Finding(Cause.MEMORY_LEAK, workload, 100, "", ())).facts
+
+
+def summarise_dependencies(evidence: Evidence) -> dict[str, list[DependencySummary]]:
+    """Return the dependencies by workload reference."""
     sources: dict[tuple[str, EdgeKind, str, bool], set[EdgeSource]] = defaultdict(set)
     for edge in build_dependency_graph(evidence).select(DEPENDENCIES).edges:
         if edge.target != edge.origin:

@@ -1,22 +1,35 @@
 """Read a namespace once, and preview the outages of each of its workloads."""
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from datetime import datetime
 from functools import partial
 from typing import Any, cast
 
+from incident_agents._diagnosis.case import Case
 from incident_agents._voters.rulebook import Rulebook
 from incident_commander._cli.checks.detection import may_judge_releases
 from incident_commander._cli.checks.facts import Facts, Unread
 from incident_commander._cli.checks.inputs import find_env_value, read
 from incident_commander._cli.checks.preview.coverage import Coverage, Subjects, read_coverage
-from incident_commander._cli.checks.preview.dependencies import DependencySummary, read_dependencies
+from incident_commander._cli.checks.preview.declarations import DeclarationSummary, summarise_declaration
+from incident_commander._cli.checks.preview.dependencies import (
+    DependencySummary,
+    assess_dependencies,
+    read_dependency_evidence,
+    summarise_dependencies,
+)
 from incident_commander._cli.checks.preview.outages import OUTAGES
-from incident_commander._cli.checks.preview.prediction import Prediction, Response, predict
+from incident_commander._cli.checks.preview.prediction import Observations, Prediction, Response, predict
 from incident_commander._cli.checks.preview.queues import QueueCoverage, read_queue_coverage
 from incident_commander._cli.checks.preview.request_metrics import RequestCoverage, read_request_coverage
+from incident_commander._cli.checks.preview.secret_history import (
+    CachedMetrics,
+    explain_secret_gap,
+    list_untracked_secrets,
+)
 from incident_commander._cli.checks.prometheus import PrometheusReader
 from incident_commander._core.ports import Cluster
 from incident_commander._facts.collect.gaps import format_names
@@ -35,12 +48,13 @@ from incident_commander._fixes.guards.blockers import describe_blocker
 from incident_commander._fixes.guards.breaker import parse_breaker
 from incident_commander._fixes.guards.stored.attempts import read_stored_attempts
 from incident_commander._fixes.guards.stored.policies import read_policies
+from incident_commander._fixes.journal.memory import Memory
 from incident_commander._fixes.planning.policy import is_detection_enabled
 from incident_commander._fixes.planning.runbooks import builtin_runbooks, parse_runbooks
 from incident_commander._processes.scanner.detection.rollbacks import has_canary_analysis
 from incident_commander.api import kinds
 from incident_commander.api.detection import DetectedFailure
-from incident_commander.api.incident import Incident, IncidentSpec
+from incident_commander.api.incident import Alert, AlertStatus, Incident, IncidentSpec
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.plan import ActionName
@@ -66,6 +80,9 @@ class WorkloadPreview:
     requests: RequestCoverage | None = None
     queues: QueueCoverage | None = None
     dependencies: Sequence[DependencySummary] = ()
+    declaration: DeclarationSummary | None = None
+    secrets: str = ""
+    """Why its Secrets keep fixes from being automatic, if they do."""
 
 
 @dataclass(slots=True)
@@ -109,7 +126,9 @@ async def preview_namespace(
     coverage = await _read_coverage(cluster, prometheus, situations, preview)
     requests = await _read_requests(cluster, prometheus, situations, preview)
     queues = await _read_queues(cluster, prometheus, situations, preview)
-    dependencies = await read_dependencies(cluster, prometheus, namespace, rulebook.now, preview.warnings)
+    evidence = await read_dependency_evidence(cluster, prometheus, namespace, rulebook.now, preview.warnings)
+    dependencies, case = summarise_dependencies(evidence), Case(evidence, None, rulebook.now)
+    metrics, secrets = await _read_secret_gaps(prometheus, situations, rulebook.now, preview)
     deployments = facts.list_objects(kinds.DEPLOYMENT)
     may_detect = isinstance(deployments, Unread) or "detector" in map(fields.name, deployments)
     workloads = [situation.target for situation in situations.values()]
@@ -125,7 +144,8 @@ async def preview_namespace(
             and not has_canary_analysis(situation.target, workloads)
         ):
             alerts.append(DetectedFailure.REGRESSION.value)  # It does not cover the previewed outages, which crash.
-        for entry in _preview_workload(situation, rulebook, runbooks):
+        observed = Observations(assess_dependencies(case, build_target_ref(situation.target)), metrics)
+        async for entry in _preview_workload(situation, rulebook, runbooks, observed):
             outages = {name: _mark_missed(p) if is_missed else p for name, p in entry.outages.items()}
             preview.workloads.append(
                 replace(
@@ -135,6 +155,8 @@ async def preview_namespace(
                     requests=requests.get(key),
                     queues=queues.get(key),
                     dependencies=dependencies.get(reference(situation.target), ()),
+                    declaration=summarise_declaration(situation),
+                    secrets=secrets.get(key, ""),
                 )
             )
     return preview
@@ -145,16 +167,21 @@ def _mark_missed(prediction: Prediction) -> Prediction:
     return replace(prediction, response=Response.NO_ALERT, blockers=[blocker, *prediction.blockers])
 
 
-def _preview_workload(situation: Situation, base: Rulebook, runbooks: Sequence[Runbook]) -> Iterator[WorkloadPreview]:
+async def _preview_workload(
+    situation: Situation, base: Rulebook, runbooks: Sequence[Runbook], observed: Observations
+) -> AsyncIterator[WorkloadPreview]:
     """Yield one entry for each policy that some severity selects."""
     ref, by_policy = build_target_ref(situation.target), defaultdict(list)
+    alert = Alert(fingerprint="preview", status=AlertStatus.FIRING, labels={"alertname": "Preview"}, starts_at=base.now)
     for severity in Severity:
-        incident = base.incident.model_copy(update={"spec": IncidentSpec(severity=severity, target_ref=ref)})
+        spec = IncidentSpec(severity=severity, target_ref=ref, alerts=[alert])
+        incident = base.incident.model_copy(update={"spec": spec})
         rulebook = replace(base, incident=incident, situations={str(ref): situation})
         by_policy[rulebook.policy.metadata.name if rulebook.policy else ""].append(rulebook)
     for policy, rulebooks in by_policy.items():
         severities = [entry.incident.spec.severity for entry in rulebooks] if len(by_policy) > 1 else []
-        outages = {o.name: result for o in OUTAGES if (result := predict(o, situation, rulebooks[0], runbooks))}
+        results = {o.name: await predict(o, situation, rulebooks[0], runbooks, observed) for o in OUTAGES}
+        outages = {name: result for name, result in results.items() if result}
         yield WorkloadPreview(ref.kind, ref.name, severities, policy, rulebooks[0].mode, outages)
 
 
@@ -180,7 +207,8 @@ async def _read_rulebook(cluster: Cluster, facts: Facts, preview: Preview) -> Ru
 
 
 async def _read_situations(cluster: Cluster, rulebook: Rulebook, preview: Preview) -> dict[Key, Situation]:
-    situations, skipped = {}, []
+    situations, skipped, namespace = {}, [], rulebook.namespaces[preview.namespace]
+    journal = Memory(cluster, lambda: rulebook.now, rulebook.operator_namespace)
     with_config = ActionName.REVERT_CHANGE not in rulebook.disabled_actions
     for kind in (*WORKLOAD_KINDS, kinds.CRON_JOB):
         for workload in await cluster.list(kind, preview.namespace):
@@ -189,12 +217,31 @@ async def _read_situations(cluster: Cluster, rulebook: Rulebook, preview: Previe
                 skipped.append(f"{ref.kind}/{ref.name}")
                 continue
             with suppress(NotFound):
-                situations[Key(kind, preview.namespace, ref.name)] = await read_situation(
-                    cluster, ref, with_config=with_config
-                )
+                situation = await read_situation(cluster, ref, journal, with_config=with_config)
+                situations[Key(kind, preview.namespace, ref.name)] = replace(situation, namespace=namespace)
     if skipped:
         preview.warnings.append(f"skipped CronJobs and workloads without replicas: {format_names(skipped, 8)}")
     return situations
+
+
+async def _read_secret_gaps(
+    prometheus: PrometheusReader | Unread, situations: Mapping[Key, Situation], now: datetime, preview: Preview
+) -> tuple[CachedMetrics | None, dict[Key, str]]:
+    """Return the source of the Secrets' versions if it responds, and the problem of each workload that reads some."""
+    readers = {key: names for key, situation in situations.items() if (names := list_untracked_secrets(situation))}
+    if not readers:
+        return None, {}
+    if isinstance(prometheus, Unread):
+        failure = prometheus
+    else:
+        metrics = CachedMetrics(prometheus)
+        gaps = {key: await explain_secret_gap(metrics, situations[key], names, now) for key, names in readers.items()}
+        if metrics.failure is None:
+            return metrics, gaps
+        failure = metrics.failure
+    preview.warnings.append(f"the history of Secrets is unknown: {failure.message}")
+    unknown = "it reads Secrets, so a fix that starts pods will ask if the operator cannot read Prometheus either"
+    return None, dict.fromkeys(readers, unknown)
 
 
 async def _read_coverage(

@@ -7,12 +7,17 @@ from collections.abc import Callable
 from copy import deepcopy
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
+from functools import partial
 
 from incident_commander._core.ports import Object
 from incident_commander._core.ports.job_runs import JobHistory
+from incident_commander._core.ports.revision_records import Observed
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.image_tags import split_image
+from incident_commander._facts.kube.revisions_order import identify_template
+from incident_commander._facts.kube.rollouts import desired_pods
 from incident_commander._facts.workloads.situation import Situation
+from incident_commander._fixes.actions.rollouts import max_unavailable
 from incident_commander._fixes.planning.replacement.order import list_active_pods
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -34,8 +39,8 @@ class Outage:
     stage: Callable[[Situation, datetime], Staged | None]
 
 
-def _stage_bad_release(situation: Situation, now: datetime) -> Staged | None:
-    """Release an image that crashes. It replaces all pods, or one of a StatefulSet, whose rollout then stops."""
+def _stage_release(situation: Situation, now: datetime, *, has_served: bool) -> Staged | None:
+    """Release an image that crashes, either after it has replaced all pods or so early that its rollout stops."""
     target, revisions = deepcopy(situation.target), situation.revision_history.revisions
     if not revisions or target["kind"] == kinds.ROLLOUT.kind:
         return None
@@ -47,13 +52,16 @@ def _stage_bad_release(situation: Situation, now: datetime) -> Staged | None:
     release["metadata"] |= {"name": name, "uid": _NEXT, "creationTimestamp": now.isoformat(), "labels": labels}
     release["metadata"]["annotations"] = {"deployment.kubernetes.io/revision": str(number)}
     pods = sorted(list_active_pods(situation), key=lambda pod: (len(fields.name(pod)), fields.name(pod)))
-    retained = pods[:-1] if target["kind"] == kinds.STATEFUL_SET.kind else []
+    retained = [] if has_served else pods[: max(0, desired_pods(target) - max_unavailable(target))]
+    surged = [pod | {"metadata": pod["metadata"] | {"name": name, "uid": name}} for pod in pods[:1]]
     failing = [
         _crash(pod, now, "Error") | {"spec": pod["spec"] | {"containers": template["spec"]["containers"]}}
-        for pod in pods[len(retained) :]
+        for pod in pods[len(retained) :] or surged
     ]
     for pod in failing:
         pod["metadata"]["labels"] = fields.strings(pod, "metadata", "labels") | labels
+        pod["metadata"]["creationTimestamp"] = pod["status"]["startTime"] = now.isoformat()
+    target["status"] = fields.mapping(target, "status") | {"conditions": []}
     if target["kind"] == kinds.DEPLOYMENT.kind:
         history = kinds.REPLICA_SET.resource
         release["spec"]["template"], release["status"] = template, {"replicas": len(failing)}
@@ -62,14 +70,18 @@ def _stage_bad_release(situation: Situation, now: datetime) -> Staged | None:
     else:
         history = kinds.CONTROLLER_REVISION.resource
         release |= {"revision": number, "data": {"spec": {"template": template}}}
-        target.setdefault("status", {})["updateRevision"] = name
-    # A StatefulSet retains its current revision until the rollout completes.
-    is_pruned = target["spec"].get("revisionHistoryLimit") == 0 and target["kind"] != kinds.STATEFUL_SET.kind
+        target["status"]["updateRevision"] = name
+    # Revisions are pruned when a rollout completes, and a StatefulSet retains its current one.
+    is_pruned = (
+        has_served and target["spec"].get("revisionHistoryLimit") == 0 and target["kind"] != kinds.STATEFUL_SET.kind
+    )
     earlier = () if is_pruned else situation.related[history]
     related = {**situation.related, history: [release, *earlier], kinds.POD.resource: retained + failing}
     facts = {"recentRollout": "true", "servedRevision": str(revisions[0].number)}
     without_hooks = JobHistory(complete_since=now - timedelta(days=1))
-    return replace(situation, target=target, related=related, job_history=without_hooks, job_runs=()), facts
+    served = {identify_template(template).digest: Observed.SERVED} if has_served else {}
+    staged = replace(situation, target=target, related=related, job_history=without_hooks, job_runs=())
+    return replace(staged, revision_records={**situation.revision_records, **served}), facts
 
 
 def _stage_oom_kill(situation: Situation, now: datetime) -> Staged | None:
@@ -107,8 +119,10 @@ def _crash(pod: Object, now: datetime, reason: str, container: str = "") -> Obje
     return deepcopy(pod) | {"status": status}
 
 
+_ROLLBACK = Cause.CRASH_AFTER_ROLLOUT, ActionName.ROLLBACK_ROLLOUT
 OUTAGES = (
-    Outage("badRelease", "bad release", Cause.CRASH_AFTER_ROLLOUT, ActionName.ROLLBACK_ROLLOUT, _stage_bad_release),
+    Outage("failedStart", "failed start", *_ROLLBACK, partial(_stage_release, has_served=False)),
+    Outage("badRelease", "bad release", *_ROLLBACK, partial(_stage_release, has_served=True)),
     Outage("oomKill", "OOM kill", Cause.MEMORY_LIMIT_TOO_LOW, ActionName.SET_RESOURCES, _stage_oom_kill),
     Outage("memoryLeak", "leak", Cause.MEMORY_LEAK, ActionName.RESTART_ROLLOUT, _stage_leak),
 )

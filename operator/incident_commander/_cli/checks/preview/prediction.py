@@ -1,11 +1,13 @@
-"""Run the real planner and guards on a hypothetical outage. Pure."""
+"""Run the real planner and guards on a hypothetical outage."""
 
 import enum
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from incident_agents._voters.rulebook import Rulebook
+from incident_agents._voters.secret_inputs import check_secrets
 from incident_commander._cli.checks.preview.outages import Outage
+from incident_commander._core.ports import Metrics
 from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.guards.blockers import (
@@ -49,12 +51,24 @@ class Prediction:
     blockers: Sequence[Blocker] = ()
 
 
-def predict(outage: Outage, current: Situation, rulebook: Rulebook, runbooks: Sequence[Runbook]) -> Prediction | None:
+@dataclass(frozen=True, slots=True)
+class Observations:
+    """What the agents would read about a workload besides its objects."""
+
+    facts: Mapping[str, str]
+    """The facts of a diagnosis that do not depend on the outage."""
+    metrics: Metrics | None
+    """The source of its Secrets' versions. Without it, the Secrets are assumed to be unchanged."""
+
+
+async def predict(
+    outage: Outage, current: Situation, rulebook: Rulebook, runbooks: Sequence[Runbook], observed: Observations
+) -> Prediction | None:
     """Predict the response to a correctly diagnosed outage, or return None if the outage does not apply."""
     if (staged := outage.stage(current, rulebook.now)) is None:
         return None
     situation, facts = staged
-    ref = build_target_ref(situation.target)
+    ref, facts = build_target_ref(situation.target), {**observed.facts, **facts}
     hypothesis = Hypothesis(cause=outage.cause, object=ref, confidence=100, summary=outage.title, facts=facts)
     rulebook = replace(rulebook, situations={str(ref): situation, **_list_members(situation)})
     candidates = derive_candidates(
@@ -80,6 +94,8 @@ def predict(outage: Outage, current: Situation, rulebook: Rulebook, runbooks: Se
             )
     except Refusal as refusal:
         return Prediction(Response.BLOCKED, plan.runbook, [describe_blocker(refusal.reason, str(refusal))])
+    if observed.metrics is not None:
+        plan = await check_secrets(observed.metrics, plan, rulebook.situations, rulebook.now)
     return _judge_plan(plan, rulebook)
 
 
@@ -109,12 +125,13 @@ def _judge_plan(plan: Plan, rulebook: Rulebook) -> Prediction:
     for step in plan.steps:
         for verdict in rulebook.list_denials(plan, step):
             denials.setdefault(verdict.reason, verdict)
+    denials.pop("ReleaseGracePeriod", None)  # The outage is assumed to outlast it.
     blockers = [describe_blocker(verdict.reason, verdict.message) for verdict in denials.values()]
     if proposed := next((step for step in plan.steps if step.action is ActionName.GITOPS_PROPOSAL), None):
         situation = rulebook.situations[str(proposed.target)]
         owned = describe_owning_operator(situation.target, situation.related)
         blockers.append(owned or describe_blocker("GitOpsProposal", plan.proposal_reason))
-    blockers += [describe_approval(plan)] if plan.needs_approval else []
+    blockers += [describe_approval(plan)] if plan.needs_approval and not plan.proposal_only else []
     if rulebook.mode is Mode.OBSERVE or plan.proposal_only:
         response = Response.RECOMMEND
     elif denials:
