@@ -69,6 +69,7 @@ function AutonomyDetails({ autonomy }: { autonomy: Schemas["AutonomyView"] }) {
         items={{
           "In mode Auto": `${humanize(autonomy.decision)}: ${autonomy.reason}`,
           Rule: autonomy.rule,
+          Proof: autonomy.proof,
           ...autonomy.facts,
           Concerns: autonomy.concerns.length > 0 && autonomy.concerns.map((text) => <p key={text}>{text}</p>),
         }}

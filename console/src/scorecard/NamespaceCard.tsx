@@ -12,7 +12,7 @@ const MAX_EXPANDED_DISAGREEMENTS = 5;
 
 export function NamespaceCard({ score }: { score: Schemas["NamespaceScore"] }) {
   const { namespace, actions, disagreements, policyChange, diagnosesRight, diagnosesWrong, proposers = [] } = score;
-  const { switches = [], outages } = score;
+  const { switches = [], undeclared = [], outages } = score;
   const ratings = diagnosesRight + diagnosesWrong > 0 && (
     <span className="muted small">
       Rated diagnoses: {diagnosesRight} right, {diagnosesWrong} wrong
@@ -22,6 +22,14 @@ export function NamespaceCard({ score }: { score: Schemas["NamespaceScore"] }) {
     <Card title={namespace} actions={ratings}>
       <div className="divided">
         {outages && <Outages score={outages} />}
+        {undeclared.length > 0 && (
+          <Table
+            label={`Rollbacks in ${namespace} that lacked only the declaration`}
+            columns={["Undeclared workload", "Rollbacks", "Pages that safe would save", "Rejected", "Undone", "Failed"]}
+            rows={undeclared.map((r) => [r.workload, r.rollbacks, r.pagesSaved, r.rejected, r.undone, r.failed])}
+            numeric
+          />
+        )}
         {actions.map((row) => (
           <ActionRow key={row.action} row={row} />
         ))}

@@ -289,6 +289,8 @@ def _build_detail_rows(incident: Incident) -> Iterator[Row]:
     yield from list_alert_links(incident)
     if (autonomy := build_autonomy_view(incident)) is not None:
         yield "Decision", f"{autonomy.decision} in mode Auto, by the rule {autonomy.rule}: {autonomy.reason}"
+        if autonomy.proof:
+            yield "Proof", autonomy.proof
         yield "Facts", "; ".join(f"{name} {value}" for name, value in autonomy.facts.items())
         yield from (("" if index else "Concerns", text) for index, text in enumerate(autonomy.concerns))
     if (votes := build_votes_view(incident)) is not None:

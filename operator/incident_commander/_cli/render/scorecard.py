@@ -1,13 +1,17 @@
 """The scorecard in a terminal."""
 
+from collections.abc import Sequence
+
 from rich.console import Console
 from rich.padding import Padding
 from rich.text import Text
 
 from incident_commander._cli.render.text import styled
 from incident_commander._facts.text.phrases import format_count
+from incident_commander._reporting.views.declaration_score import DeclarationScore
 from incident_commander._reporting.views.outage_score import OutageScore
 from incident_commander._reporting.views.scorecard import ActionScore, NamespaceScore, Scorecard
+from incident_commander.api.names import ANNOTATION_ROLLBACK
 from incident_commander.api.phrases import split_camel_case
 
 _READINESS = {
@@ -39,6 +43,7 @@ def _print_namespace(console: Console, score: NamespaceScore) -> None:
     console.print(styled(f"Namespace {score.namespace}", "bold"))
     if score.outages is not None:
         _print_outages(console, score.outages)
+    _print_undeclared(console, score.undeclared)
     for row in score.actions:
         _print_action(console, row)
     for proposer in score.proposers:
@@ -78,6 +83,15 @@ def _print_outages(console: Console, score: OutageScore) -> None:
         f"{score.paged} would still have paged{f'; {score.unknown} more unknown' if score.unknown else ''}",
     ):
         _print_line(console, 4, styled(line))
+
+
+def _print_undeclared(console: Console, rows: Sequence[DeclarationScore]) -> None:
+    if rows:
+        _print_line(console, 2, styled(f"Pages that {ANNOTATION_ROLLBACK}: safe would have saved in mode Auto", "bold"))
+    for row in rows:
+        saved = f"{format_count(row.pages_saved, 'page')} in {format_count(row.rollbacks, 'rollback')}"
+        results = f"{row.rejected} rejected and {row.undone} undone by a user, {row.failed} failed verification"
+        _print_line(console, 4, styled(f"{row.workload}: {saved}; {results}"))
 
 
 def _print_action(console: Console, row: ActionScore) -> None:

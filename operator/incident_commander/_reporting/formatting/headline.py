@@ -89,6 +89,8 @@ def describe_state(incident: Incident, target: str, *, with_fields: bool = False
         plan = f"a plan by {author} to {_describe_steps(steps, target)}"
         if status.phase is Phase.AWAITING_APPROVAL:
             return [f"a plan to {_describe_steps(steps, target)}, proposed by {author}, needs approval"]
+    if status.phase is Phase.EXECUTING and not change:  # The write is likely to precede the reader.
+        return [_describe_progress(incident, plan)]
     if not status.phase.terminal:
         return [change or "nothing has been changed", _describe_progress(incident, plan)]
     if has_shared_fix(incident):

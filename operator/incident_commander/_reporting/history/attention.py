@@ -6,6 +6,7 @@ from incident_commander._fixes.actions.deployers.overwrites import is_replaced_b
 from incident_commander._fixes.gitops.wording import describe_git_task
 from incident_commander._reporting.formatting.writes import get_written_object
 from incident_commander._reporting.history.attempts import is_partial_revert, select_written_steps
+from incident_commander._reporting.history.current import is_rollback_forbidden
 from incident_commander._reporting.reports.verdicts import (
     get_alerts_end,
     get_applied_attempt,
@@ -66,10 +67,10 @@ def get_phase_serial(status: IncidentStatus) -> int:
 
 
 def list_revert_commands(incident: Incident) -> list[str]:
-    """Return the commands that revert the likely harmful change, unless the operator has reverted all of it."""
+    """Return the commands that revert the likely harmful change, unless that is done or forbidden."""
     status = incident.status
     is_tried = any(select_written_steps(a) and not is_partial_revert(a) for a in status.current_attempts)
-    if status.plan and status.plan.cause is Cause.HARMFUL_CHANGE and is_tried:
+    if (status.plan and status.plan.cause is Cause.HARMFUL_CHANGE and is_tried) or is_rollback_forbidden(incident):
         return []
     offers = (h.facts for h in status.hypotheses if h.confidence >= MIN_CONFIDENCE and "revertCommand" in h.facts)
     own = [value for name, value in sorted(next(offers, {}).items()) if name.startswith("revertCommand")]

@@ -4,10 +4,13 @@ from incident_commander._facts.redaction.outbound import redact
 from incident_commander._reporting.reports.verdicts import get_applied_attempt, get_root_incident, has_shared_fix
 from incident_commander.api.feedback import Feedback, FeedbackVerdict
 from incident_commander.api.incident import Incident, StepOutcome
+from incident_commander.api.names import ANNOTATION_ROLLBACK
 from incident_commander.api.plan import ACTION_TRAITS
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Decision, Hypothesis, RejectedPlan
 from incident_commander.api.stored_text import parse_rejected_plans, strip_commands
+
+BARRIER_WARNING = f"do not roll back or revert: the deployment is marked {ANNOTATION_ROLLBACK}: never"
 
 
 def get_current_feedback(incident: Incident) -> Feedback | None:
@@ -29,6 +32,8 @@ def get_remaining_advice(incident: Incident, hypothesis: Hypothesis) -> str:
     """Return the hypothesis's advice without the commands that were carried out. A refuted diagnosis has none."""
     if describe_correction(incident) and hypothesis.cause == incident.status.cause:
         return ""
+    if is_rollback_forbidden(incident) and "revertCommand" in hypothesis.facts:
+        return "Fix it forward with a new deployment."
     advice, root = hypothesis.facts.get("remedy", ""), get_root_incident(incident)
     if advice and (root or has_shared_fix(incident)):
         return f"See Incident {root}." if root else ""
@@ -56,3 +61,13 @@ def list_blocking_reasons(incident: Incident) -> set[str]:
         *(guard.reason for guard in status.execution.guards if not guard.allowed),
         *(attempt.reason for attempt in status.execution.attempts if attempt.outcome is StepOutcome.REFUSED),
     }
+
+
+def is_rollback_forbidden(incident: Incident) -> bool:
+    """Return True if a plan was refused because it goes back across a deployment marked ``never``."""
+    return Reason.ROLLBACK_FORBIDDEN in list_blocking_reasons(incident)
+
+
+def warn_of_barrier(incident: Incident) -> str:
+    """Return the warning that stands beside any advice after such a refusal, or an empty string."""
+    return BARRIER_WARNING if is_rollback_forbidden(incident) else ""

@@ -23,10 +23,11 @@ class Paging(enum.StrEnum):
     PAGED = "Paged"
 
 
-def classify_paging(incident: Incident) -> Paging | None:
+def classify_paging(incident: Incident, *, if_declared: bool = False) -> Paging | None:
     """Classify a finished Incident, whether or not a destination received its page. Return None if that is unknown.
 
     What follows a user's rejection or undo is left out, so that it cannot hide the fix which the user overruled.
+    ``if_declared`` assumes that the owner had declared the deployment safe to roll back.
     """
     if is_manual(incident) or incident.spec.is_forecast_only:
         return Paging.NO_OUTAGE
@@ -44,7 +45,8 @@ def classify_paging(incident: Incident) -> Paging | None:
         return None  # Only the last plan is stored.
     if plan.autonomy.decision is AutonomyDecision.REPORT and not others:
         return Paging.NO_OUTAGE  # The harm was mild, so its request was an ordinary notification.
-    if plan.autonomy.under_auto is not AutonomyDecision.APPLY or plan.proposal_only or plan.delivery:
+    is_applied = plan.autonomy.under_auto is AutonomyDecision.APPLY or (if_declared and plan.lacks_only_declaration)
+    if not is_applied or plan.proposal_only or plan.delivery:
         return Paging.PAGED
     return Paging.PAGED if others and plan.autonomy.harm != "Down" else Paging.AVOIDABLE
 

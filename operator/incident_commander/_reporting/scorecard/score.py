@@ -6,19 +6,22 @@ from datetime import datetime
 from itertools import takewhile
 from typing import Literal
 
+from incident_commander._facts.metrics.service.pods import MEASURED_KINDS
 from incident_commander._reporting.history.attempts import EXECUTED_OUTCOMES
 from incident_commander._reporting.history.audience import redact_for_audience
 from incident_commander._reporting.history.current import get_current_feedback
 from incident_commander._reporting.history.switches import SwitchPlace, find_obstacle
 from incident_commander._reporting.reports.verdicts import get_verification_result
 from incident_commander._reporting.scorecard.follow_up import get_recommendation
+from incident_commander._reporting.scorecard.paging import Paging, classify_paging
+from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.feedback import FeedbackVerdict
 from incident_commander.api.incident import Attempt, CheckResult, Incident, Outcome, StepOutcome, StepRecord
 from incident_commander.api.meta import Model, ShortText
 from incident_commander.api.plan import ActionName, Plan, Step, Verb, name_replacement_step
 from incident_commander.api.reasons import Reason
 
-_MAX_NOTE_LENGTH = 200
+_MAX_NOTE_LENGTH, _MAX_WORKLOADS = 200, 8
 """Kept short because a month of records shares one 1 MiB ConfigMap."""
 
 
@@ -80,6 +83,15 @@ class ScoredSwitch(Model):
     """Delayed occurs only in scores of earlier releases."""
 
 
+class UndeclaredRollback(Model):
+    """A rollback that lacked only the owner's declaration."""
+
+    workloads: list[ShortText]
+    """``Kind/name`` of each workload that needs the declaration."""
+    saves_page: bool = False
+    result: FixResult | None = None
+
+
 class Score(Model):
     """An Incident's fixes, at most one for each action, and the rating of its diagnosis."""
 
@@ -88,10 +100,11 @@ class Score(Model):
     real_cause: ShortText = ""
     proposed: list[ScoredProposal] = []
     switches: list[ScoredSwitch] | None = None
+    undeclared: UndeclaredRollback | None = None
 
 
 def score_incident(incident: Incident) -> Score | None:
-    """Return the redacted score of a finished Incident, or None if it has no fix, rating or switch."""
+    """Return the redacted score of a finished Incident, or None if it has nothing to count."""
     feedback = get_current_feedback(incident)
     real_cause = _build_note(feedback.real_cause, incident) if feedback else ""
     fixes: dict[str, ScoredFix] = {}
@@ -109,10 +122,35 @@ def score_incident(incident: Incident) -> Score | None:
         ScoredSwitch(place=switch.place, setting=switch.name, effect="Blocked")
         for switch in (obstacle.switches if obstacle else ())
     ]
-    if not fixes and not proposed and not switches and feedback is None:
+    undeclared = _score_undeclared(incident)
+    if not (fixes or proposed or switches or undeclared) and feedback is None:
         return None
     return Score(
-        fixes=[*fixes.values()], verdict=verdict, real_cause=real_cause, proposed=proposed, switches=switches or None
+        fixes=[*fixes.values()],
+        verdict=verdict,
+        real_cause=real_cause,
+        proposed=proposed,
+        switches=switches or None,
+        undeclared=undeclared,
+    )
+
+
+def _score_undeclared(incident: Incident) -> UndeclaredRollback | None:
+    plan, attempts = incident.status.plan, _list_attempts(incident)
+    if plan is None or not plan.lacks_only_declaration or plan.proposal_only:
+        return None
+    result = FixResult.REJECTED if incident.status.outcome is Outcome.REJECTED else None
+    for attempt in (attempt for attempt in attempts if attempt.plan_digest == plan.digest):
+        result, _ = _judge_attempt(incident, attempt, is_last=attempt is attempts[-1])
+    dependants = (plan.blast_radius.dependants if plan.blast_radius else None) or ()
+    workloads = [step.target.short_ref for step in plan.steps if step.target.kind in MEASURED_KINDS]
+    workloads += [
+        f"{d.kind}/{d.name}" for d in dependants if d.dependency not in (Dependency.CALLER, Dependency.CLIENT)
+    ]
+    return UndeclaredRollback(
+        workloads=list(dict.fromkeys(workloads or [plan.steps[0].target.short_ref]))[:_MAX_WORKLOADS],
+        saves_page=classify_paging(incident, if_declared=True) is Paging.AVOIDABLE,
+        result=result,
     )
 
 

@@ -5,12 +5,15 @@ import shlex
 
 from incident_commander._facts.promql.queries import pod_pattern
 from incident_commander._fixes.planning.advice import advise_by_default, is_default_advice, select_advice
+from incident_commander._fixes.planning.failed_reverts import CHANGE_CAUSES
+from incident_commander._fixes.planning.template import can_recommend_rollback
 from incident_commander._fixes.verification.cause import CAUSE_GONE, SERVICE_RESTORED
 from incident_commander._fixes.verification.observation import WORKLOAD_HEALTHY
 from incident_commander._reporting.formatting.blast_radius import format_unreverted
 from incident_commander._reporting.formatting.git import describe_git_follow_up
 from incident_commander._reporting.history.attempts import is_revert
 from incident_commander._reporting.history.attention import list_follow_ups, list_revert_commands
+from incident_commander._reporting.history.current import is_rollback_forbidden
 from incident_commander._reporting.reports.verdicts import get_applied_attempt
 from incident_commander._reporting.summary.subject import Subject
 from incident_commander.api.causes import Cause
@@ -119,6 +122,9 @@ def get_runbook_advice(subject: Subject) -> str:
 def advise_on(subject: Subject, hypothesis: Hypothesis) -> list[str]:
     """Return the most specific advice. General advice gets a command to start with."""
     ref = hypothesis.object or subject.incident.spec.target_ref
+    if is_rollback_forbidden(subject.incident) and _advises_going_back(hypothesis):
+        lasting = subject.mark_commands(hypothesis.facts.get("lasting", ""))
+        return ["fix it forward with a new deployment", lasting or suggest_inspection(subject, ref)]
     if (advice := select_advice(hypothesis)) is None:
         return [suggest_inspection(subject, ref)]
     text, is_specific = advice.text, advice.template in hypothesis.cause.record.next_steps
@@ -136,6 +142,13 @@ def advise_on(subject: Subject, hypothesis: Hypothesis) -> list[str]:
         effects = hypothesis.facts.get("revertEffects") if revert and revert in text else ""
         return [*format_advice(subject, hypothesis, text), f"that {effects}" if effects else ""]
     return [text, f"start with {format_kubectl('describe', ref)}"]
+
+
+def _advises_going_back(hypothesis: Hypothesis) -> bool:
+    """Return True if the hypothesis's first advice is a rollback or a revert."""
+    facts = hypothesis.facts
+    is_rollback = "remedy" not in facts and can_recommend_rollback(hypothesis)
+    return is_rollback or "revertCommand" in facts or hypothesis.cause in CHANGE_CAUSES
 
 
 def format_advice(subject: Subject, hypothesis: Hypothesis, text: str) -> list[str]:

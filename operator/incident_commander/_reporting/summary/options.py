@@ -50,6 +50,8 @@ _REPLANNED = (Outcome.EXPIRED, Outcome.REJECTED, Outcome.ROLLED_BACK)
 def iter_options(step: NextStep, facts: Facts, subject: Subject) -> Iterator[str]:
     """Yield one sentence for each option, most urgent first. Some may be empty."""
     incident = subject.incident
+    if step in (NextStep.DECIDE, NextStep.APPLY_PLAN):
+        yield _offer_declaration(subject)
     if step in _STEPS_ON_SUSPECT:
         yield suggest_confirmation(subject)
         yield get_specifics(subject)
@@ -69,6 +71,18 @@ def iter_options(step: NextStep, facts: Facts, subject: Subject) -> Iterator[str
         is_delegated = incident.status.execution.attempts[-1].is_delegated
         change = "the fix with your credentials" if is_delegated else "the change that the operator made"
         yield f"{subject.format_command('undo')} reverts {change}"
+
+
+def _offer_declaration(subject: Subject) -> str:
+    """Give the command with which the owner ends such requests."""
+    plan = subject.incident.status.plan
+    command = plan.autonomy.declare_command if plan and plan.autonomy and plan.lacks_only_declaration else None
+    if not command:
+        return ""
+    return (
+        f"mode Auto lacks only the owner's declaration: `{command}` lets it roll back future deployments without "
+        "asking, but does not approve this plan"
+    )
 
 
 def _offer_revert(step: NextStep, subject: Subject) -> str:

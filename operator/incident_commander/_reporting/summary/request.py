@@ -4,6 +4,7 @@ from functools import reduce
 
 from incident_commander._core.tables.next_step.facts import AWAITING_APPROVAL, Stage
 from incident_commander._facts.text.phrases import join_sentences, shorten_clauses
+from incident_commander._reporting.history.current import warn_of_barrier
 from incident_commander._reporting.history.request import is_blocked_by_claim, is_report, is_unattended
 from incident_commander._reporting.summary.advice import find_revert_offer, list_open_reverts
 from incident_commander._reporting.summary.subject import Subject
@@ -51,6 +52,7 @@ def describe_cautions(subject: Subject, stage: Stage, cause: str, reason: str) -
         cautions = [*warnings, *list_avoided(hypotheses)]
     else:
         cautions = [*list_cautions(hypotheses, " ".join((reason, *warnings))), *warnings]
+    cautions = [*filter(None, [warn_of_barrier(subject.incident)]), *cautions]
     if len(join_sentences(cautions)) <= _MAX_CAUTIONS_LENGTH:
         return cautions
     return [shorten_clauses(caution, _MAX_CAUTIONS_LENGTH // len(cautions) - 2) for caution in cautions]

@@ -190,6 +190,8 @@ def _apply_plan(subject: Subject) -> list[str]:
 
 def _revert_manually(subject: Subject) -> list[str]:
     """Advise finishing a partly applied fix if the executor has judged its undo to be harmful."""
+    if any(a.reason == Reason.ROLLBACK_FORBIDDEN for a in subject.incident.status.execution.attempts[-1:]):
+        return ["check the target, and fix it forward with a new deployment", _show_diff(subject)]
     kept = (a for a in subject.incident.status.execution.attempts[-1:] if a.reason == Reason.NOT_TAKEN_BACK)
     if names := ", ".join(step.target.short_ref for attempt in kept for step in list_unwritten_steps(attempt)):
         command = format_reverts(subject)

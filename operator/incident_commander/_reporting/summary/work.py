@@ -8,7 +8,7 @@ from incident_commander._fixes.verification.cause import SERVICE_RESTORED
 from incident_commander._reporting.formatting.headline import describe_operator_change, describe_state
 from incident_commander._reporting.formatting.writes import get_written_object
 from incident_commander._reporting.history.attention import list_follow_ups
-from incident_commander._reporting.history.current import list_rejected_plans
+from incident_commander._reporting.history.current import is_rollback_forbidden, list_rejected_plans
 from incident_commander._reporting.reports.verdicts import get_closure, get_root_incident, has_changes
 from incident_commander._reporting.summary.advice import list_open_reverts
 from incident_commander._reporting.summary.subject import Subject
@@ -135,6 +135,8 @@ def _explain_missing_fix(subject: Subject, change: str) -> list[str]:
             return [change, strip_step_name(message)]
     if has_changes(incident) or describe_blocker(incident):
         return [change]
+    if is_rollback_forbidden(incident):
+        return [f"{change}, because it may not roll this deployment back"]
     rejected = list_rejected_plans(incident)
     if blocked := next((plan for plan in rejected if plan.reason in SOURCES), None):
         return [change, f"Runbook {blocked.runbook} was ruled out: {strip_step_name(blocked.message)}"]

@@ -13,6 +13,8 @@ class AutonomyView(View):
     """What mode Auto does."""
     rule: str
     """The deciding row of the table."""
+    proof: str | None = None
+    """The row of the table of proofs for the least safe write. Plans of earlier releases have none."""
     reason: str
     """The deciding reason, with its evidence."""
     under_auto: str
@@ -31,6 +33,7 @@ def build_autonomy_view(incident: Incident) -> AutonomyView | None:
     return AutonomyView(
         decision=autonomy.decision,
         rule=autonomy.rule,
+        proof=autonomy.proof,
         reason=autonomy.reason,
         under_auto=describe_under_auto(incident),
         facts={

@@ -12,7 +12,7 @@ from incident_commander._facts.text.phrases import join_sentences
 from incident_commander._fixes.planning.change_steps import SUSPECTED_CHANGE
 from incident_commander._fixes.planning.failed_reverts import CHANGE_CAUSES
 from incident_commander._fixes.planning.template import can_recommend_rollback
-from incident_commander._reporting.history.current import describe_correction
+from incident_commander._reporting.history.current import describe_correction, is_rollback_forbidden, warn_of_barrier
 from incident_commander.api.causes import Cause
 from incident_commander.api.cautions import goes_back, list_cautions, list_plan_warnings
 from incident_commander.api.certainty import find_suspect
@@ -48,11 +48,13 @@ def describe_revert_risks(edits: Sequence[ObjectChange], incidents: Iterable[Inc
     warnings: list[str] = []
     for incident in incidents:
         plan = incident.status.plan
-        hypotheses += [h for h in incident.status.hypotheses if any(_names_edit(h, edit) for edit in edits)]
+        own = [h for h in incident.status.hypotheses if any(_names_edit(h, edit) for edit in edits)]
         for edit in (edit for edit in edits if _precedes_diagnosis(edit, incident)):
-            hypotheses += [h for h in incident.status.hypotheses if _is_release_of(h, edit)]
+            own += [h for h in incident.status.hypotheses if _is_release_of(h, edit)]
             if plan and any(goes_back(step) and str(step.target) == edit.ref for step in plan.steps):
                 warnings += list_plan_warnings(plan)
+        hypotheses += own
+        warnings += [warn_of_barrier(incident)] if own and is_rollback_forbidden(incident) else []
     cautions = list_cautions(hypotheses)
     quotes = [quote for h in hypotheses for name in ("migrated", "migrationUnknown") if (quote := h.facts.get(name))]
     return join_sentences([*cautions, *(w for w in dict.fromkeys(warnings) if not any(q in w for q in quotes))])

@@ -10,7 +10,7 @@ from incident_commander._reporting.formatting.links import list_alert_links
 from incident_commander._reporting.formatting.plans import undo_rows
 from incident_commander._reporting.formatting.story import began_at, build_readable_timeline, describe_status
 from incident_commander._reporting.history.audience import redact_for_audience
-from incident_commander._reporting.history.current import get_remaining_advice, list_rejected_plans
+from incident_commander._reporting.history.current import get_remaining_advice, list_rejected_plans, warn_of_barrier
 from incident_commander._reporting.reports.verdicts import get_closure, get_onset, get_outage_end, is_recovery_confirmed
 from incident_commander._reporting.summary import summarise
 from incident_commander._reporting.views.autonomy import AutonomyView, build_autonomy_view
@@ -217,7 +217,7 @@ def _build_hypothesis_view(incident: Incident, hypothesis: Hypothesis) -> Hypoth
         error=find_error(hypothesis, ""),
         link=hypothesis.explanation.link if hypothesis.explanation else "",
         confirming_command=read_confirming_command(hypothesis),
-        caution=join_sentences(list_cautions([hypothesis])),
+        caution=join_sentences([warn_of_barrier(incident), *list_cautions([hypothesis])]),
     )
 
 

@@ -12,6 +12,7 @@ from incident_commander._reporting.scorecard.gather import ScorecardData
 from incident_commander._reporting.scorecard.score import FixResult, Score, ScoredProposal
 from incident_commander._reporting.scorecard.tally import AUTO_CRITERIA, ActionTally, Readiness, tally_actions
 from incident_commander._reporting.views.base import View
+from incident_commander._reporting.views.declaration_score import DeclarationScore, count_undeclared
 from incident_commander._reporting.views.outage_score import OutageScore, count_outages
 from incident_commander._reporting.views.policy_change import PolicyChange, suggest_policy_change
 from incident_commander.api.feedback import FeedbackVerdict
@@ -93,6 +94,7 @@ class NamespaceScore(View):
     proposers: list[ProposerScore] = []
     switches: list[SwitchScore] = []
     outages: OutageScore | None = None
+    undeclared: list[DeclarationScore] = []
 
 
 class Scorecard(View):
@@ -136,6 +138,7 @@ def _build_namespace(
         proposers=list(_iter_proposers(records)),
         switches=_count_switches(records),
         outages=count_outages(records),
+        undeclared=count_undeclared(records),
     )
 
 

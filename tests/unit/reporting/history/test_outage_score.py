@@ -10,7 +10,7 @@ from incident_commander._cli.render.scorecard import print_scores
 from incident_commander._reporting.history.record import Record
 from incident_commander._reporting.scorecard.gather import ScorecardData
 from incident_commander._reporting.scorecard.paging import Paging, classify_paging
-from incident_commander._reporting.scorecard.score import Score, ScoredFix
+from incident_commander._reporting.scorecard.score import Score, ScoredFix, UndeclaredRollback
 from incident_commander._reporting.views.outage_score import count_outages
 from incident_commander._reporting.views.scorecard import build_scorecard
 from incident_commander.api.autonomy import Autonomy
@@ -92,6 +92,24 @@ def test_the_scorecard_prints_each_count():
         "4 more would have under the preset auto: 2 rejected and 1 undone by a user",
         "1 would still have paged; 1 more unknown",
     ]
+
+
+def test_the_pages_that_a_declaration_would_have_saved_are_counted_for_each_workload():
+    def build(name, result, *workloads, saves_page=True):
+        rollback = UndeclaredRollback(workloads=list(workloads), saves_page=saves_page, result=result)
+        return build_record(name, "Paged").model_copy(update={"score": Score(undeclared=rollback)})
+
+    stored = build_record("old", "Paged", "Rejected").model_dump_json(by_alias=True, exclude_none=True)
+    records = [
+        build("a", "Verified", "Deployment/web", "Deployment/api"),
+        build("b", "Rejected", "Deployment/web"),
+        build("c", "Undone", "Deployment/web"),
+        build("d", "FailedVerification", "Deployment/web", saves_page=False),
+        Record.model_validate_json(stored),
+    ]
+    (score,) = build_scorecard(ScorecardData(90, records, [])).namespaces
+    rows = [tuple(row.model_dump().values()) for row in score.undeclared]
+    assert rows == [("Deployment/web", 4, 3, 1, 1, 1), ("Deployment/api", 1, 1, 0, 0, 0)]
 
 
 def test_a_record_of_an_earlier_release_is_unknown():

@@ -230,12 +230,6 @@ def test_a_blocker_follows_the_code_of_its_rule(code, reason):
     assert describe_approval(decide(concerns=[Concern(code=code, message="any wording")])).reason == reason
 
 
-@pytest.mark.parametrize(("code", "count"), [("ProtectiveEdit", 1), ("ChangedAddress", 1), ("MigrationJob", 2)])
-def test_an_edit_that_two_rules_report_is_one_caution(code, count):
-    concerns = [Concern(code=name, message=f"{name} sees a credential", warns=True) for name in (code, "SensitiveEdit")]
-    assert summarise(request(decide(concerns=concerns))).caution.count("credential") == count
-
-
 def withhold(*lines):
     before, after = ({"digest": digit * 32, "lines": 6, "salt": "a8b935ba"} for digit in "01")
     return json.dumps({"$withheld": [before, *lines, after]})

@@ -15,6 +15,7 @@ from incident_commander._processes.coordinator.relations.transitions import appl
 from incident_commander._processes.coordinator.results.hypotheses import has_lost_suspect
 from incident_commander._processes.coordinator.transition import Draft, Transition
 from incident_commander._processes.coordinator.view import View
+from incident_commander._reporting.history.current import BARRIER_WARNING
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import MAX_ROUNDS, Incident, Outcome, Phase, RoundDecision, StepOutcome
@@ -155,6 +156,9 @@ def escalate_as_planned(draft: Draft, plan: Plan, declined: str, *, after: str =
         # A certified plan must remain auditable, so an escalation never replaces it.
         draft.set(plan=plan, action=plan.steps[0].action.value)
     draft.condition(ConditionType.PLANNED, True, Reason.ESCALATION_PLANNED, detail)
+    rejected = draft.fields.get("rejected_plans", incident.status.rejected_plans) or ()
+    if any(entry.reason == Reason.ROLLBACK_FORBIDDEN for entry in rejected):  # The diagnosis may advise a revert.
+        message = f"{BARRIER_WARNING}. The diagnosis alone advises: {message}"
     return escalate(draft, Reason.ESCALATION_PLANNED, f"{after}. {message}" if after else message)
 
 
