@@ -26,7 +26,7 @@ class App:
         self.world = world = World(5)
         policy = build_policy(Mode.AUTO, release_grace_seconds=0, limits=options.pop("limits", {}))
         self.system = RehearsedSystem(world, policies=[policy])
-        world.add_namespace("shop", managed=True, rollback="safe")
+        world.add_namespace("shop", managed=True, rollback=options.pop("rollback", "safe"))
         world.add_node("a", cpu="32", memory="64Gi")
         world.set_config("shop", "app", {"DB_HOST": "blue.db.example", "DB_USER": "app-1"})
         service = Service(world, "shop", "app", program, ("1", "2"), replicas, config="app", **options)

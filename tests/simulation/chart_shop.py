@@ -29,7 +29,7 @@ def compute_checksum(data):
 class ChartShop(PresetShop):
     """No setting names a dependency, as when the addresses are in a Secret."""
 
-    def __init__(self, manager=HELM, *, preset=Preset.APPROVE, policy=None, detects=True):
+    def __init__(self, manager=HELM, *, preset=Preset.APPROVE, policy=None, detects=True, rollback="safe"):
         self.world = world = World(7, rules=STOCK_RULES, scrape_seconds=30)
         self.notices, self.is_pager_down, self.manager = [], False, manager
         manifest = build_policy(preset, "shop", ["shop"])
@@ -41,7 +41,7 @@ class ChartShop(PresetShop):
             destinations={"pager": self},
             reverts_objects=True,
         )
-        world.add_namespace("shop", managed=True, rollback="safe")
+        world.add_namespace("shop", managed=True, rollback=rollback)
         world.add_node("node-1", cpu="32", memory="64Gi")
         Traffic(world, RequestMonitoring(for_seconds=300, is_proxy=True, window="2m").with_known_names())
 

@@ -25,7 +25,9 @@ HEALTHY = Behaviour(start_lines=("listening on :8080",), delay_seconds=0.02)
 class PresetShop:
     """``behave`` maps a container's context to the fields in which it differs from a healthy one."""
 
-    def __init__(self, behave, *, preset=Preset.AUTO, policy=None, tags=("1", "2"), replicas=2, **options):
+    def __init__(
+        self, behave, *, preset=Preset.AUTO, policy=None, tags=("1", "2"), replicas=2, rollback="safe", **options
+    ):
         self.world = world = World(7, rules=STOCK_RULES, scrape_seconds=30)
         self.notices, self.is_pager_down = [], False
         manifest = build_policy(preset, "shop", ["shop"])
@@ -38,7 +40,7 @@ class PresetShop:
             reverts_objects=True,
             fix_proposals=True,
         )
-        world.add_namespace("shop", managed=True, rollback="safe")
+        world.add_namespace("shop", managed=True, rollback=rollback)
         world.add_node("node-1", cpu="32", memory="64Gi")
         world.set_config("shop", "web", SETTINGS)
         Traffic(world, RequestMonitoring(for_seconds=300, is_proxy=True, window="2m").with_known_names())
@@ -49,6 +51,9 @@ class PresetShop:
         Service(
             world, "shop", "users", lambda _: Behaviour(requests_per_second={"web": 20}), ("1",), 1, port=None
         ).deploy()
+
+    def add_service(self, name):
+        Service(self.world, "shop", name, lambda _: HEALTHY, ("1",), 1).deploy()
 
     async def send(self, notice, key, thread=""):
         if self.is_pager_down:

@@ -33,7 +33,7 @@ async def release_blocked(first, hotfix=None, *, actions=EXECUTOR_ACTIONS, **opt
 async def unblock(hotfix=None, **options):
     """Approve the deletion of a crashing release's pod. A revert ranks higher, so it is allowed only afterwards."""
     app = await release_blocked(lambda _: crash(), hotfix, actions=["DeletePod"], **options)
-    await app.expect_request("DeletePod", "has no ready pod and may fail too")
+    await app.expect_request("DeletePod", "no proof")
     app.decide("Approve")
     assert await app.system.engine.run(seconds=120, until=lambda: app.status.phase is Phase.VERIFYING)
     allow(app, EXECUTOR_ACTIONS)

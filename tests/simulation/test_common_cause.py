@@ -169,7 +169,7 @@ async def test_peers_count_before_their_alerts_arrive(peer_lead_seconds: int, is
     await tenants.run_outage(TEAMS, 300)
     (incident,) = tenants.system.incidents()
     plan = incident.status.plan
-    assert (bool(plan) and plan.autonomy.rule == "TimingOnly", incident.status.execution.attempts) == (is_alone, [])
+    assert (bool(plan) and plan.autonomy.rule == "UnknownWayBack", incident.status.execution.attempts) == (is_alone, [])
     assert ("also began failing" in str(tenants.inboxes["chat"].notices)) != is_alone
 
 

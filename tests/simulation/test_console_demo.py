@@ -86,7 +86,7 @@ async def finished():
         await demo.post(f"demo/scenarios/{name}")
     await demo.run_until_idle()
     assert demo.find_planned("checkout").status.phase == "AwaitingApproval"
-    for namespace in ("checkout", "gallery", "pricing", "travel"):
+    for namespace in ("checkout", "gallery", "pricing", "search", "travel"):
         await demo.decide(namespace, "approve")
     await demo.run_until_idle()
     await demo.decide("travel", "approve")

@@ -32,20 +32,20 @@ async def release_crash(lines_by_run=None, *, seconds=1.0, usual=("starting",), 
 async def test_an_image_that_crashes_at_start_is_rolled_back_without_a_page(options):
     shop = await release_crash(**options)
     autonomy = await shop.decide()
-    assert (autonomy.decision, autonomy.way_back) == ("Apply", "Safe"), autonomy
+    assert (autonomy.decision, autonomy.concerns) == ("Apply", []), autonomy
     assert await shop.run(900, lambda: shop.status.outcome is Outcome.REMEDIATED), shop.status.message
     assert not shop.pages
 
 
 @pytest.mark.parametrize(
     ("run", "line", "way_back"),
-    [(0, MIGRATED, "Unsafe"), (1, MIGRATED, "Unsafe"), (0, "Bringing the schema to level 9", "Unknown")],
+    [(0, MIGRATED, "Unsafe"), (1, MIGRATED, "Unsafe"), (0, "Bringing the schema to level 9", "Undeclared")],
 )
 async def test_a_migration_in_one_early_run_is_quoted(run, line, way_back):
-    shop = await release_crash({run: ("starting", line)})
+    shop = await release_crash({run: ("starting", line)}, rollback="" if way_back == "Undeclared" else "safe")
     autonomy = await shop.decide()
     assert (autonomy.decision, autonomy.way_back) == ("Ask", way_back)
-    assert line in autonomy.reason
+    assert line in shop.status.plan.approval_reason
 
 
 async def test_the_records_of_an_idle_migration_tool_are_trusted():
@@ -63,16 +63,16 @@ async def test_a_migration_tool_that_worked_in_the_first_run_is_quoted():
 
 @pytest.mark.parametrize("role", [Role.DIAGNOSIS, Role.RESOLUTION])
 async def test_a_restarted_reader_knows_nothing(role):
-    shop = await release_crash()
+    shop = await release_crash(rollback="", strategy="Recreate")
     await shop.run(10)
     shop.system.engine.start(role.value)
     autonomy = await shop.decide()
-    assert (autonomy.decision, autonomy.way_back, shop.writes) == ("Ask", "Unknown", [])
-    assert "first start of container web is gone" in autonomy.reason
+    assert (autonomy.decision, autonomy.way_back, shop.writes) == ("Ask", "Undeclared", [])
+    assert "first start of container web is gone" in shop.status.plan.approval_reason
 
 
 async def test_a_run_that_was_missed_later_rules_nothing_out():
-    shop = await release_crash()
+    shop = await release_crash(rollback="", strategy="Recreate")
     await shop.run(8)
     for recorder in shop.system.run_recorders.values():
         recorder.away = True
@@ -80,8 +80,8 @@ async def test_a_run_that_was_missed_later_rules_nothing_out():
     for recorder in shop.system.run_recorders.values():
         recorder.away = False
     autonomy = await shop.decide()
-    assert (autonomy.decision, autonomy.way_back) == ("Ask", "Unknown")
-    assert "start 3 of container web is gone" in autonomy.reason
+    assert (autonomy.decision, autonomy.way_back) == ("Ask", "Undeclared")
+    assert "of container web is gone" in shop.status.plan.approval_reason
 
 
 async def test_the_simulated_kubelet_deletes_a_log_when_the_next_run_exits():

@@ -26,7 +26,7 @@ def list_reasons(shop):
 async def test_an_unanswered_request_expires_without_a_write():
     shop = await hang()
     autonomy = await shop.decide()
-    assert (autonomy.decision, autonomy.rule) == ("Ask", "TimingOnly")
+    assert (autonomy.decision, autonomy.rule) == ("Ask", "UnknownWayBack")
     await shop.run(1200)
     assert (bool(shop.pages), shop.status.outcome, shop.writes) == (True, Outcome.EXPIRED, [])
 

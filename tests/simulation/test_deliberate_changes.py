@@ -1,4 +1,4 @@
-"""Under the preset auto, an outage waits for approval if its author meant it or data has followed it."""
+"""Under the preset auto, an outage waits for approval if a veto applies, or its change is undeclared."""
 
 import copy
 
@@ -25,6 +25,11 @@ async def list_concerns(shop):
     return sorted({concern.code for concern in autonomy.concerns})
 
 
+async def assert_undeclared(shop):
+    autonomy = await shop.decide()
+    assert (autonomy.decision, autonomy.proof, shop.writes) == ("Ask", "Undeclared", []), autonomy
+
+
 def annotate(shop, kind, note):
     def change(old):
         return old | {"metadata": old["metadata"] | {"annotations": old["metadata"].get("annotations", {}) | note}}
@@ -48,31 +53,9 @@ async def test_a_note_that_defends_the_change_asks(kind, note, concerns):
     assert await list_concerns(shop) == concerns
 
 
-EXPLANATION = "Closed to clients until the last copy has reached the new cluster"
-
-
-@pytest.mark.parametrize(("is_new", "concerns"), [(True, ["AuthorsNote"]), (False, [])])
-async def test_any_explanation_that_came_with_the_change_asks(is_new, concerns):
-    shop = PresetShop(lambda c: {"error_ratio": float("args" in c.pod["spec"]["containers"][0])}, **SINGLE)
-
-    def edit(note, **container):
-        def change(old):
-            new = copy.deepcopy(old)
-            new["spec"]["template"]["metadata"].setdefault("annotations", {})["example.com/note"] = note
-            new["spec"]["template"]["spec"]["containers"][0].update(container)
-            return new
-
-        shop.world.api.change(kinds.DEPLOYMENT, "shop", "web", change, manager="helm")
-
-    edit("none" if is_new else EXPLANATION)
-    await shop.settle()
-    edit(EXPLANATION, args=["--port=1"])
-    assert await list_concerns(shop) == concerns
-
-
 @pytest.mark.parametrize(
     ("comment", "concerns"),
-    [("# off on purpose", ["AuthorsNote"]), (f"# {EXPLANATION}", ["AuthorsNote"]), ("# tuning", [])],
+    [("# off on purpose", ["AuthorsNote"]), ("# tuning", [])],
 )
 async def test_a_comment_that_came_with_the_edit_is_a_note(comment, concerns):
     shop = await PresetShop(fail_if_edited, **SINGLE).settle()
@@ -80,20 +63,7 @@ async def test_a_comment_that_came_with_the_edit_is_a_note(comment, concerns):
     assert await list_concerns(shop) == concerns
 
 
-@pytest.mark.parametrize(
-    ("label", "concerns"), [("web-quarantined", ["ProtectiveEdit"]), ("none", ["ProtectiveEdit"]), ("wbe", [])]
-)
-async def test_a_service_that_was_emptied_on_purpose_asks(label, concerns):
-    shop = await PresetShop(lambda _: {}).settle()
-
-    def select(old):
-        return old | {"spec": old["spec"] | {"selector": {"app": label}}}
-
-    shop.world.api.change(kinds.SERVICE, "shop", "web", select, manager="kubectl-patch")
-    assert await list_concerns(shop) == concerns
-
-
-@pytest.mark.parametrize(("folder", "concerns"), [("/data/v2", ["MovedData"]), ("/database/v2", [])])
+@pytest.mark.parametrize(("folder", "concerns"), [("/data/v2", ["ChangedAddress"]), ("/database/v2", [])])
 async def test_a_folder_that_moved_on_a_volume_asks(folder, concerns):
     shop = PresetShop(fail_if_edited, claim="files", **SINGLE)
     Volumes(shop.world)
@@ -104,12 +74,9 @@ async def test_a_folder_that_moved_on_a_volume_asks(folder, concerns):
     assert await list_concerns(shop) == concerns
 
 
-@pytest.mark.parametrize(
-    ("command", "concerns"),
-    [(["sh", "-c", "sleep 86400"], ["OtherProgram"]), (["web", "repair"], ["OtherProgram"]), (["--port=1"], [])],
-)
-async def test_a_container_that_runs_another_program_asks(command, concerns):
-    shop = PresetShop(lambda c: {"error_ratio": float("args" in c.pod["spec"]["containers"][0])}, **SINGLE)
+@pytest.mark.parametrize("command", [["sh", "-c", "sleep 86400"], ["web", "repair"]])
+async def test_a_container_that_runs_another_program_asks(command):
+    shop = PresetShop(lambda c: {"error_ratio": float("args" in c.pod["spec"]["containers"][0])}, rollback="", **SINGLE)
     await shop.settle()
 
     def replace_command(old):
@@ -118,12 +85,11 @@ async def test_a_container_that_runs_another_program_asks(command, concerns):
         return new
 
     shop.world.api.change(kinds.DEPLOYMENT, "shop", "web", replace_command, manager="kubectl-patch")
-    assert await list_concerns(shop) == concerns
+    await assert_undeclared(shop)
 
 
-@pytest.mark.parametrize(("env", "concerns"), [([{"name": "DUMP", "value": "nightly"}], ["RemovedProgram"]), ([], [])])
-async def test_a_rollback_that_runs_a_removed_init_container_again_asks(env, concerns):
-    shop = PresetShop(lambda c: {"error_ratio": float("args" in c.pod["spec"]["containers"][0])}, **SINGLE)
+async def test_a_rollback_that_runs_a_removed_init_container_again_asks():
+    shop = PresetShop(lambda c: {"error_ratio": float("args" in c.pod["spec"]["containers"][0])}, rollback="", **SINGLE)
     image = "registry.example/tools"
     shop.world.registry.publish(Image(image, frozenset("9"), lambda _: Behaviour(exit_after=1, exit=Exit(0))))
 
@@ -136,19 +102,18 @@ async def test_a_rollback_that_runs_a_removed_init_container_again_asks(env, con
 
         shop.world.api.change(kinds.DEPLOYMENT, "shop", "web", change, manager="helm")
 
-    edit([{"name": "restore", "image": f"{image}:9", "env": env}])
+    edit([{"name": "restore", "image": f"{image}:9", "env": [{"name": "DUMP", "value": "nightly"}]}])
     await shop.settle()
     edit([], args=["--port=1"])
-    assert await list_concerns(shop) == concerns
+    await assert_undeclared(shop)
 
 
-@pytest.mark.parametrize(("image", "concerns"), [("blue", ["Cutover"]), ("green", [])])
-async def test_a_proxy_that_was_switched_to_another_instance_asks(image, concerns):
-    shop = ChartShop(preset=Preset.AUTO)
+async def test_a_proxy_that_was_switched_to_another_instance_asks():
+    shop = ChartShop(preset=Preset.AUTO, rollback="")
 
     def set_image(template):
         container = template["spec"]["containers"][0]
-        container["image"] = container["image"].replace("green", image)
+        container["image"] = container["image"].replace("green", "blue")
 
     shop.put_config(kinds.CONFIG_MAP, "proxy", {"BACKEND": "blue:80"})
     shop.add("blue", lambda _: {})
@@ -158,12 +123,12 @@ async def test_a_proxy_that_was_switched_to_another_instance_asks(image, concern
     await shop.settle()
     shop.put_config(kinds.CONFIG_MAP, "proxy", {"BACKEND": "green:80"})
     shop.upgrade("proxy", stamp("checksum/config", {"BACKEND": "green:80"}))
-    assert await list_concerns(shop) == concerns
+    await assert_undeclared(shop)
 
 
-@pytest.mark.parametrize(("tier", "concerns"), [("web", ["MixedBackends"]), ("preview", [])])
-async def test_a_selector_that_would_take_in_a_second_workload_asks(tier, concerns):
-    shop = ChartShop(preset=Preset.AUTO)
+@pytest.mark.parametrize(("tier", "proof"), [("web", "Undeclared"), ("preview", "LostBackends")])
+async def test_a_selector_that_would_take_in_a_second_workload_asks(tier, proof):
+    shop = ChartShop(preset=Preset.AUTO, rollback="")
 
     def label(value):
         return lambda template: template["metadata"]["labels"].update(tier=value)
@@ -180,7 +145,7 @@ async def test_a_selector_that_would_take_in_a_second_workload_asks(tier, concer
     shop.add_users("web")
     await shop.settle()
     select(tier="web", track="stable")
-    assert await list_concerns(shop) == concerns
+    assert (await shop.decide()).proof == proof
 
 
 def start_job(shop, seconds):
@@ -199,10 +164,10 @@ async def test_the_request_to_start_a_stopped_workload_names_the_running_job():
     shop.world.api.change(kinds.DEPLOYMENT, "shop", "web", stop, manager="kubectl-scale")
     start_job(shop, 3600)
     autonomy = await shop.decide()
-    assert autonomy.reason.startswith("Job move-files is still running"), autonomy
+    assert any(c.warns and c.message.startswith("Job move-files is still running") for c in autonomy.concerns), autonomy
 
 
-@pytest.mark.parametrize(("is_with_installation", "concerns"), [(False, ["MigrationJob"]), (True, [])])
+@pytest.mark.parametrize(("is_with_installation", "concerns"), [(False, ["OneOffJob"]), (True, [])])
 async def test_a_setting_that_follows_any_one_off_job_asks(is_with_installation, concerns):
     shop = PresetShop(fail_if_edited, **SINGLE)
     await shop.run(10 if is_with_installation else 660)
@@ -212,15 +177,7 @@ async def test_a_setting_that_follows_any_one_off_job_asks(is_with_installation,
     assert await list_concerns(shop) == concerns
 
 
-@pytest.mark.parametrize(
-    ("settings", "concerns"),
-    [
-        ({"MODE": "careful", "PURGE_DAYS": "0"}, ["SeveralSettings"]),
-        ({"ROUTES": "routes 0\nretention 0\n"}, ["SeveralSettings"]),
-        ({"MODE": "careful", "GIT_SHA": "4f2a9c1"}, []),
-    ],
-)
-async def test_a_revert_of_several_settings_asks_because_one_may_be_needed(settings, concerns):
-    shop = await PresetShop(fail_if_edited, **SINGLE).settle()
-    shop.upgrade_settings(**settings)
-    assert await list_concerns(shop) == concerns
+async def test_a_revert_of_several_settings_asks_because_one_may_be_needed():
+    shop = await PresetShop(fail_if_edited, rollback="", **SINGLE).settle()
+    shop.upgrade_settings(MODE="careful", PURGE_DAYS="0")
+    await assert_undeclared(shop)

@@ -150,7 +150,7 @@ OUTAGES: Mapping[str, Outage] = {
         Outage(
             "ddos",
             "DDoS",
-            "A compromised crawler in the cluster floods the search service. The team's Runbook allows blocking it.",
+            "A compromised crawler in the cluster floods the search service. Blocking it needs your approval.",
             "search",
             150,
             _deploy_ddos,

@@ -2,11 +2,11 @@
 
 from incident_commander._core.consensus.autonomy.record import format_name, read_facts
 from incident_commander._core.tables.autonomy.facts import Harm, WayBack
-from incident_commander._core.tables.autonomy.rules import Caution, LateRule
+from incident_commander._core.tables.autonomy.rules import Caution, Condition, LateRule
 from incident_commander.api.autonomy import Concern
 from incident_commander.api.plan import Plan
 
-_REPEATABLE = frozenset({format_name(Caution.RELEASE_JOB)})
+_REPEATABLE = frozenset({format_name(Caution.RELEASE_JOB), format_name(Condition.ONE_OFF_JOB)})
 """The rules about an event that can happen again after a request."""
 
 
@@ -28,7 +28,7 @@ def explain_changed_evidence(shown: Plan, current: Plan) -> str | None:
     if now.way_back is WayBack.UNSAFE and before.way_back is not WayBack.UNSAFE:
         return current.autonomy.reason
     seen = set(map(_identify, shown.autonomy.concerns))
-    doubts = (c for c in current.autonomy.concerns if c.fact == WayBack.__name__ and c.warns)
+    doubts = (c for c in current.autonomy.concerns if c.warns and (c.fact == WayBack.__name__ or c.code in _REPEATABLE))
     return next((concern.message for concern in doubts if _identify(concern) not in seen), None)
 
 

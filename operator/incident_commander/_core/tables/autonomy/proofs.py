@@ -35,7 +35,7 @@ class Proof(Enum):
     DECLARED = "The owner has declared that the deployment is safe to roll back."
     UNDECLARED = "Nothing shows that the previous version works with what this deployment has left behind."
     TOO_OLD = "The deployment is more than 30 minutes old, so no declaration covers it."
-    SEVERAL_DEPLOYMENTS = "The plan takes back several deployments, and a declaration covers only one."
+    SEVERAL_DEPLOYMENTS = "The plan reaches back beyond the last deployment, which is all that a declaration covers."
     NO_PROOF = "No proof shows that this write is safe."
 
 

@@ -94,7 +94,11 @@ class Condition(Enum):
         "their own failure.",
         Link.SHARED,
     )
-    RUNNING_JOB = Objection("A one-off Job that may share data with the workload is still running.", Link.SHARED)
+    ONE_OFF_JOB = Objection(
+        "A Job that is neither a hook nor scheduled may share data with the workload, and is running, began after the "
+        "change, or ran shortly before a change of only settings.",
+        Link.SHARED,
+    )
     TIMED_GROUP = Objection(
         "The plan reverts several workloads that only time joins, and not Helm, Argo CD or Flux.", Consent.REQUIRED
     )

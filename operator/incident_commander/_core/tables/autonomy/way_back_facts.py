@@ -29,7 +29,7 @@ class Crossing(Flag):
     OLD = auto()
     """One that is older, or whose time is unknown."""
     SEVERAL = auto()
-    """More than one."""
+    """More than one, or an earlier one while a later one stays."""
 
 
 class Effect(Flag):

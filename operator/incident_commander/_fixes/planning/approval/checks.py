@@ -78,7 +78,7 @@ CHECKS: tuple[WriteCheck | PlanCheck, ...] = (
     PlanCheck(Condition.FAILURE_ONSET, lambda d: onset.find_onset_conflict(d.plan, d.hypothesis)),
     PlanCheck(Condition.FAILING_DEPENDENCY, lambda d: onset.find_dependency_conflict(d.plan, d.hypothesis)),
     PlanCheck(Condition.FAILING_DEPENDENCY, lambda d: onset.explain_self_reported_failure(d.plan, d.hypothesis)),
-    WriteCheck(Condition.RUNNING_JOB, release_jobs.explain_running_job),
+    WriteCheck(Condition.ONE_OFF_JOB, release_jobs.explain_one_off_job),
     WriteCheck(Condition.TIMED_GROUP, explain_timed_group),
     WriteCheck(Condition.UNFIT_REVISION, revisions.explain_unfit_revision),
     PlanCheck(

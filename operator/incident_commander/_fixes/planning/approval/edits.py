@@ -13,7 +13,7 @@ from incident_commander._fixes.planning.approval.sensitive_edits import (
     iter_edited_settings,
     iter_sensitive_edits,
 )
-from incident_commander._fixes.planning.approval.writes import Write, read_template
+from incident_commander._fixes.planning.approval.writes import Source, Write, read_template
 from incident_commander._fixes.planning.config_values import ValueChange
 from incident_commander.api import kinds
 
@@ -41,6 +41,18 @@ def list_crossed_edits(write: Write) -> list[tuple[Object, Object]]:
     pairs = pairwise(state.content for state in write.states)
     edits = [(old, new) for old, new in pairs if _drop_restart(old) != _drop_restart(new)]
     return edits if len(edits) > 1 else []
+
+
+def keeps_later_edit(write: Write) -> bool:
+    """Return True if the step takes back an earlier edit and keeps a later one, so that its result has never served."""
+    latest = next((version.content for version in write.situation.versions or ()), None)
+    if write.source is not Source.JOURNAL or latest is None or not write.states:
+        return False
+    reverted, current = (
+        normalise_template(template) if (template := read_template(obj)) else (obj.get("spec"), obj.get("data"))
+        for obj in (write.states[-1].content, latest)
+    )
+    return reverted != current
 
 
 def _drop_restart(obj: Object) -> Object:

@@ -16,6 +16,8 @@ from incident_commander._fixes.planning.approval.writes import Write, find_sourc
 
 _MAX_LEAD_TIME = timedelta(minutes=30)
 """How long before a release a Job may have prepared it."""
+_SAME_APPLY = timedelta(seconds=10)
+"""A Job that starts this soon after a change was deployed with it."""
 _HOOK_LEAD_TIME = timedelta(minutes=5)
 """Helm's default timeout. A deleted hook existed at most this long before its release."""
 
@@ -67,13 +69,19 @@ def _explain_settings_job(write: Write) -> str | None:
     return None
 
 
-def explain_running_job(write: Write) -> str | None:
-    """Name a running Job that may cause the failure, unless the workload's new pods have never started."""
+def explain_one_off_job(write: Write) -> str | None:
+    """Name a Job that may cause the failure, unless the workload's new pods have never started."""
     situation = write.situation
     if not write.step.changes_pod_template or situation.revision_history.has_started() is False:
         return None
-    name = _find_running_job(situation, write.now - _MAX_LEAD_TIME)
-    return f"Job {name} is running, and may be loading or locking what {write.step.target} uses" if name else None
+    if name := _find_running_job(situation, write.now - _MAX_LEAD_TIME):
+        return f"Job {name} is running, and may be loading or locking what {write.step.target} uses"
+    changed_at = write.changed_at if write.source else None
+    if run := next(
+        (r for r in _list_plain_jobs(situation) if changed_at and r.started_at > changed_at + _SAME_APPLY), None
+    ):
+        return f"Job {run.name} ran after the change, and may have changed data that the previous version cannot read"
+    return _explain_settings_job(write)
 
 
 def _explain_early_start(write: Write) -> str | None:

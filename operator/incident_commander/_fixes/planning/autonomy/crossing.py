@@ -15,7 +15,7 @@ from incident_commander._facts.workloads.declarations import (
     resolve_declaration,
 )
 from incident_commander._fixes.actions.patch.effects import only_resizes
-from incident_commander._fixes.planning.approval.edits import list_crossed_edits
+from incident_commander._fixes.planning.approval.edits import keeps_later_edit, list_crossed_edits
 from incident_commander._fixes.planning.approval.writes import Write, read_template
 from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.names import ANNOTATION_ROLLBACK
@@ -39,7 +39,7 @@ def measure_crossing(write: Write) -> Crossing:
     """Return how many deployments the write takes back, and how old they are."""
     if not goes_back(write):
         return Crossing.NOTHING
-    if list_crossed_edits(write):
+    if list_crossed_edits(write) or keeps_later_edit(write):
         return Crossing.SEVERAL
     is_recent = (at := write.changed_at) is not None and write.plan.issued_at - at <= MAX_ANALYSIS
     return Crossing.RECENT if is_recent else Crossing.OLD

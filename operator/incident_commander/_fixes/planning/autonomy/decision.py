@@ -48,7 +48,8 @@ def decide_autonomy(derivation: Derivation) -> Plan:
     facts = AutonomyFacts(
         harm, measure_link(derivation), answer.way_back, disruption=disruption, author=_get_author(plan)
     )
-    evidence = list({entry.message: entry for entry in _iter_evidence(derivation, writes)}.values())
+    found = list(_iter_evidence(derivation, writes))
+    evidence = [entry for index, entry in enumerate(found) if all(entry.message != e.message for e in found[:index])]
     autonomy = build_autonomy(facts, evidence, answer.proof, answer.message)
     if autonomy.decision is AutonomyDecision.WITHDRAW:
         raise Refusal(_WITHDRAWN[autonomy.rule], autonomy.reason)

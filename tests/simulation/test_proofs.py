@@ -1,0 +1,126 @@
+"""Without a declaration, only a write with a proof is automatic."""
+
+import pytest
+
+from incident_commander.api import kinds
+from incident_rehearsal._simulator.behaviour import Exit
+from tests.simulation.preset_shop import PresetShop
+
+SINGLE = {"strategy": "Recreate", "replicas": 1}
+DATABASE = {"DATABASE_URL": "postgres://orders.db.example.com/orders"}
+READS_SECRET = {"envFrom": [{"secretRef": {"name": "database"}}]}
+
+
+def exit_with(line):
+    return {"exit_after": 1.0, "exit": Exit(1, (line,))}
+
+
+async def decide(shop):
+    autonomy = await shop.decide()
+    assert autonomy, shop.status.message
+    if autonomy.decision == "Ask":
+        await shop.run(420)
+        assert (bool(shop.pages), shop.writes) == (True, [])
+    return autonomy.decision, autonomy.proof
+
+
+def list_codes(shop):
+    return [concern.code for concern in shop.status.plan.autonomy.concerns]
+
+
+@pytest.mark.parametrize(("options", "expected"), [({}, ("Apply", "NeverServed")), (SINGLE, ("Ask", "Undeclared"))])
+async def test_a_crashing_image_is_rolled_back_only_while_the_old_pods_serve(options, expected):
+    shop = PresetShop(lambda c: exit_with("panic: nil map") if c.tag == "2" else {}, rollback="", **options)
+    (await shop.settle()).web.roll_out(tag="2")
+    assert await decide(shop) == expected
+
+
+async def test_a_missing_image_never_started():
+    shop = await PresetShop(lambda _: {}, rollback="", **SINGLE).settle()
+    shop.web.roll_out(tag="3")
+    assert await decide(shop) == ("Apply", "NeverStarted")
+
+
+@pytest.mark.parametrize(
+    "container",
+    [
+        {"readinessProbe": {"httpGet": {"path": "/healthz", "port": 9}}},
+        {"resources": {"requests": {"cpu": "500"}}},
+    ],
+)
+async def test_a_field_that_kubernetes_blames_is_restored(container):
+    shop = await PresetShop(lambda _: {}, rollback="", **SINGLE).settle()
+    shop.web.roll_out(container=container)
+    assert await decide(shop) == ("Apply", "RejectedField")
+
+
+@pytest.mark.parametrize("place", ["ConfigMap", "variable"])
+@pytest.mark.parametrize(
+    ("error", "expected"),
+    [('FATAL unknown option "WROKERS"', ("Apply", "RefusedSetting")), ("panic: nil map", ("Ask", "Undeclared"))],
+)
+async def test_a_setting_is_restored_only_if_the_error_names_it(place, error, expected):
+    shop = await PresetShop(lambda c: exit_with(error) if "WROKERS" in c.env else {}, rollback="", **SINGLE).settle()
+    if place == "ConfigMap":
+        shop.upgrade_settings(WROKERS="4")
+    else:
+        shop.web.roll_out(env={"WROKERS": "4"})
+    assert await decide(shop) == expected
+
+
+@pytest.mark.parametrize(
+    ("selector", "expected"),
+    [({"app": "web", "track": "stable"}, ("Apply", "LostBackends")), ({"app": "parked"}, ("Ask", "Undeclared"))],
+)
+async def test_a_service_is_restored_only_if_its_selector_grew(selector, expected):
+    shop = await PresetShop(lambda _: {}, rollback="").settle()
+    shop.world.api.change(
+        kinds.SERVICE, "shop", "web", lambda old: old | {"spec": old["spec"] | {"selector": selector}}, manager="helm"
+    )
+    assert await decide(shop) == expected
+
+
+async def test_a_silent_migration_is_not_rolled_back():
+    shop = PresetShop(lambda c: {"error_ratio": 0.15 * (c.tag == "3.4.2")}, rollback="", tags=("3.4.1", "3.4.2"))
+    (await shop.settle()).web.roll_out(tag="3.4.2")
+    assert await decide(shop) == ("Ask", "Undeclared")
+    command = "kubectl annotate -n shop deployment/web incidentcommander.io/rollback=safe"
+    assert shop.status.plan.autonomy.declare_command == command
+
+
+async def test_a_switch_with_any_name_stays():
+    shop = PresetShop(
+        lambda c: {"error_ratio": 0.3 * (c.env["PAYOUTS"] == "hold")}, rollback="", env={"PAYOUTS": "send"}
+    )
+    (await shop.settle()).web.roll_out(env={"PAYOUTS": "hold"})
+    assert await decide(shop) == ("Ask", "Undeclared")
+
+
+@pytest.mark.parametrize(("folder", "decision"), [("/srv/receipts", "Ask"), ("/var/cache/web", "Apply")])
+async def test_files_in_a_pod_are_kept_even_under_a_declaration(folder, decision):
+    volume = {
+        "pod": {"volumes": [{"name": "files", "emptyDir": {}}]},
+        "container": {"volumeMounts": [{"name": "files", "mountPath": folder}]},
+    }
+    shop = PresetShop(lambda c: {"error_ratio": 0.15 * (c.tag == "2")})
+    shop.web.roll_out(**volume)
+    (await shop.settle()).web.roll_out(tag="2", **volume)
+    assert await decide(shop) == (decision, "Declared")
+    assert ("LocalData" in list_codes(shop)) is (decision == "Ask")
+
+
+@pytest.mark.parametrize(("event", "codes"), [("", []), ("edit", ["ChangedSecret"]), ("no metric", ["UnknownSecret"])])
+async def test_a_rollback_starts_no_pod_on_a_secret_that_may_have_changed(event, codes):
+    shop = PresetShop(lambda _: {}, rollback="", **SINGLE)
+    if event == "no metric":
+        scrape = shop.world.prometheus.exporters["kube-state-metrics"]
+        shop.world.prometheus.exporters["kube-state-metrics"] = lambda: (s for s in scrape() if "secret" not in s[0])
+    shop.world.apply(kinds.SECRET, "shop", {"metadata": {"name": "database"}, "data": DATABASE})
+    shop.web.roll_out(container=READS_SECRET)
+    await shop.settle()
+    if event == "edit":
+        shop.world.edit(kinds.SECRET, "shop", "database", data={"DATABASE_URL": "postgres://copy.db.example.com/o"})
+    await shop.run(120)
+    shop.web.roll_out(tag="3", container=READS_SECRET)
+    assert await decide(shop) == ("Ask" if codes else "Apply", "NeverStarted")
+    assert list_codes(shop) == codes
