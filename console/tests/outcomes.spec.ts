@@ -151,6 +151,8 @@ test("a traffic block can be lifted", async ({ page }) => {
   await page.goto("/docs");
   await post(page, "demo/clock", { speed: 120 });
   await post(page, "demo/scenarios/ddos");
+  await openIncident(page, { namespace: "search", phase: "AwaitingApproval" });
+  await decide(page, "Approve");
   await openIncident(page, { namespace: "search", phase: "Resolved" });
   await decide(page, "Lift");
   await expect(getRegion(page, "Verdict")).toContainText(/visitor@example.com lifted that; recovery was verified/);

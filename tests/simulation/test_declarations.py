@@ -90,3 +90,18 @@ async def test_an_existing_address_and_a_credential_are_vetoes(url, codes):
     (await shop.settle()).web.roll_out(env={"DATABASE_URL": url})
     autonomy = await shop.decide()
     assert ([c.code for c in autonomy.concerns], autonomy.decision) == (codes, "Ask" if codes else "Apply"), autonomy
+
+
+async def test_never_also_stops_a_recommendation_for_git():
+    shop = await PresetShop(fail_if(lambda c: c.tag == "2")).settle()
+    flux = {"kustomize.toolkit.fluxcd.io/name": "shop", "kustomize.toolkit.fluxcd.io/namespace": "flux-system"}
+
+    def manage(old):
+        return old | {"metadata": old["metadata"] | {"labels": old["metadata"].get("labels", {}) | flux}}
+
+    shop.world.api.change(kinds.DEPLOYMENT, "shop", "web", manage, manager="kustomize-controller")
+    declare(shop, "never")
+    shop.web.roll_out(tag="2")
+    await shop.decide()
+    assert "RollbackForbidden" in [plan.reason for plan in shop.status.rejected_plans]
+    assert shop.status.plan.only_asks

@@ -33,10 +33,12 @@ def merge(old: Object, patch: Object) -> Object:
 
 
 class Shop:
-    def __init__(self, *, applied: bool = False, program: Program = application, **spec: Any) -> None:
+    def __init__(
+        self, *, applied: bool = False, program: Program = application, rollback: str = "safe", **spec: Any
+    ) -> None:
         self.world = World(1)
         self.system = RehearsedSystem(self.world, policies=[build_policy(Mode.AUTO, **spec)])
-        self.world.add_namespace("shop", managed=True, rollback="safe")
+        self.world.add_namespace("shop", managed=True, rollback=rollback)
         self.world.add_node("node", cpu="32", memory="64Gi")
         create = self.world.kubectl_apply if applied else self.world.apply
         create(kinds.CONFIG_MAP, "shop", {"metadata": {"name": "web"}, "data": SETTINGS})
@@ -108,7 +110,7 @@ async def test_revert_keeps_an_older_edit_by_the_same_field_manager(seconds_betw
 
 @pytest.mark.parametrize("source", ["ConfigMap", "Helm", "env"])
 async def test_larger_data_set_gets_more_memory(source: str) -> None:
-    shop = Shop()
+    shop = Shop(rollback="")
     if source == "env":
         shop.web.roll_out(env={"DATASET_MB": "100"})
         await shop.system.engine.run(seconds=900)

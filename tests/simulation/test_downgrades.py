@@ -28,7 +28,13 @@ async def release_twice(new, change_cause="", **options):
     "release", [crash(), Behaviour(accepts_probes=lambda: False), Behaviour(memory_bytes=900 * MIB, ready_after=20)]
 )
 async def test_the_rollback_of_an_unready_image_on_a_volume_is_offered(release):
-    app = App(lambda c: Behaviour() if c.tag == "1" else release, replicas=3, members="OrderedReady", has_volume=True)
+    app = App(
+        lambda c: Behaviour() if c.tag == "1" else release,
+        replicas=3,
+        members="OrderedReady",
+        has_volume=True,
+        rollback="",
+    )
     await app.wait()
     app.release()
     await app.wait(240)
@@ -68,8 +74,8 @@ async def test_the_rollback_past_a_release_whose_logs_are_gone_needs_approval(st
     await app.expect_request("RollbackRollout", "also discards revision 2")
 
 
-async def test_a_restart_of_a_bad_release_loses_its_first_log_so_the_rollback_needs_approval():
-    app = await App(lambda c: Behaviour() if c.tag == "1" else crash()).wait()
+async def test_a_restart_of_a_bad_release_loses_its_first_log_and_the_request_says_so():
+    app = await App(lambda c: Behaviour() if c.tag == "1" else crash(), rollback="", strategy="Recreate").wait()
     app.release()
     await app.wait(20)
     app.restart()

@@ -26,7 +26,7 @@ async def test_a_dependencys_release_is_rolled_back_on_the_callers_series():
     world.add_node("node-1")
     for name, consent in {"shop": {FORWARD_ALERTS_TO: "bank"}, "bank": {ACCEPT_ALERTS_FROM: "shop"}}.items():
         metadata = world.add_namespace(name, managed=True, rollback="safe")["metadata"]
-        world.edit(kinds.NAMESPACE, None, name, metadata={**metadata, "annotations": consent})
+        world.edit(kinds.NAMESPACE, None, name, metadata={**metadata, "annotations": metadata["annotations"] | consent})
 
     async def receive_only_shop(payload):
         await system.receive(payload | {"alerts": [a for a in payload["alerts"] if a["labels"]["namespace"] == "shop"]})

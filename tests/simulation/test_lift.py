@@ -23,6 +23,9 @@ async def play(monkeypatch, name):
     await demo.controls.reset()
     await demo.post(f"demo/scenarios/{name}")
     await demo.run_until_idle()
+    if name == "ddos":
+        await demo.decide(OUTAGES[name].team, "approve")
+        await demo.run_until_idle()
     return demo, demo.find_planned(OUTAGES[name].team)
 
 

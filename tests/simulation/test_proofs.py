@@ -49,7 +49,7 @@ async def test_a_missing_image_never_started():
     ],
 )
 async def test_a_field_that_kubernetes_blames_is_restored(container):
-    shop = await PresetShop(lambda _: {}, rollback="", **SINGLE).settle()
+    shop = await PresetShop(lambda _: {"port": 8080}, rollback="", **SINGLE).settle()
     shop.web.roll_out(container=container)
     assert await decide(shop) == ("Apply", "RejectedField")
 

@@ -10,7 +10,7 @@ from incident_commander._fixes.actions.patch.action import get_replay_parameters
 from incident_commander._fixes.gitops.plans import list_deliveries
 from incident_commander._fixes.planning.policy import get_bounds
 from incident_commander.api.gitops import Delivery
-from incident_commander.api.plan import ActionName, Step
+from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.runbook import Runbook
 
@@ -46,3 +46,9 @@ def unwrap_proposal(
     return CATALOGUE[ActionName(parameters.pop("action"))].plan(
         situations[str(step.target)], parameters, bounds=get_bounds(policy), issued_at=now, step_name=step.name
     )
+
+
+def unwrap_plan(plan: Plan, situations: Mapping[str, Situation], policy: RemediationPolicy | None) -> Plan:
+    """Return the plan with the writes that it recommends making in git."""
+    steps = [unwrap_proposal(step, situations, policy, plan.issued_at) for step in plan.steps]
+    return plan.model_copy(update={"steps": steps})

@@ -26,7 +26,7 @@ from incident_commander._fixes.planning.custom_fixes import require_offered
 from incident_commander._fixes.planning.custom_resources import require_field_offered, resolve_resource
 from incident_commander._fixes.planning.data import require_data_kept
 from incident_commander._fixes.planning.delegation import may_delegate, require_only_delegated
-from incident_commander._fixes.planning.delivery import choose_delivery, unwrap_proposal
+from incident_commander._fixes.planning.delivery import choose_delivery, unwrap_plan, unwrap_proposal
 from incident_commander._fixes.planning.deployments import (
     NO_WIDENING,
     Widening,
@@ -469,7 +469,7 @@ def derive(
         require_field_offered(incident, runbook, step, situations[str(step.target)].target)
     plan = extend_verification(incident, plan)
     plan = plan.model_copy(update={"reverts_invalid_edit": reverts_invalid_edit(plan, hypothesis, situations) or None})
-    require_no_barrier(list_writes(plan, situations))
+    require_no_barrier(list_writes(unwrap_plan(plan, situations, policy), situations))
     require_data_kept(plan, hypothesis, situations)
     require_startable(list_writes(plan, situations))
     require_backends_kept(plan, situations)

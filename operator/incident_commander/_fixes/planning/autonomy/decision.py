@@ -17,7 +17,7 @@ from incident_commander._fixes.planning.autonomy.harm import measure_harm
 from incident_commander._fixes.planning.autonomy.link import measure_link
 from incident_commander._fixes.planning.autonomy.way_back import (
     advise_declaration,
-    follows_revert,
+    follows_other_write,
     judge_way_back,
     look_up,
     read_certified_findings,
@@ -83,7 +83,7 @@ def explain_stricter_policy(name: str, policy: RemediationPolicy | None) -> str 
 def _explain_missing_proof(write: Write) -> str | None:
     """Look the write up again. An earlier write of the plan changes the pods, so then only a barrier stops it."""
     plan = write.plan
-    if follows_revert(plan, write.step):
+    if follows_other_write(plan, write.step):
         return None
     answer = look_up(write, read_certified_findings(plan))
     is_first = write.step.name == next((step.name for step in plan.steps if step.verb is not Verb.NONE), None)

@@ -112,7 +112,7 @@ def judge_way_back(derivation: Derivation, writes: Sequence[Write]) -> WayBackAn
         )
     except Refusal:
         return _NO_PROOF
-    answers = [look_up(write, findings) for write in writes if not follows_revert(plan, write.step)]
+    answers = [look_up(write, findings) for write in writes if not follows_other_write(plan, write.step)]
     return max(answers, key=lambda answer: answer.way_back.value, default=_NO_PROOF)
 
 
@@ -128,9 +128,10 @@ def read_certified_findings(plan: Plan) -> Findings:
     )
 
 
-def follows_revert(plan: Plan, step: Step) -> bool:
-    """Return True if the step only makes pods take up what another step of the plan restores."""
-    return (step.action in POD_REPLACEMENTS or is_retry(step)) and any(map(find_source, plan.steps))
+def follows_other_write(plan: Plan, step: Step) -> bool:
+    """Return True if the step only makes pods take up what another step of the plan writes."""
+    is_reload = (step.action in POD_REPLACEMENTS or is_retry(step)) and any(map(find_source, plan.steps))
+    return is_reload or (step.replaces_stuck_pod and any(other.changes_pod_template for other in plan.steps))
 
 
 def look_up(write: Write, findings: Findings) -> WayBackAnswer:
