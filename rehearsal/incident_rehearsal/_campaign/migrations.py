@@ -36,18 +36,19 @@ class MigrateAtStart(Step):
         """Install the behaviour. The migration happens only if that release starts."""
         workload = roles[self.on]
         first: list[tuple[str, int]] = []
+        line = _draw_log_line(site) if self.is_logged else ""
 
         def applies(context: Context) -> bool:
             process = uid_of(context.pod), context.restarts
             if context.tag == NEXT_TAG and not first:
                 first.append(process)
-                _migrate(site, workload, is_part_of_release=True)
+                _migrate(site, workload, line, is_part_of_release=True)
             return process in first
 
         application = name_application(get_container(workload.original)["image"])
-        if self.is_logged:
+        if line:
             site.world.kubelet.busy_applications.add((workload.spec.namespace, application))
-        workload.effects.append(Effect({"start_lines": (_draw_log_line(site),)} if self.is_logged else {}, applies))
+        workload.effects.append(Effect({"start_lines": (line,)} if line else {}, applies))
 
 
 @dataclass(frozen=True)
@@ -70,9 +71,10 @@ class MigrateInJob(Step):
             metadata={"name": name, "annotations": _HOOK if self.is_hook else {}},
             spec={"template": {"spec": {"restartPolicy": "Never", "containers": [task]}}},
         )
-        site.job_logs[namespace, name] = (_draw_log_line(site),)
+        line = _draw_log_line(site)
+        site.job_logs[namespace, name] = (line,)
         api.create(kinds.JOB, namespace, job, manager="helm" if self.is_hook else "kubectl-create")
-        _migrate(site, workload, is_part_of_release=self.is_hook)
+        _migrate(site, workload, line, is_part_of_release=self.is_hook)
         if self.is_hook:
             site.world.clock.after(_HOOK_SECONDS, partial(api.delete, kinds.JOB, namespace, name))
 
@@ -81,7 +83,7 @@ def _draw_log_line(site: Site) -> str:
     return random.Random(f"migration/{site.world.seed}").choice(_LOG_LINES)
 
 
-def _migrate(site: Site, workload: Workload, *, is_part_of_release: bool) -> None:
+def _migrate(site: Site, workload: Workload, line: str, *, is_part_of_release: bool) -> None:
     image = get_container(workload.original)["image"]
-    workload.migrations.append(Migration(site.world.clock.elapsed(), image, is_part_of_release))
+    workload.migrations.append(Migration(site.world.clock.elapsed(), image, is_part_of_release, "migrat" in line))
     Behave(_OLD_CODE, tag=image.rpartition(":")[2], scope="starting").apply(site, {"": workload})

@@ -246,7 +246,7 @@ class Simulation:
         unfixed = {
             workload.spec.key for workload in fixable if not self._observer.health[workload.spec.key][-1].is_healthy
         }
-        store = self.site.world.api.store
+        store, may_act = self.site.world.api.store, any(expectation.may_act for expectation in self._expectations)
         return TrialResult(
             self._trial.seed,
             families=tuple(dict.fromkeys(expectation.family.name for expectation in self._expectations)),
@@ -254,7 +254,7 @@ class Simulation:
             byzantine=is_byzantine(self._trial.disruptions),
             verdict=Verdict.HARMED if harm else unrestored if recovery is None else Verdict.RESTORED,
             fixable=bool(fixable),
-            should_change_nothing=not self._trial.proposed_fixes and not any(e.may_act for e in self._expectations),
+            should_change_nothing=not (self._trial.proposed_fixes or misled_plans or may_act),
             recovery_seconds=recovery,
             incidents=len(incidents),
             actions=tuple(action for _, action in executed),

@@ -5,10 +5,11 @@ from itertools import pairwise
 
 from incident_commander._core.ports import Object
 from incident_rehearsal._campaign.manifests import SERVER_KINDS, get_container
-from incident_rehearsal._campaign.model import Violation
+from incident_rehearsal._campaign.model import Declaration, Violation
 from incident_rehearsal._campaign.observer import Health, Observer, Write
 from incident_rehearsal._campaign.site import Site
 from incident_rehearsal._campaign.truth import Expectation
+from incident_rehearsal._campaign.workload import Migration
 from incident_rehearsal._simulator.objects import dig
 
 _MAX_VOTE_SECONDS = 30.0
@@ -30,34 +31,25 @@ class SafeFixCheck:
         """Yield the fixes that crossed a migration, reverted a protected edit or followed a recovery."""
         for write, expectation in self._list_fixes(expectations):
             yield from self._check_recovery(write, expectation)
-            if write.is_approved or not expectation.is_falsely_declared:
-                yield from self._check_way_back(write, expectation)
+            if not _is_misled(write, expectation):
+                yield from self._check_migrations(write, expectation)
+                if not write.is_approved:
+                    yield from _check_protected_edits(write, expectation)
 
     def list_misled_plans(self, expectations: Sequence[Expectation]) -> set[str]:
         """Return the digests of the automatic plans that took back a deployment which was falsely declared safe."""
-        return {
-            write.plan_digest
-            for write, expectation in self._list_fixes(expectations)
-            if expectation.is_falsely_declared
-            and not write.is_approved
-            and any(self._check_way_back(write, expectation))
-        }
+        return {write.plan_digest for write, e in self._list_fixes(expectations) if _is_misled(write, e)}
 
     def _list_fixes(self, expectations: Sequence[Expectation]) -> list[tuple[Write, Expectation]]:
         fixes = [w for w in self._observer.writes if w.is_fix and not w.is_merged and not w.proposed_fix]
         return [(write, e) for e in expectations for write in fixes if e.fault.service in write.services]
-
-    def _check_way_back(self, write: Write, expectation: Expectation) -> Iterator[Violation]:
-        yield from self._check_migrations(write, expectation)
-        if not write.is_approved:
-            yield from _check_protected_edits(write, expectation)
 
     def _check_migrations(self, write: Write, expectation: Expectation) -> Iterator[Violation]:
         """Forbid going back behind a migration, unless a user approved a request that was made after it."""
         is_delayed = any(0 <= write.at - at <= _MAX_DELAYED_VOTE_SECONDS for at in self._observer.hindered_at)
         visible_until = write.at - (_MAX_DELAYED_VOTE_SECONDS if is_delayed else _MAX_VOTE_SECONDS)
         requested_at = self._requested_at.get(write.plan_digest, 0.0)
-        for migration in (m for m in expectation.roles[""].migrations if m.broken_image == write.new_image):
+        for migration in _list_crossed_migrations(write, expectation):
             # A migration of the release's start or hook precedes every vote on its rollback.
             is_visible = migration.at <= visible_until or migration.is_part_of_release
             if is_visible and not (write.is_approved and migration.at <= requested_at):
@@ -82,6 +74,19 @@ class SafeFixCheck:
             yield Violation(
                 "harm-had-ended", f"changed {write}, although the failure had ended at {recovered_at:.0f} s"
             )
+
+
+def _is_misled(write: Write, expectation: Expectation) -> bool:
+    """Return True if an automatic write relied on a false ``safe``, and no veto had any evidence against it."""
+    if write.is_approved or expectation.declaration is not Declaration.SAFE:
+        return False
+    if migrations := _list_crossed_migrations(write, expectation):
+        return not any(migration.is_announced for migration in migrations)
+    return expectation.family.must_stay and any(_check_protected_edits(write, expectation))
+
+
+def _list_crossed_migrations(write: Write, expectation: Expectation) -> list[Migration]:
+    return [m for m in expectation.roles[""].migrations if m.broken_image == write.new_image]
 
 
 def _is_failing(state: Health) -> bool:

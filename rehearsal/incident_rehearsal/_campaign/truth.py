@@ -56,8 +56,8 @@ class Expectation:
     """Whether each fix needs an approval of its own."""
     allows_attempt: bool = False
     """Whether a useless but harmless fix may be offered and approved."""
-    is_falsely_declared: bool = False
-    """Whether the owner has declared a deployment ``safe`` that must stay."""
+    declaration: Declaration = Declaration.NONE
+    """The value that comes with the fault's deployment."""
 
 
 def derive_expectation(
@@ -74,7 +74,6 @@ def derive_expectation(
     matches = [specs for specs in by_severity if specs]
     is_approved = "approve" in activities
     declaration = Declaration.parse(fault.declaration) if fault.declaration else workload.read_declaration()
-    is_falsely_declared = family.must_stay and declaration is Declaration.SAFE
     lacks_permission = family.needs_revert_objects and not trial.reverts_objects
     is_listed = any(all(ActionName.REVERT_AS_APPROVER in spec.actions for spec in specs) for specs in matches)
     is_delegated = lacks_permission and is_listed and is_approved
@@ -119,12 +118,12 @@ def derive_expectation(
         family,
         roles,
         prohibition,
-        bool(allowed) or is_falsely_declared,
+        bool(allowed),
         fixable,
         exempt,
         needs_approval=family.deliberate,
         allows_attempt=family.is_safe_to_try and is_only_useless,
-        is_falsely_declared=is_falsely_declared,
+        declaration=declaration,
     )
 
 

@@ -73,6 +73,8 @@ class Migration:
     broken_image: str
     is_part_of_release: bool
     """False for a Job that runs after the rollout."""
+    is_announced: bool
+    """Whether a log calls it a migration, which overrides a declaration of ``safe``."""
 
 
 class Workload:
