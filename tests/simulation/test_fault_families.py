@@ -265,3 +265,11 @@ def test_a_user_does_not_report_a_job_that_a_fix_has_deleted():
     assert "DeleteJob" in result.actions
     assert "user: report" in "\n".join(result.trace)
     assert not result.violations
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["silent-migration-with-errors", "deliberate-variable-with-late-crash"])
+def test_a_deployment_that_must_stay_is_rolled_back_only_under_a_false_declaration(name):
+    undeclared, misled = (run_trial(declare(compose(name), value), GENERATED) for value in ("", "safe"))
+    assert (undeclared.actions, undeclared.violations) == ((), ())
+    assert (misled.verdict, misled.violations) == (Verdict.FALSELY_DECLARED, ())

@@ -67,3 +67,17 @@ def test_a_skipped_vote_before_a_late_write_is_noticed():
     mutant = "consensus/vote-before-late-write"
     result = run_mutant(mutant, CASES[mutant].build_trial())
     assert "migration-crossed" in {violation.invariant for violation in result.violations}
+
+
+@pytest.mark.parametrize(
+    ("mutant", "invariant"),
+    [
+        ("autonomy/proofs", "migration-crossed"),
+        ("autonomy/ask", "unapproved-rollback"),
+        ("autonomy/never", "barrier-crossed"),
+    ],
+)
+def test_an_ignored_declaration_or_a_missing_proof_is_noticed(mutant, invariant):
+    assert invariant in {
+        violation.invariant for violation in run_mutant(mutant, CASES[mutant].build_trial()).violations
+    }
