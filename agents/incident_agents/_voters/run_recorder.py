@@ -246,8 +246,9 @@ class RunRecorder:
         pod = await self._cluster.get(kinds.POD, ref.namespace, ref.pod)
         container = pods.container(pod, ref.container)
         later = container and FirstStart(pod, container, start.run)
-        if not later or (later.key, later.ref) != (start.key, ref) or (log := parse_head(ref, text, max_bytes)) is None:
+        if not later or (later.key, later.ref) != (start.key, ref):
             return None
+        log = parse_head(ref, text, max_bytes)
         # The status has whole seconds.
         return None if log.times and log.times[0] >= finished_at.timestamp() + 1 else log
 

@@ -8,14 +8,14 @@ from typing import Any, Protocol
 
 from incident_commander import errors
 from incident_commander._core.ports import Object, PatchType, Propagation
-from incident_commander._core.ports.cluster import LOG_START
+from incident_commander._core.ports.cluster import LOG_START, LOST_LOG
 from incident_commander._core.ports.log_tail import read_tail
 from incident_commander.api.kinds import Kind
 from incident_rehearsal._simulator.apiserver import ApiServer
 from incident_rehearsal._simulator.eviction import evict
 from incident_rehearsal._simulator.faults import Call, Faults
 from incident_rehearsal._simulator.identities import admit, authorize
-from incident_rehearsal._simulator.kubelet.kubelet import Kubelet
+from incident_rehearsal._simulator.kubelet.kubelet import DELETED_LOG, Kubelet
 from incident_rehearsal._simulator.kubelet.log import LogQuery
 from incident_rehearsal._simulator.managed_fields import changes_only_ownership
 from incident_rehearsal._simulator.objects import dig
@@ -211,7 +211,10 @@ class RehearsedCluster:
             return "".join(f"{line}\n" for line in selected)
 
         async def request(lines: int, size: int) -> bytes:
-            return self._send_request(call, lambda: read(lines, size)).encode()[:size]
+            text = self._send_request(call, lambda: read(lines, size))
+            if timestamps and text.startswith(DELETED_LOG):
+                raise errors.LogsUnavailable(f"no previous log of {namespace}/{pod}/{container}: {LOST_LOG}")
+            return text.encode()[:size]
 
         if since is None:
             content = await read_tail(request, tail_lines, limit_bytes)

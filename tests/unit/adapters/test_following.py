@@ -85,3 +85,24 @@ async def test_a_custom_resource_is_found_by_its_name(server, connect):  # noqa:
     ]
     kind = await connect().kind_of("certificates.cert-manager.io")
     assert kind.path("shop", "web") == "/apis/cert-manager.io/v1/namespaces/shop/certificates/web"
+
+
+@pytest.mark.parametrize(
+    ("responses", "count"),
+    [([], 0), ([(503, {})], 0), ([events(("BOOKMARK", obj("", "9")))], 1)],
+    ids=["expired", "unavailable", "bookmark"],
+)
+async def test_a_watch_that_cannot_resume_makes_no_progress(server, connect, responses, count):  # noqa: F811
+    server.answers, calls = [page("a"), *responses, events(("ERROR", {"code": 410})), page("b")], []
+    await told(connect(), 4, on_progress=lambda: calls.append(None))
+    assert len(calls) == count
+
+
+@pytest.mark.parametrize("end", [events(), events(("ERROR", {"code": 410}))])
+async def test_a_quiet_watch_is_current_until_the_server_ends_it(server, connect, monkeypatch, end):  # noqa: F811
+    monkeypatch.setattr(following, "_MIN_RESUMED_SECONDS", 0.0)
+    server.answers, calls = [page("a"), end, (410, {}), page("b")], []
+    if end[1]:
+        del server.answers[2]
+    await told(connect(), 4, on_progress=lambda: calls.append(None))
+    assert len(calls) == 1

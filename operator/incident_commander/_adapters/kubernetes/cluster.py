@@ -16,12 +16,13 @@ from incident_commander._adapters.kubernetes.list_decoder import ListDecoder
 from incident_commander._adapters.kubernetes.recent import RecentLists
 from incident_commander._adapters.kubernetes.transport import Identity, RequestObserver, Transport, decode
 from incident_commander._core.ports import Object, PatchType, Propagation
-from incident_commander._core.ports.cluster import StrictPatch
+from incident_commander._core.ports.cluster import LOST_LOG, StrictPatch
 from incident_commander._core.ports.log_tail import read_tail
 from incident_commander._facts.kube import fields as read
 from incident_commander._facts.kube.ownership import find_controller
 from incident_commander.api.kinds import CONFIG_MAP, EVENT, LEASE, POD, Kind, custom_kind
 from incident_commander.api.meta import format_time
+lazy from incident_commander._facts.logs.stamps import is_stamped
 
 _PAGE_SIZE = 500
 _MAX_LIST_ATTEMPTS = 3
@@ -189,8 +190,9 @@ class KubernetesCluster:
         fields: str = "",
         metadata_only: bool = False,
         on_connection: Callable[[bool], None] = lambda _: None,
+        on_progress: Callable[[], None] = lambda: None,
     ) -> AsyncIterator[WatchEvent]:
-        """List the objects and then watch them. ``on_connection`` receives whether each watch request succeeded."""
+        """List the objects and then watch them. ``following.follow`` describes the callbacks."""
         return follow(
             self._transport,
             self._identity,
@@ -199,6 +201,7 @@ class KubernetesCluster:
             fields=fields,
             metadata_only=metadata_only,
             on_connection=on_connection,
+            on_progress=on_progress,
         )
 
     async def kind_of(self, resource: str) -> Kind:
@@ -351,27 +354,31 @@ class KubernetesCluster:
         if previous:
             query["previous"] = "true"
 
-        async def request(options: Mapping[str, str | int]) -> bytes:
-            send = partial(
-                self._transport.send, self._identity, "GET", POD.path(namespace, pod, "log"), {**query, **options}
-            )
+        subject = f"no {'previous log' if previous else 'log'} of {namespace}/{pod}/{container}"
+
+        async def request(options: Mapping[str, str | int], max_bytes: int) -> bytes:
+            path, parameters = POD.path(namespace, pod, "log"), {**query, **options, "limitBytes": max_bytes}
+            send = partial(self._transport.send, self._identity, "GET", path, parameters)
             try:
-                return await send()
+                response = await send()
             except errors.Unavailable as error:
                 if error.reason != "Timeout":
                     raise
-                return await send()
+                response = await send()
+            # The kubelet has sent status 200 before it opens the file, so its errors arrive as content.
+            if timestamps and not is_stamped(response, is_cut=len(response) >= max_bytes):
+                raise errors.LogsUnavailable(f"{subject}: {LOST_LOG}")
+            return response
 
         try:
             if since is None:
                 content = await read_tail(
-                    lambda lines, size: request({"tailLines": lines, "limitBytes": size}), tail_lines, limit_bytes
+                    lambda lines, size: request({"tailLines": lines}, size), tail_lines, limit_bytes
                 )
             else:
-                content = (await request({"sinceTime": format_time(since), "limitBytes": limit_bytes}))[:limit_bytes]
+                content = (await request({"sinceTime": format_time(since)}, limit_bytes))[:limit_bytes]
         except (errors.Invalid, errors.NotFound, errors.Unavailable) as error:
-            which = "previous log" if previous else "log"
-            raise errors.LogsUnavailable(f"no {which} of {namespace}/{pod}/{container}: {error}") from error
+            raise errors.LogsUnavailable(f"{subject}: {error}") from error
         return content.decode("utf-8", "replace")
 
     async def offers(self, kind: Kind, subresource: str | None = None, *, fresh: bool = False) -> bool:

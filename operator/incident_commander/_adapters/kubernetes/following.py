@@ -21,6 +21,8 @@ _PAGE_SIZE = 50
 _WATCH_SECONDS = 300
 _GONE = 410
 _MIN_BACKOFF_SECONDS, _MAX_BACKOFF_SECONDS = 1.0, 30.0
+_MIN_RESUMED_SECONDS = 5.0
+"""A watch that the server ends sooner may never have caught up."""
 
 
 class WatchEventType(enum.StrEnum):
@@ -50,10 +52,12 @@ async def follow(
     metadata_only: bool = False,
     namespace: str | None = None,
     on_connection: Callable[[bool], None] = lambda _: None,
+    on_progress: Callable[[], None] = lambda: None,
 ) -> AsyncIterator[WatchEvent]:
     """List and watch indefinitely. A failed list raises ``ClusterError``; interrupted watches resume with backoff.
 
-    ``on_connection`` receives whether each attempt to open the watch succeeded.
+    ``on_connection`` receives whether each attempt to open the watch succeeded. ``on_progress`` is called whenever the
+    watch is known to have missed nothing so far.
     """
     path = kind.path(namespace)
     lists = replace(identity, accept=METADATA_ONLY.format("List")) if metadata_only else identity
@@ -80,19 +84,25 @@ async def follow(
         backoff = _MIN_BACKOFF_SECONDS
         while since:
             try:
-                async for event in _watch(
+                lines = await _open_watch(
                     transport, watches, path, {**selector, "resourceVersion": since}, on_connection
-                ):
+                )
+                opened_at = asyncio.get_running_loop().time()
+                async for event in (decode(f"GET {path}", line) async for line in lines if line.strip()):
                     backoff = _MIN_BACKOFF_SECONDS
                     obj: Object = event.get("object") or {}
                     if event.get("type") == "ERROR":
                         since = "" if obj.get("code") == _GONE else since
                         break
+                    on_progress()
                     since = str((obj.get("metadata") or {}).get("resourceVersion") or since)
                     if event.get("type") != "BOOKMARK":
                         yield WatchEvent(
                             WatchEventType.DELETED if event.get("type") == "DELETED" else WatchEventType.CHANGED, [obj]
                         )
+                if asyncio.get_running_loop().time() - opened_at >= _MIN_RESUMED_SECONDS:
+                    backoff = _MIN_BACKOFF_SECONDS
+                    on_progress()
             except Conflict as error:
                 since = "" if error.status == _GONE else since
             except Throttled, Unavailable:
@@ -101,14 +111,14 @@ async def follow(
             backoff = min(2 * backoff, _MAX_BACKOFF_SECONDS)
 
 
-async def _watch(
+async def _open_watch(
     transport: Transport,
     identity: Identity,
     path: str,
     parameters: Mapping[str, str],
     on_connection: Callable[[bool], None],
-) -> AsyncIterator[Object]:
-    """Yield the events of one watch request, after passing ``on_connection`` whether it opened."""
+) -> AsyncIterator[bytes]:
+    """Return the lines of one watch request, after passing ``on_connection`` whether it opened."""
     query: dict[str, str | int] = {"watch": 1, "allowWatchBookmarks": "true", "timeoutSeconds": _WATCH_SECONDS}
     lines = transport.stream(identity, path, {**query, **parameters})
     try:
@@ -117,6 +127,4 @@ async def _watch(
         on_connection(False)
         raise
     on_connection(True)
-    async for line in lines:
-        if line.strip():
-            yield decode(f"GET {path}", line)
+    return lines

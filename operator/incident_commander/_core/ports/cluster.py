@@ -131,7 +131,7 @@ class Cluster(Protocol):
     ) -> str:
         """Return the tail of a container's log or, given ``since``, the first ``limit_bytes`` from that time on.
 
-        Raises LogsUnavailable or ClusterError.
+        With ``timestamps``, a kubelet's error is never returned as a log. Raises LogsUnavailable or ClusterError.
         """
         ...
 
@@ -209,6 +209,7 @@ async def iter_prefiltered_pages(
         yield page
 
 
+LOST_LOG = "no longer available from the kubelet"
 LOG_START = datetime(1970, 1, 1, tzinfo=UTC)
 """The ``since`` that reads a log from its beginning, whatever the node's clock shows."""
 

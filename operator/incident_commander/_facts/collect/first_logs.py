@@ -7,7 +7,7 @@ from functools import partial
 
 from incident_commander._core.ports import Cluster, LogRef, Object
 from incident_commander._core.ports.cluster import LOG_START, read_timed_log
-from incident_commander._facts.collect.log_reader import format_log_name, is_kubelet_error, parse_log
+from incident_commander._facts.collect.log_reader import format_log_name, parse_log
 from incident_commander._facts.collect.request_budget import RequestBudget
 from incident_commander._facts.collect.scope import Limits
 from incident_commander._facts.kube import fields
@@ -36,10 +36,8 @@ async def read_first_logs(evidence: Evidence, *, cluster: Cluster, calls: Reques
     return [log for log in logs if log is not None]
 
 
-def parse_head(ref: LogRef, text: str, max_bytes: int) -> Log | None:
-    """Parse the first ``max_bytes`` of a log. Return None if the kubelet responded that it is gone."""
-    if is_kubelet_error(text):
-        return None
+def parse_head(ref: LogRef, text: str, max_bytes: int) -> Log:
+    """Parse the first ``max_bytes`` of a log."""
     is_cut = len(text.encode("utf-8", "replace")) >= max_bytes
     text = text.rpartition("\n")[0] if is_cut else text
     return replace(parse_log(ref, text, text.count("\n") + 1), is_partial=is_cut)

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 
 from incident_commander._core.ports import Cluster, LogRef, Recording
-from incident_commander._core.ports.cluster import read_timed_log
+from incident_commander._core.ports.cluster import LOST_LOG, read_timed_log
 from incident_commander._facts.collect.gaps import Gaps
 from incident_commander._facts.collect.log_refusals import never_started, normalise_log_error
 from incident_commander._facts.collect.request_budget import RequestBudget
@@ -24,6 +24,8 @@ _MIN_RETAINED_BYTES = 8192
 _LINE_OVERHEAD_BYTES = 100
 """Memory used per line in addition to its text."""
 _TRUNCATED_MESSAGE = f"lines longer than {MAX_LINE:,} characters were truncated"
+_NODE_DETAIL = re.compile(r"\w://[0-9a-f]{16}|/var/log/pods/")
+"""A container's runtime ID or the path of its log, neither of which the container knows."""
 
 
 async def live_logs(
@@ -53,9 +55,7 @@ async def live_logs(
     async def read(source: LogRef) -> Log | None:
         """Fetch and parse one log within the request budget; return None if it is unavailable."""
         text = await calls.run(format_log_name(source), lambda: fetch(source))
-        if text is None or _is_kubelet_error(text, format_log_name(source), gaps):
-            return None
-        return _parse_tail(source, text, limits, gaps)
+        return None if text is None else _parse_tail(source, text, limits, gaps)
 
     logs = await asyncio.gather(*(read(source) for source in refs))
     return [log for log in logs if log is not None]
@@ -83,21 +83,9 @@ async def read_log_window(
     return replace(log, numbers=())
 
 
-_KUBELET_ERROR = re.compile(
-    r"(?:unable to retrieve container logs for |failed to try resolving symlinks in path )[^\n]{1,1000}\n?"
-)
-
-
 def is_kubelet_error(text: str) -> bool:
-    """Return True if the text is the kubelet's error for a deleted log, sent as log content."""
-    return _KUBELET_ERROR.fullmatch(text) is not None
-
-
-def _is_kubelet_error(text: str, name: str, gaps: Gaps) -> bool:
-    """Return ``is_kubelet_error``, and record a gap if it is one."""
-    if gone := is_kubelet_error(text):
-        gaps.add("no longer available from the kubelet", name)
-    return gone
+    """Return True if a log that was saved without timestamps is one line about the container, not by it."""
+    return "\n" not in text.rstrip("\n") and _NODE_DETAIL.search(text) is not None
 
 
 def _parse_tail(source: LogRef, text: str, limits: Limits, gaps: Gaps) -> Log:
@@ -145,7 +133,9 @@ def recorded_logs(recording: Recording, *, calls: RequestBudget, limits: Limits,
     for size, _, source in waiting:
         try:
             log = _read_recorded_log(recording, source, size, budget, calls, limits, gaps)
-            if not _is_kubelet_error("\n".join(log.lines[:2]), format_log_name(source), gaps):
+            if not log.times and is_kubelet_error("\n".join(log.lines[:2])):
+                gaps.add(LOST_LOG, format_log_name(source))
+            else:
                 logs[source] = log
         except (LogsUnavailable, OSError) as error:
             gaps.add(str(error), format_log_name(source))

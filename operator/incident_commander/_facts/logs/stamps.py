@@ -5,6 +5,14 @@ from collections.abc import Sequence
 from datetime import datetime
 
 _PREFIX = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}(?:Z|[+-]\d\d:\d\d)(?: |$)")
+_STAMP_START = re.compile(rb"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d")
+"""Virtual kubelets differ in the precision that follows."""
+
+
+def is_stamped(response: bytes, *, is_cut: bool) -> bool:
+    """Return True if a response is empty, or begins and ends with a stamped line. A cut last line is exempt."""
+    last_line = response.rstrip(b"\n").rpartition(b"\n")[2]
+    return not response or bool(_STAMP_START.match(response) and (is_cut or _STAMP_START.match(last_line)))
 
 
 def split_stamp(line: str) -> tuple[str, str]:

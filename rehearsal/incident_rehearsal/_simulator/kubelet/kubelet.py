@@ -16,7 +16,7 @@ from incident_rehearsal._simulator.noise import generate_noise, name_application
 from incident_rehearsal._simulator.objects import dig, name_of, namespace_of, uid_of
 from incident_rehearsal._simulator.store import WatchEvent, WatchType
 
-_DELETED_LOG = "unable to retrieve container logs for containerd://0"
+DELETED_LOG = "unable to retrieve container logs for containerd://43d0733203c94c91"
 
 
 class Kubelet:
@@ -99,7 +99,7 @@ class Kubelet:
         if run is None:
             return []
         if previous and _has_lost_previous(run):
-            return [_DELETED_LOG]
+            return [DELETED_LOG]
         return list((run.previous_log or []) if previous and not _is_in_backoff(run) else run.log)
 
     def read_head(self, namespace: str, pod: str, container: str, *, previous: bool) -> list[str]:
@@ -108,7 +108,7 @@ class Kubelet:
         if run is None:
             return []
         if previous and _has_lost_previous(run):
-            return [_DELETED_LOG]
+            return [DELETED_LOG]
         return list(run.previous_first_lines if previous and not _is_in_backoff(run) else run.first_lines)
 
     def read_timed(self, namespace: str, pod: str, container: str, query: LogQuery, *, previous: bool) -> str:
@@ -117,7 +117,7 @@ class Kubelet:
         if run is None:
             return ""
         if previous and _has_lost_previous(run):
-            return _DELETED_LOG
+            return DELETED_LOG
         log = run.previous_timed_log if previous and not _is_in_backoff(run) else run.timed_log
         return log.read(self._api.clock.now(), query) if log else ""
 

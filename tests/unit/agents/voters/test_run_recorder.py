@@ -3,13 +3,15 @@
 import asyncio
 from datetime import timedelta
 from functools import partial
+from unittest.mock import Mock
 
 import pytest
 
 from incident_agents._voters.run_recorder import RunRecorder
+from incident_commander._core.ports.cluster import LOST_LOG
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
-from incident_commander.errors import Unavailable
+from incident_commander.errors import LogsUnavailable, Unavailable
 from incident_rehearsal._simulator.behaviour import Behaviour, Exit
 from incident_rehearsal._simulator.identities import agent_account
 from incident_rehearsal._simulator.run_recorders import InstantCluster
@@ -85,9 +87,9 @@ async def test_a_log_that_begins_after_the_exit_belongs_to_a_later_run():
     assert await shop.record() == []
 
 
-async def test_the_kubelets_error_is_not_a_log():
+async def test_a_lost_log_records_no_run():
     shop = Shop()
-    shop.on_log = lambda: "unable to retrieve container logs for containerd://1f"
+    shop.on_log = Mock(side_effect=LogsUnavailable(LOST_LOG))
     assert await shop.record() == []
 
 

@@ -304,7 +304,9 @@ class TestLogsOfALiveCluster:
         assert gap == f"log of shop/{name}/web (previous): only the last 20 lines were read"
 
     async def test_the_kubelets_answer_that_it_has_none_is_no_log(self) -> None:
-        (gap,) = await self.gaps("unable to retrieve container logs for containerd://43d0733203c94c91\n", Limits())
+        (gap,) = await self.gaps(
+            LogsUnavailable("no previous log of a/b/c: no longer available from the kubelet"), Limits()
+        )
         assert gap.endswith("(previous): no longer available from the kubelet")
 
     async def test_an_end_that_fills_the_bound_of_bytes_is_told_and_its_first_line_may_not_be_one(self) -> None:
