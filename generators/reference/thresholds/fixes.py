@@ -144,6 +144,7 @@ def _describe_journal() -> Section:
                 f"{job_log._MAX_RUNS} in a namespace, and {size(job_log.MAX_STORED_BYTES)} in total",
             ),
             ("A Job's record is retained for", job_log.RETENTION),
+            ("Listing Jobs again leaves no gap within", job_log.MAX_UNWATCHED_TIME),
             ("A deletion and a creation are one operation within", edited.MAX_REPLACEMENT_DELAY),
             ("A mounted ConfigMap or Secret is refreshed within", edits._MAX_VOLUME_REFRESH),
             ("Longest pause in a change set of Helm, Argo CD or Flux", helm_upgrade.MAX_UPGRADE_DURATION),

@@ -19,6 +19,8 @@ RETENTION = timedelta(hours=25)
 """Longer than any change can be reverted."""
 MAX_STORED_BYTES = 96 * 1024
 """Fits beside the packs and the revision records in one ConfigMap."""
+MAX_UNWATCHED_TIME = timedelta(seconds=15)
+"""Enough to list again after a watch has expired. Few hooks are created, run and deleted sooner."""
 _MAX_RUNS = 50
 """Per namespace."""
 _HEARTBEAT_INTERVAL, _STALE_AFTER = timedelta(minutes=5), timedelta(minutes=6)
@@ -35,6 +37,7 @@ class JobLog:
         parsed = {key.removeprefix(_PREFIX): _parse(text) for key, text in stored.items() if key.startswith(_PREFIX)}
         self._namespaces = {namespace: log for namespace, log in parsed.items() if log is not None}
         self._watched_since: datetime | None = None
+        self._watched_until, self._is_listed = datetime.min.replace(tzinfo=UTC), False
         starts = (run.ended_at or run.started_at for _, runs in self._namespaces.values() for run in runs)
         self._last_event_at = max(starts, default=datetime.min.replace(tzinfo=UTC))
         self._confirmed_at, self._is_connected = self._last_event_at, True
@@ -58,15 +61,22 @@ class JobLog:
         self.is_changed = True
 
     def record_listing(self, existing: Collection[tuple[str | None, str]], now: datetime) -> None:
-        """Record that all Jobs were listed. Any Job may have come and gone before that."""
+        """Record that all Jobs were listed. Unless they were watched until just before, any may have come and gone."""
+        is_continuous = now - self._watched_until <= MAX_UNWATCHED_TIME
+        self._watched_until, self._is_listed = now, True
         self._last_event_at = now = now.replace(microsecond=0)
         for namespace, (_, runs) in self._namespaces.items():
             runs[:] = [r if r.ended_at or (namespace, r.name) in existing else r._replace(ended_at=now) for r in runs]
-        self._watched_since, self._confirmed_at, self.is_changed = now, now, True
+        self._watched_since = self._watched_since if is_continuous else now
+        self._confirmed_at, self.is_changed = now, True
+
+    def record_progress(self, now: datetime) -> None:
+        """Record that the watch has delivered every event until now."""
+        self._watched_until = now
 
     def confirm(self, now: datetime) -> None:
         """Renew the stored claim that Jobs are being watched. The journal's heartbeat may be in another ConfigMap."""
-        if self._watched_since is not None and now - self._confirmed_at >= _HEARTBEAT_INTERVAL:
+        if self._is_listed and now - self._confirmed_at >= _HEARTBEAT_INTERVAL:
             self._last_event_at, self._confirmed_at, self.is_changed = now, now, True
 
     def set_connected(self, is_connected: bool) -> None:
@@ -75,8 +85,8 @@ class JobLog:
         self._is_connected = is_connected
 
     def interrupt(self) -> None:
-        """Record that the watch has failed."""
-        self._watched_since, self.is_changed = None, self.is_changed or self._watched_since is not None
+        """Record that the watch has failed. The next listing decides whether that leaves a gap."""
+        self._is_listed, self.is_changed = False, self.is_changed or self._is_listed
 
     def serialise(self) -> dict[str, str]:
         """Return the keys to store. If they do not fit, the namespaces with the oldest runs are evicted."""
@@ -91,7 +101,7 @@ class JobLog:
                 self._watched_since = self._watched_since and max(self._watched_since, ended_at)
             else:
                 texts[_PREFIX + name] = text
-        if self._watched_since is not None and self._is_connected:
+        if self._watched_since is not None and self._is_listed and self._is_connected:
             texts[_WATCHED_KEY] = f"{format_time(self._watched_since)}/{format_time(self._confirmed_at)}"
         return texts
 

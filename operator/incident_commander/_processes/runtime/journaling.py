@@ -261,9 +261,12 @@ class Journaling:
                     raise
 
     async def _watch_jobs(self) -> None:
-        """Pass Jobs to the recorder. A resumed watch misses nothing, but one that lists again may have."""
+        """Pass Jobs to the recorder. A resumed watch misses nothing, but one that lists again late may have."""
         jobs, listed = self._revisions.jobs, set[tuple[str | None, str]]()
-        async for event_type, objects in self._cluster.follow(JOB, on_connection=jobs.set_connected):
+        events = self._cluster.follow(
+            JOB, on_connection=jobs.set_connected, on_progress=lambda: jobs.record_progress(self._clock.now())
+        )
+        async for event_type, objects in events:
             for job in objects:
                 jobs.record(JOB.body(**job), self._clock.now(), is_deleted=event_type is WatchEventType.DELETED)
             if event_type is WatchEventType.LISTED:

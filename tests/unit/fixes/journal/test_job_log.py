@@ -88,3 +88,17 @@ def test_a_common_database_ties_another_applications_job_to_the_workload_without
         spec = {"template": {"spec": {"containers": [{"image": "web:2", "env": variables}]}}}
         assert may_concern(summarise_job(other), web | {"spec": spec}) is expected
     assert not any(text in str(store(other)) for text in ("hunter2", "example.com"))
+
+
+@pytest.mark.parametrize("has_failed", [False, True])
+@pytest.mark.parametrize(("blind_seconds", "is_gap"), [(3, False), (120, True)])
+def test_a_new_listing_leaves_a_gap_only_after_a_long_silence(blind_seconds, is_gap, has_failed):
+    log, listed_at = JobLog({}), NOW + timedelta(seconds=blind_seconds)
+    log.record_listing((), START)
+    log.record_progress(NOW)
+    if has_failed:
+        log.interrupt()
+        log.confirm(listed_at)
+        assert parse_jobs(log.serialise(), "shop", NOW).complete_since is None
+    log.record_listing((), listed_at)
+    assert parse_jobs(log.serialise(), "shop", listed_at).complete_since == (listed_at if is_gap else START)

@@ -49,6 +49,7 @@ class Server(ConfigMaps):
         self.objects = {"settings": obj(at=NOON - timedelta(days=1), data={"size": "1"})}
         self.deployments = []
         self.lists, self.events = Counter(), defaultdict(asyncio.Queue)
+        self.on_progress = {}
         self.refused, self.on_connection, self.write_error, self.writes = {}, {}, None, 0
 
     def now(self):
@@ -62,9 +63,9 @@ class Server(ConfigMaps):
         self.objects[name] = obj(name, at=self.now(), data={"size": size})
         self.events[CONFIG_MAP].put_nowait(self.objects[name])
 
-    async def follow(self, kind, on_connection=None, **_):
+    async def follow(self, kind, on_connection=None, on_progress=None, **_):
         self.lists[kind] += 1
-        self.on_connection[kind] = on_connection
+        self.on_connection[kind], self.on_progress[kind] = on_connection, on_progress
         if kind in self.refused:
             raise self.refused[kind]
         events = self.events[kind] = asyncio.Queue()
@@ -210,6 +211,19 @@ async def test_jobs_count_as_watched_only_since_their_last_list():
         assert jobs.complete_since > NOON + timedelta(seconds=1200)
         assert [run.name for run in jobs.runs] == ["hook"]
     assert (await read_jobs()).complete_since is None
+
+
+@in_virtual_time
+async def test_a_job_watch_that_fails_and_lists_again_promptly_leaves_no_gap():
+    server = Server()
+    async with server.run_agent():
+        await asyncio.sleep(1200)
+        server.on_progress[JOB]()
+        server.refuse(JOB)
+        await asyncio.sleep(0.1)
+        server.refused.clear()
+        await asyncio.sleep(60)
+        assert (await Memory(server, server.now, HERE).read_workload("uid", "shop")).jobs.complete_since == NOON
 
 
 @pytest.mark.parametrize(("refused", "expected"), [((), {"live"}), ((DAEMON_SET,), {"live", "deleted"})])
