@@ -28,7 +28,7 @@ class Observed(IntFlag):
 
 
 RevisionRecords = Mapping[str, Observed]
-"""One workload's observations by template digest."""
+"""One workload's observations by template digest, and those about health also by ``identify_content``."""
 
 
 @runtime_checkable

@@ -28,6 +28,11 @@ def identify_template(template: Object) -> TemplateId:
     return TemplateId(_hash(normalise_template(template)), _hash(spec), tuple(sorted(images)))
 
 
+def identify_content(template: Object) -> str:
+    """Return a digest of the template with its checksum annotations. It never equals a ``TemplateId.digest``."""
+    return _hash({"content": normalise_template(template, content=True)})
+
+
 def is_rollback(old: TemplateId, new: TemplateId, introduced: Sequence[TemplateId]) -> bool:
     """Return True if ``new`` returns to an image, pod spec or template that was in use before that of ``old``.
 

@@ -27,6 +27,7 @@ from incident_commander._facts.kube.revisions import (
 from incident_commander._facts.kube.revisions_order import (
     TemplateId,
     find_user_template_edit,
+    identify_content,
     identify_template,
     is_rollback,
 )
@@ -147,7 +148,8 @@ class RevisionHistory:
         ``measured`` is the result of readiness metrics, which also reveal intermittent failures.
         """
         inferred = has_served_traffic(revision, self.workload, self.revisions, self.all_pods)
-        record = self._get_record(revision.template)
+        # A later revision may have failed with the same template and another ConfigMap or Secret.
+        record = self.records.get(identify_content(revision.template)) or self._get_record(revision.template)
         if Observed.FAILED in record and not (inferred and pods_of_revision(revision, self.pods)):
             return False
         return next((known for known in (inferred, measured) if known is not None), Observed.SERVED in record or None)

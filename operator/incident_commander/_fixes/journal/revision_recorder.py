@@ -20,6 +20,7 @@ from incident_commander._facts.kube.listing import format_selector
 from incident_commander._facts.kube.revisions_order import (
     TemplateId,
     find_user_template_edit,
+    identify_content,
     identify_template,
 )
 from incident_commander._facts.kube.rollouts import (
@@ -176,8 +177,10 @@ class RevisionRecorder:
             since = self._sole_since.pop(uid, None)
             if self._metrics and since and log.templates.get(replaced) == Observed.NOTHING:
                 self._ended.append(_EndedRun(workload, replaced, max(since, now - _MAX_COUNTED_PERIOD), now))
+        if log.switch_content(identify_content(fields.mapping(workload, "spec", "template"))):
+            previous = None
         self._record_barrier(uid, workload)
-        readiness, known = _assess_readiness(workload), log.templates[template]
+        readiness, known = _assess_readiness(workload), log.list_current()
         _, total, updated, _, _ = count_replicas(workload)
         if readiness is _Readiness.POSSIBLY_NONE:
             self._sole_since.pop(uid, None)
@@ -186,9 +189,12 @@ class RevisionRecorder:
         if previous is not None and previous.readiness is readiness:
             self._pending[uid] = previous
         elif readiness is _Readiness.POSSIBLY_NONE:
-            if Observed.FAILED not in known and desired_pods(workload) <= _MAX_CHECKED_REPLICAS:
+            is_unrecorded = any(Observed.FAILED not in record for record in known)
+            if is_unrecorded and desired_pods(workload) <= _MAX_CHECKED_REPLICAS:
                 self._pending[uid] = _PendingCheck(kind, workload, readiness, now, now + SYNC_INTERVAL)
-        elif readiness is not _Readiness.UNKNOWN and (Observed.FAILED in known or Observed.SERVED not in known):
+        elif readiness is not _Readiness.UNKNOWN and any(
+            Observed.FAILED in r or Observed.SERVED not in r for r in known
+        ):
             self._pending[uid] = _PendingCheck(kind, None, readiness, now, now + MIN_SERVING_TIME)
 
     def _record_barrier(self, uid: str, workload: Object) -> None:
@@ -213,8 +219,7 @@ class RevisionRecorder:
 
     def _update(self, uid: str, *, add: Observed, remove: Observed = Observed.NOTHING) -> None:
         """Update the record of a workload's current template."""
-        log = self._logs[uid]
-        log.templates[log.current] = log.templates[log.current] & ~remove | add
+        self._logs[uid].update(add=add, remove=remove)
         self._changed.add(uid)
 
     async def _count_requests(self, metrics: Metrics, run: _EndedRun) -> None:
