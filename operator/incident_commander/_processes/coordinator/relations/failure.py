@@ -1,7 +1,7 @@
 """Summarise an Incident for comparison with others, and decide whether one's page covers another. Pure."""
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from itertools import pairwise
@@ -13,6 +13,7 @@ from incident_commander._facts.logs.addresses import parse_hosts
 from incident_commander._facts.logs.gist import extract_message
 from incident_commander._facts.metrics.service.pods import MEASURED_KINDS
 from incident_commander._facts.workloads.calls import parse_service_host
+from incident_commander._fixes.planning.change_steps import CHANGE_FIT, FAILURE_LINK, MEASURED_HARM
 from incident_commander._fixes.planning.failed_reverts import is_refuted
 from incident_commander._reporting.formatting.story import began_at
 from incident_commander._reporting.history.attempts import is_overtaken
@@ -20,6 +21,7 @@ from incident_commander._reporting.history.attention import find_page_entry, fin
 from incident_commander.api.attention import AttentionReason
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType, find_condition
+from incident_commander.api.forwarding import REMOTE_SERVICE_FACT
 from incident_commander.api.incident import AlertStatus, Incident, Outcome, Phase, TimelineEntry
 from incident_commander.api.onset import SHAREABLE_CAUSES, FailureMode
 from incident_commander.api.plan import Plan
@@ -106,6 +108,8 @@ class Failure:
     """Whether that failure has an origin of its own, such as a release, and is no later stage of the first."""
     has_own_cause: bool = False
     """Whether its cause is confirmed, and cannot affect another namespace."""
+    has_own_suspect: bool = False
+    """Whether it began with a change in its own namespace that fits it."""
     phrases: frozenset[tuple[str, str]] = frozenset()
     """The pairs of consecutive terms in its errors. Applications format and wrap the same error differently."""
 
@@ -150,6 +154,18 @@ def is_confirmed_local(top: Hypothesis) -> bool:
     is_confirmed = top.explanation is not None and top.explanation.certainty is Certainty.CONFIRMED
     is_shareable = top.cause in SHAREABLE_CAUSES - _OWN_SETTINGS or top.cause.record.inferred
     return is_confirmed and not is_shareable and top.object is not None and bool(top.object.namespace)
+
+
+def has_own_suspect(hypotheses: Sequence[Hypothesis]) -> bool:
+    """Return True if a change in the namespace is the likely cause, on more than the time of an alert."""
+    return any(
+        hypothesis.cause is Cause.HARMFUL_CHANGE
+        and hypothesis.confidence >= MIN_CONFIDENCE
+        and not is_refuted(hypothesis)
+        and REMOTE_SERVICE_FACT not in hypothesis.facts
+        and not hypothesis.facts.keys().isdisjoint((MEASURED_HARM, CHANGE_FIT, FAILURE_LINK))
+        for hypothesis in hypotheses
+    )
 
 
 def find_current_entry(incident: Incident, reason: Reason) -> TimelineEntry | None:
@@ -255,6 +271,7 @@ def summarise_shareable_failure(incident: Incident, audience: Audience) -> Failu
         workload=str(incident.spec.target_ref if is_setting else top.object or incident.spec.target_ref),
         follows_change=follows_change,
         has_own_cause=is_confirmed_local(top),
+        has_own_suspect=has_own_suspect(incident.status.hypotheses),
         revert_commands=tuple(list_revert_commands(incident)),
         started_at=onset,
         mode=top.facts.get("failureMode", ""),

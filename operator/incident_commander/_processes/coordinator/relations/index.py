@@ -4,7 +4,7 @@ import asyncio
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from datetime import datetime
+from datetime import datetime, timedelta
 from functools import partial
 
 from pydantic import ValidationError
@@ -15,10 +15,12 @@ from incident_commander._core.ports.cluster import iter_pages
 from incident_commander._facts.kube import fields
 from incident_commander._facts.metrics.service.comparison import Aspect
 from incident_commander._facts.workloads.calls import parse_service_host
+from incident_commander._fixes.planning.change_steps import decode_failing
 from incident_commander._processes.coordinator.relations.calls import PeerCalls
 from incident_commander._processes.coordinator.relations.failure import (
     Audience,
     Failure,
+    has_own_suspect,
     is_confirmed_local,
     shares_error,
     summarise_failure,
@@ -49,6 +51,18 @@ _CACHE_SECONDS = 5.0
 _SEARCH_SECONDS, _MAX_SEARCHES = 30.0, 256
 _MEASUREMENT_TIMEOUT_SECONDS = 3.0
 """A slower measurement continues in the background. An automatic fix waits for it, and a page does not."""
+_MAX_EXPLANATION_LEAD = timedelta(minutes=4)
+"""An Incident that began earlier is part of the baseline with which a peer's requests are compared."""
+
+
+@dataclass(frozen=True, slots=True)
+class _ExplainedOutage:
+    """An Incident with a confirmed cause or a suspect of its own. It also explains its callers' failures."""
+
+    namespace: str
+    workloads: frozenset[str]
+    started_at: datetime
+    is_confirmed: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,6 +76,7 @@ class _Listing:
     undated: dict[str, datetime] = field(default_factory=dict)
     """When a diagnosis began that gave neither an onset nor a confirmed cause, for workloads whose pods are ready."""
     history: list[PastFailure] = field(default_factory=list)
+    explained: list[_ExplainedOutage] = field(default_factory=list)
 
 
 class PeerIndex:
@@ -122,6 +137,9 @@ class PeerIndex:
         others = [f for f in _filter_simultaneous(own, listing.failures) if f.incident != own.incident]
         known = {other.workload for other in others}
         others += [other for other in _filter_simultaneous(own, found.others) if other.workload not in known]
+        for outage in listing.explained:
+            if outage.namespace != own.namespace and outage.started_at >= own.started_at - _MAX_EXPLANATION_LEAD:
+                others = await self._mark_explained(others, outage, listing)
         callers, dependencies = await self._calls.classify(own.workload, {other.workload for other in others})
         peers = [
             await self._mark_dependency(other, listing) if other.workload in dependencies else other
@@ -131,6 +149,24 @@ class PeerIndex:
         counted = [peer for peer in peers if may_share_cause(own, peer)]
         is_few = bool(counted) and is_usual_count(own, counted, listing.history)
         return replace(found, others=peers, is_usual=is_few and await self._is_only_timing(own, counted))
+
+    async def _mark_explained(
+        self, peers: Sequence[Failure], outage: _ExplainedOutage, listing: _Listing
+    ) -> list[Failure]:
+        """Pass an outage's cause or suspect on to the peers that it covers, and to their callers in its namespace."""
+        local = {peer.workload for peer in peers if peer.namespace == outage.namespace}
+        covered = set(outage.workloads)
+        for workload in outage.workloads:
+            covered |= (await self._calls.classify(workload, local - covered))[0]
+        # A diagnosed workload that only its pods revealed was unready before the crashes that its cause explains.
+        hung = {p.workload for p in peers if not p.incident and p.mode == FailureMode.UNREADY}
+        covered -= hung & listing.diagnosed.keys()
+        return [
+            replace(peer, has_own_cause=peer.has_own_cause or outage.is_confirmed, has_own_suspect=True)
+            if peer.workload in covered
+            else peer
+            for peer in peers
+        ]
 
     async def _is_only_timing(self, own: Failure, peers: Sequence[Failure]) -> bool:
         """Return True if no namespace, call, error or host links a peer, and none may have the same symptom."""
@@ -180,7 +216,7 @@ class PeerIndex:
         return listing
 
     def _add_incident(self, listing: _Listing, obj: Object) -> None:
-        """Add an Incident to the listing. Only one whose cause may be shared is parsed."""
+        """Add an Incident to the listing. Only one whose cause may be shared is parsed whole."""
         status, target = fields.mapping(obj, "status"), fields.strings(obj, "spec", "targetRef")
         phase = fields.text(status, "phase") or Phase.PENDING
         workload = f"{target.get('kind')}/{fields.namespace(obj)}/{target.get('name')}"
@@ -190,6 +226,8 @@ class PeerIndex:
             return
         if phase not in (Phase.RESOLVED, Phase.CLOSED):
             listing.diagnosed[workload] = fields.name(obj)
+        if outage := _summarise_explained_outage(obj, workload):
+            listing.explained.append(outage)
         top = fields.mapping(status, "hypotheses", 0)
         if onset := fields.moment(top, "facts", "failingSince"):
             listing.history.append(PastFailure(onset, fields.namespace(obj), fields.text(top, "facts", "failureMode")))
@@ -200,6 +238,21 @@ class PeerIndex:
         elif (started_at := fields.moment(status, "startedAt")) and _is_unexplained_degradation(status):
             listing.undated[workload] = max(started_at, listing.undated.get(workload, started_at))
             listing.history.append(PastFailure(started_at, fields.namespace(obj), FailureMode.ALERT_ONLY))
+
+
+def _summarise_explained_outage(incident: Object, target: str) -> _ExplainedOutage | None:
+    """Return None unless the Incident has a confirmed local cause or a suspect of its own."""
+    try:
+        hypotheses = [Hypothesis.model_validate(item) for item in fields.items(incident, "status", "hypotheses")]
+    except ValidationError:
+        return None
+    started_at = fields.moment(incident, "status", "startedAt")
+    if not hypotheses or started_at is None or (top := hypotheses[0]).cause is Cause.EXHAUSTION_PREDICTED:
+        return None
+    if not (is_confirmed_local(top) or has_own_suspect(hypotheses)):
+        return None
+    workloads = frozenset({target, str(top.object or target)}) | decode_failing(top)
+    return _ExplainedOutage(fields.namespace(incident), workloads, started_at, is_confirmed_local(top))
 
 
 def _is_unexplained_degradation(status: Object) -> bool:

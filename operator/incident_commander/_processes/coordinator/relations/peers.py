@@ -144,13 +144,17 @@ def _conveys(peer: Failure, own: Failure) -> bool:
 
 
 def may_share_cause(own: Failure, other: Failure) -> bool:
-    """Return False for a caller that names the workload's namespace, and for a workload with a cause of its own."""
+    """Return False for a caller that names the workload's namespace, and for a workload with a cause of its own.
+
+    A suspect is no proof, so it sets a peer apart only from a failure that follows a change too.
+    """
     if other.namespace == own.namespace:
         return not (own.follows_change or other.follows_change)  # The diagnosis has compared these.
     if other.is_dependency or list_shared_hosts(own, other):
         return True
     is_caller = any(parse_service_host(host, other.namespace)[0] == own.namespace for host in other.endpoints)
-    return not (is_caller or (other.has_own_cause and not shares_error(own, other)))
+    is_explained = other.has_own_cause or (other.has_own_suspect and bool(own.follows_change or own.revert_commands))
+    return not (is_caller or (is_explained and not shares_error(own, other)))
 
 
 def _find_wait_end(intent: Intent, peers: Peers) -> datetime:
