@@ -3,21 +3,22 @@
 The first restart is immediate, and the next exit deletes the first log, long before an Incident exists. Each log reader
 records for itself and only in memory, so it trusts no other component, and knows nothing after a restart.
 
-Agents may list pods but not watch them. They poll for Pending pods, and then for the pods of those releases.
+Agents may list pods but not watch them. They poll for Pending pods, and then for the pods of those releases and Jobs.
 """
 
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from fnmatch import fnmatchcase
 from functools import partial
-from typing import NamedTuple, Protocol
+from typing import NamedTuple
 
 import structlog
 
 from incident_agents._diagnosis.reasons.migrations import list_migration_signs
+from incident_agents._voters.job_recorder import MAX_SIGNS, FollowedJob, JobRecorder, PodLister, list_redacted_signs
 from incident_commander._core.ports import Clock, Cluster, Object
 from incident_commander._core.ports.cluster import LOG_START, read_timed_log
 from incident_commander._facts.collect.first_logs import parse_head
@@ -25,7 +26,6 @@ from incident_commander._facts.collect.scope import DEFAULT_LIMITS
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.listing import format_selector
 from incident_commander._facts.kube.ownership import find_controller
-from incident_commander._facts.redaction.redactor import Redactor
 from incident_commander._facts.snapshot.evidence import Log, RecordedRuns
 from incident_commander._facts.workloads.first_starts import FirstStart, find_latest_upgrade
 from incident_commander._facts.workloads.revisions import RevisionHistory
@@ -47,7 +47,7 @@ _MAX_IMAGE_AGE, _MAX_FOLLOWED_TIME = timedelta(hours=1), timedelta(hours=24)
 _MAX_QUIET_TIME = timedelta(minutes=15)
 """Longer than the longest backoff."""
 _MAX_RELEASES, _MAX_PODS_PER_RELEASE, _MAX_LOOKUPS = 32, 20, 5
-_MAX_RECORDS, _MAX_SIGNS = 1000, 6
+_MAX_RECORDS = 1000
 _SCHEDULED_AND_PENDING = "status.phase=Pending,spec.nodeName!="
 _ABOUT_TO_START = ("", "ContainerCreating", "PodInitializing")
 _REVISION_KINDS = {
@@ -57,16 +57,7 @@ _REVISION_KINDS = {
     kinds.DAEMON_SET: kinds.CONTROLLER_REVISION,
 }
 _OWNER_KINDS = frozenset({kinds.REPLICA_SET, *_REVISION_KINDS})
-_REDACTOR = Redactor()
 _log = structlog.get_logger(__name__)
-
-
-class PodLister(Protocol):
-    """A list of pods that is cheap enough to poll. It may lag."""
-
-    def __call__(
-        self, namespace: str | None = None, *, labels: str | None = None, fields: str | None = None
-    ) -> Awaitable[Sequence[Object]]: ...
 
 
 class _RevisionKey(NamedTuple):
@@ -104,6 +95,7 @@ class RunRecorder:
         self._cluster, self._clock, self._list_pods = cluster, clock, list_pods
         self.records: dict[tuple[str, str], RecordedRuns] = {}
         """The ``RunRecords``, least recently extended first."""
+        self._jobs = JobRecorder(cluster, clock, list_pods, self.records)
         self._releases: dict[_RevisionKey, Release] = {}
         self._checked_at: dict[_RevisionKey, datetime] = {}
         self._matches: list[PolicyMatch] = []
@@ -139,8 +131,8 @@ class RunRecorder:
                     _log.warning("Cannot record the logs of new images; retrying", error=repr(error))
                 seconds, is_failing = _RETRY_SECONDS, True
 
-    async def discover(self, follow: Callable[[Release], None]) -> float:
-        """Pass each new release to ``follow``, which must poll it. Return the seconds until the next call."""
+    async def discover(self, follow: Callable[[Release | FollowedJob], None]) -> float:
+        """Pass each new release or Job to ``follow``, which must poll it. Return the seconds until the next call."""
         now = self._clock.now()
         if now - self._policies_read_at >= _RECHECK_INTERVAL:
             policies = map(parse_stored_policy, await self._cluster.list(kinds.REMEDIATION_POLICY))
@@ -149,8 +141,8 @@ class RunRecorder:
             return _RECHECK_INTERVAL.total_seconds()
         pending = await self._list_pods(fields=_SCHEDULED_AND_PENDING)
         self._checked_at = {key: at for key, at in self._checked_at.items() if now - at < _RECHECK_INTERVAL}
-        newest_first = sorted(pending, key=_get_creation_time, reverse=True)
-        candidates = {key: pod for pod in newest_first if self._is_selected(pod) and (key := _identify_revision(pod))}
+        newest_first = sorted(filter(self._is_selected, pending), key=_get_creation_time, reverse=True)
+        candidates = {key: pod for pod in newest_first if (key := _identify_revision(pod))}
         for key in [k for k in candidates if k not in self._releases and k not in self._checked_at][:_MAX_LOOKUPS]:
             self._checked_at[key] = now
             with suppress(ClusterError):
@@ -159,10 +151,14 @@ class RunRecorder:
                         del self._releases[min(self._releases.values(), key=lambda other: other.changed_at).key]
                     self._releases[key] = release
                     follow(release)
+        for job in await self._jobs.discover(newest_first):
+            follow(job)
         return max(DISCOVERY_SECONDS, len(pending) / _PODS_PER_SECOND)
 
-    async def poll(self, release: Release) -> float | None:
+    async def poll(self, release: Release | FollowedJob) -> float | None:
         """Record the release's runs that have exited. Return the seconds until the next call, or None to stop."""
+        if isinstance(release, FollowedJob):
+            return await self._jobs.poll(release)
         now = self._clock.now()
         if self._releases.get(release.key) is not release:
             return None
@@ -217,10 +213,10 @@ class RunRecorder:
         start = FirstStart(first.pod, first.container, record.count)
         if first.key in self._rejected or (log := await self._read_exited_run(start)) is None:
             return
-        redacted = [replace(sign, lines=(_REDACTOR.text(sign.lines[0]),)) for sign in list_migration_signs(log)]
+        redacted = list_redacted_signs(log)
         # Redaction may remove the very word that raised the doubt.
         is_whole = not log.is_partial and not start.find_gap((), [log]) and all(map(list_migration_signs, redacted))
-        signs = tuple(dict.fromkeys((*record.signs, *redacted)))[:_MAX_SIGNS]
+        signs = tuple(dict.fromkeys((*record.signs, *redacted)))[:MAX_SIGNS]
         self.records.pop(first.key, None)
         self.records[first.key] = RecordedRuns(record.count + is_whole, signs)
         if not is_whole:

@@ -7,7 +7,7 @@ from incident_agents._diagnosis import confidence
 from incident_agents._diagnosis.failure import measured
 from incident_agents._diagnosis.localise import ranking
 from incident_agents._diagnosis.symptoms import health
-from incident_agents._voters import run_recorder
+from incident_agents._voters import job_recorder, run_recorder
 from incident_commander._facts.bundles import parsing
 from incident_commander._facts.bundles.dump import sources
 from incident_commander._facts.collect import first_logs, scope
@@ -95,6 +95,12 @@ def _describe_first_logs() -> Section:
                 f" or {duration(run_recorder._MAX_FOLLOWED_TIME)}",
             ),
             ("Containers with a record", run_recorder._MAX_RECORDS),
+            ("Followed Jobs and hooks", job_recorder._MAX_JOBS),
+            ("Followed pods of a Job", job_recorder._MAX_PODS_PER_JOB),
+            ("Longest interval between reads of a hook's log", duration(job_recorder._MAX_HOOK_POLL_SECONDS)),
+            ("Longest interval between reads of another Job's log", duration(job_recorder._MAX_POLL_SECONDS)),
+            ("Following a Job ends after", duration(job_recorder._MAX_FOLLOWED_TIME)),
+            ("Containers of Jobs with a record", job_recorder._MAX_RECORDS),
         ],
         ("Limit", "Value"),
     )

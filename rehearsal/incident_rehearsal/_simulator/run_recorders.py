@@ -7,6 +7,7 @@ their schedule, but are skipped unless a pod has changed since the last one.
 from collections.abc import Callable
 from functools import partial
 
+from incident_agents._voters.job_recorder import FollowedJob
 from incident_agents._voters.run_recorder import DISCOVERY_SECONDS, Release, RunRecorder
 from incident_commander._facts.snapshot.evidence import RunRecords
 from incident_commander.api.kinds import POD
@@ -59,10 +60,10 @@ class RehearsedRunRecorder:
             run_synchronously(self._recorder.discover(self._follow))
         self._is_scheduled = False
 
-    def _follow(self, release: Release) -> None:
+    def _follow(self, release: Release | FollowedJob) -> None:
         self._clock.after(0, partial(self._poll, self._recorder, release, -1))
 
-    def _poll(self, recorder: RunRecorder, release: Release, seen_events: int) -> None:
+    def _poll(self, recorder: RunRecorder, release: Release | FollowedJob, seen_events: int) -> None:
         if recorder is not self._recorder:
             return
         seconds = release.choose_poll_seconds(self._clock.now())

@@ -77,13 +77,16 @@ def find_release_upgrade(case: Case, workload: Workload, containers: Collection[
     return upgrade or find_upgrade(workload.history, None, case.evidence.objects, containers)
 
 
-def belongs_to_release(case: Case, job_pod: Object, workload: Workload) -> bool | None:
-    """Return whether a completed pod ran for the workload's newest release, or None if that is unknown."""
-    if _is_part_of(job_pod, workload):
-        return not _ran_for_previous_release(job_pod, workload)
+def belongs_to_release(case: Case, job_pod: Object, workload: Workload, *, is_hook: bool = False) -> bool | None:
+    """Return whether a Job's pod ran for the workload's newest release, or None if that is unknown.
+
+    A hook belongs to the release that follows it, unless it is another application's.
+    """
+    if _ran_for_previous_release(job_pod, workload, is_hook=is_hook):
+        return False
     template = fields.mapping(workload.object, "spec", "template")
-    if _list_connections(job_pod) & _list_connections(template) or _shares_label(job_pod, workload, _RELEASE_LABELS):
-        return None
+    if _is_part_of(job_pod, workload) or _shares_label(job_pod, workload, _RELEASE_LABELS):
+        return True
     labels = fields.strings(job_pod, "metadata", "labels")
     words = {word for key in _APPLICATION_LABELS for word in labels.get(key, "").split("-")} - _GENERIC_WORDS
     names_other_application = any(word.isalpha() and not runs_migration_tool({"name": word}) for word in words)
@@ -91,7 +94,9 @@ def belongs_to_release(case: Case, job_pod: Object, workload: Workload) -> bool 
     is_foreign = names_other_application or any(
         _list_repositories(job_pod) & _list_repositories(w.object) for w in others
     )
-    return False if is_foreign else None
+    if _list_connections(job_pod) & _list_connections(template):
+        return is_hook or not is_foreign or None
+    return False if is_foreign else is_hook or None
 
 
 def _list_changed_containers(workload: Workload) -> list[str]:
@@ -121,13 +126,16 @@ def _is_part_of(pod: Object, workload: Workload) -> bool:
     )
 
 
-def _ran_for_previous_release(pod: Object, workload: Workload) -> bool:
-    """Return True if the pod ran an image of the last healthy release, nearer to that rollout than to this one."""
+def _ran_for_previous_release(pod: Object, workload: Workload, *, is_hook: bool) -> bool:
+    """Return True if the pod ran an image of the last healthy release, nearer to that rollout than to this one.
+
+    A hook that was created before that rollout belongs to it, whatever its image.
+    """
     served, created = workload.served, fields.created(pod)
     if served is None or served.since is None or created is None:
         return False
     is_nearer = abs(created - served.since) < abs(created - get_release_time(workload))
-    return is_nearer and _list_images(pod) <= _list_images(served.template)
+    return (is_hook and created <= served.since) or (is_nearer and _list_images(pod) <= _list_images(served.template))
 
 
 def _shares_label(pod: Object, workload: Workload, keys: tuple[str, ...]) -> bool:

@@ -31,7 +31,7 @@ from incident_commander._facts.logs.matcher import Phrases, filter_lines_contain
 from incident_commander._facts.logs.times import find_time
 from incident_commander._facts.redaction.trim import iter_annotations
 from incident_commander._facts.snapshot import citing
-from incident_commander._facts.snapshot.evidence import Log
+from incident_commander._facts.snapshot.evidence import JobPod, Log
 from incident_commander._facts.workloads.first_starts import LogGap, Upgrade
 from incident_commander._fixes.planning.change_steps import LAST_WORKING_STATE
 from incident_commander._fixes.planning.replacement.downgrades import (
@@ -170,7 +170,7 @@ def _search_logs(case: Case, pod: Object, phrases: Phrases) -> tuple[Log, str] |
 
 @cached_per_case
 def _find_migration(case: Case, workload: Workload) -> Citation | None:
-    """Find evidence of a migration in the workload's logs or annotations, a completed pod, or a dependency."""
+    """Find evidence of a migration in the workload's logs or annotations, a Job, or a dependency."""
     started = workload.history.has_started() is not False or bool(list_skipped_releases(workload))
     citations = chain(
         _search_pod_logs(case, workload),
@@ -188,6 +188,8 @@ def _explain_doubt(case: Case, workload: Workload) -> str:
         return f"container {container} runs a migration tool, and the log of its first start is unavailable"
     if any(_search_related_logs(case, workload)):
         return "a Job that may belong to this release ran a migration"
+    if doubt := next(_iter_job_doubts(case, workload), ""):
+        return doubt
     return "pods of the previous revision log schema errors" if any(_search_schema_errors(case, workload)) else ""
 
 
@@ -204,9 +206,7 @@ def _search_schema_errors(case: Case, workload: Workload) -> Iterator[Citation]:
 
 def _search_pod_logs(case: Case, workload: Workload) -> Iterator[Citation]:
     """Cite migration lines from the newest pods. Lines that older pods also log are per-pod setup and are ignored."""
-    entries = [
-        (pod, entry) for pod in workload.pods if (entry := _find_migration_line(case, workload, pod)) is not None
-    ]
+    entries = [(pod, entry) for pod in workload.pods if (entry := _find_migration_line(case, pod)) is not None]
     # After a restart of a failed release, its pods are in an older revision.
     failed = [pod for pod in list_release_pods(workload) if workload.recent_release and not pods.is_ready(pod)]
     new = [entry for pod, entry in entries if workload.only_newest([pod]) or pod in failed]
@@ -224,35 +224,56 @@ def _search_annotations(workload: Workload, *, has_started: bool) -> Iterator[Ci
             yield citing.cite_entry(source, key, note, path)
 
 
+@cached_per_case
+def _list_job_pods(case: Case, workload: Workload) -> list[tuple[Object, bool]]:
+    """Return the recent completed or recorded pods that may be this release's, and whether each is known to be."""
+    since = get_release_time(workload) - _MAX_LEAD_TIME
+    others = (pod for other in case.workloads if other is not workload for pod in other.pods)
+    completed = (JobPod(pod, is_hook=False) for pod in others if pods.phase(pod) == "Succeeded")
+    recorded = filter(None, (record.job_pod for record in case.evidence.recorded_runs.values()))
+    owned = (
+        (job.pod, belongs_to_release(case, job.pod, workload, is_hook=job.is_hook))
+        for job in (*completed, *recorded)
+        if fields.namespace(job.pod) == workload.namespace and (fields.created(job.pod) or since) > since
+    )
+    return [(pod, bool(is_own)) for pod, is_own in owned if is_own is not False]
+
+
 def _search_related_logs(case: Case, workload: Workload) -> Iterator[tuple[Citation, bool]]:
-    """Cite recent migrations by completed pods and dependencies, and whether each is known to be this release's."""
+    """Cite recent migrations by Jobs and dependencies, and whether each is known to be this release's."""
+    for pod, is_own in _list_job_pods(case, workload):
+        if entry := _find_migration_line(case, pod):
+            yield citing.cite_log(*entry), is_own
     dependencies, since = build_call_graph(case)[workload.ref], get_release_time(workload) - _MAX_LEAD_TIME
     for other in (w for w in case.workloads if w.namespace == workload.namespace and w is not workload):
-        for pod in other.pods:
-            if pods.phase(pod) == "Succeeded" and (fields.created(pod) or since) > since:
-                is_own = belongs_to_release(case, pod, workload)
-                if is_own is not False and (entry := _find_migration_line(case, None, pod)):
-                    yield citing.cite_log(*entry), bool(is_own)
-            # A service that was itself released logs its own migrations, whereas a database logs those of its clients.
-            elif other.ref in dependencies and (not other.recent_release or detect_datastore(other)):
-                entry = _find_migration_line(case, None, pod)
-                if entry is not None and (find_time(entry[1].encode()) or since) > since:
+        # A service that was itself released logs its own migrations, whereas a database logs those of its clients.
+        if other.ref in dependencies and (not other.recent_release or detect_datastore(other)):
+            for entry in filter(None, (_find_migration_line(case, pod) for pod in other.pods)):
+                if (find_time(entry[1].encode()) or since) > since:
                     yield citing.cite_log(*entry), True
 
 
-def _find_migration_line(case: Case, workload: Workload | None, pod: Object) -> tuple[Log, str] | None:
-    """Return the log line that shows a completed migration.
+def _iter_job_doubts(case: Case, workload: Workload) -> Iterator[str]:
+    """Describe the Jobs that mention a change of data, and the migration tools that ran without a known result."""
+    job_pods = [pod for pod, _ in _list_job_pods(case, workload)]
+    for pod in job_pods:
+        for line in filter(None, (find_data_change(log.lines) for log in _list_first_logs(case, pod))):
+            yield f"pod {fields.name(pod)} logged: {extract_message(line, _MAX_QUOTE_LENGTH)}"
+    migrators = [(pod, container) for pod in job_pods for container in list_migrators(pod)]
+    for pod in list_release_pods(workload):
+        migrators += [(pod, c) for c in list_migrators(pod) if _CODE_CHANGES & {*workload.changed(c.name)}]
+    for pod, container in migrators:
+        for line in (log.lines[-1] for log in case.logs(pod, container.name) if log.lines):
+            if not _NOT_DONE.search(line):
+                quote = extract_message(line, _MAX_QUOTE_LENGTH)
+                yield f"container {container.name} of pod {fields.name(pod)} runs a migration tool, and logged: {quote}"
 
-    Fall back to a migration's start or a changed migration container's last line, unless the log then reports that
-    nothing was migrated.
-    """
+
+def _find_migration_line(case: Case, pod: Object) -> tuple[Log, str] | None:
+    """Return the log line that shows a completed migration, or else a started one that is not reported as void."""
     if (done := _search_logs(case, pod, _DONE)) is not None:
         return done
-    containers = [
-        c.name for c in list_migrators(pod) if workload is None or _CODE_CHANGES & {*workload.changed(c.name)}
-    ]
-    last_lines = ((log, log.lines[-1]) for name in containers for log in case.logs(pod, name) if log.lines)
-    begun = _search_logs(case, pod, _BEGUN) or next(last_lines, None)
+    begun = _search_logs(case, pod, _BEGUN)
     return None if begun is None or _has_migrated_nothing(*begun) else begun
 
 

@@ -54,12 +54,22 @@ class Log:
 
 
 @dataclass(frozen=True, slots=True)
+class JobPod:
+    """The metadata and spec of a Job's pod, which may have been deleted since. It has the Job's labels too."""
+
+    pod: Object
+    is_hook: bool
+
+
+@dataclass(frozen=True, slots=True)
 class RecordedRuns:
     """The runs of a container, counted from its first, whose whole log an agent read after they had exited."""
 
     count: int = 0
     signs: tuple[Log, ...] = ()
     """The lines that suggest a change of data, each as a log of its own."""
+    job_pod: JobPod | None = None
+    """Set if the container belongs to a Job or hook. Its log is read while it runs, and no run is counted."""
 
 
 RunRecords = Mapping[tuple[str, str], RecordedRuns]
@@ -146,7 +156,7 @@ class Evidence:
     first_logs: Sequence[Log] = ()
     """The beginning of each new image's first log, unless ``logs`` has all of it. Only used to find migrations."""
     recorded_runs: RunRecords = field(default_factory=dict)
-    """What this agent read earlier from the logs of new images, which the kubelet may have deleted since."""
+    """What this agent read earlier from the logs of new images and Jobs, which the kubelet may have deleted since."""
 
     def list_objects(self, kind: Kind) -> Sequence[Object]:
         """Return the objects of a kind; empty if there are none or they could not be read."""

@@ -180,7 +180,14 @@ class RevisionRecorder:
         if log.switch_content(identify_content(fields.mapping(workload, "spec", "template"))):
             previous = None
         self._record_barrier(uid, workload)
-        readiness, known = _assess_readiness(workload), log.list_current()
+        self._schedule_check(kind, workload, previous, now)
+
+    def _schedule_check(
+        self, kind: kinds.Kind, workload: Object, previous: _PendingCheck | None, now: datetime
+    ) -> None:
+        """Continue the previous check, or schedule one if the workload's readiness could change its records."""
+        uid = fields.text(workload, "metadata", "uid")
+        readiness, known = _assess_readiness(workload), self._logs[uid].list_current()
         _, total, updated, _, _ = count_replicas(workload)
         if readiness is _Readiness.POSSIBLY_NONE:
             self._sole_since.pop(uid, None)

@@ -130,3 +130,38 @@ async def test_the_loop_survives_an_api_error_and_stops_on_request():
     await task
     assert [record.count for record in recorder.records.values()] == [3]
     assert asyncio.all_tasks() == {asyncio.current_task()}
+
+
+async def record_hook(responses, *, is_bare=False, hook="pre-upgrade", **options):
+    """Run a hook whose log is each of the responses in turn, and return the recorded lines."""
+    shop, responses = Shop(**options), list(responses)
+    shop.on_log = lambda: responses.pop(0) if len(responses) > 1 else responses[0]
+    spec = {"restartPolicy": "Never", "containers": [{"name": "task", "image": f"{shop.web.repository}:1"}]}
+    metadata = {"name": "prepare", "annotations": {"helm.sh/hook": hook}}
+    kind, spec = (kinds.POD, spec) if is_bare else (kinds.JOB, {"template": {"metadata": {}, "spec": spec}})
+    shop.world.api.create(kind, "shop", {"metadata": metadata, "spec": spec}, manager="helm")
+    await shop.record(15, tag="1")
+    return [line for record in shop.recorder.records.values() for sign in record.signs for line in sign.lines]
+
+
+APPLIED, IDLE = "Applying orders.0042_drop_total... OK", "Running migrations:\nNo migrations to apply.\n"
+
+
+@pytest.mark.parametrize("is_bare", [False, True])
+@pytest.mark.parametrize(
+    ("responses", "lines"),
+    [
+        (["Running migrations:\n", IDLE], []),
+        (["starting\n", f"starting\n{APPLIED}\n"], [APPLIED]),
+        ([f"{APPLIED}\n", IDLE], [APPLIED]),
+        (["x\n" * 300_000, f"x\n{APPLIED}\n", "x\n"], [APPLIED]),
+    ],
+    ids=["nothing to do", "later line", "restart", "long log"],
+)
+async def test_a_hooks_log_is_judged_as_it_grows(responses, lines, is_bare):
+    assert await record_hook(responses, is_bare=is_bare) == lines
+
+
+@pytest.mark.parametrize("options", [{"managed": False}, {"namespaces": ["bank"]}, {"hook": "test"}])
+async def test_other_hooks_are_not_read(options):
+    assert await record_hook([f"{APPLIED}\n"], **options) == []

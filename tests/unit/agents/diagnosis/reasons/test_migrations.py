@@ -87,33 +87,35 @@ def done(name):
 
 
 @pytest.mark.parametrize(
-    ("name", "age", "said", "migrated"),
+    ("name", "age", "said", "expected"),
     [
-        ("db-migrate-x7k2p", 500, "done in 2.1 s", True),
-        ("release-15-x7k2p", 500, FLYWAY.format(7), True),
-        ("db-migrate-x7k2p", 500, "No migrations to apply.", False),
-        ("db-migrate-x7k2p", 86_400, "done in 2.1 s", False),
-        ("backup-x7k2p", 500, "done in 2.1 s", False),
+        ("db-migrate-x7k2p", 500, "done in 2.1 s", "migrationUnknown"),
+        ("release-15-x7k2p", 500, FLYWAY.format(7), "migrated"),
+        ("db-migrate-x7k2p", 500, "No migrations to apply.", ""),
+        ("db-migrate-x7k2p", 86_400, "done in 2.1 s", ""),
+        ("backup-x7k2p", 500, "done in 2.1 s", ""),
     ],
     ids=["by its name", "by its words", "nothing to do", "of an earlier release", "other work"],
 )
-def test_a_pod_that_ran_before_the_release_may_have_done_it(name, age, said, migrated):
+def test_a_pod_that_ran_before_the_release_may_have_done_it(name, age, said, expected):
     web, objects = released()
     status = {"phase": "Succeeded", "containerStatuses": [done("web")]}
     ran = {"apiVersion": "v1", "kind": "Pod", "metadata": meta(name, age=age), "spec": {"containers": [container()]}}
     ran["status"] = status
-    assert ("migrated" in facts(web, [*objects, ran], [log(ran, said)])) is migrated
+    assert verdict(web, [*objects, ran], [log(ran, said)]) == expected
 
 
-@pytest.mark.parametrize(("image", "migrated"), [("web:1.5.0", True), ("web:1.4.0", False)])
-def test_an_init_container_that_migrates_needs_no_known_words_where_its_program_is_new(image, migrated):
+@pytest.mark.parametrize(
+    ("image", "line", "expected"),
+    [("web:1.5.0", FLYWAY.format(7), "migrated"), ("web:1.5.0", "ok", "migrationUnknown"), ("web:1.4.0", "ok", "")],
+)
+def test_an_init_container_that_is_only_named_for_migrations_is_a_doubt(image, line, expected):
     web, (old, new, serving, crashing) = released()
     old["spec"]["template"]["spec"]["initContainers"] = [container("migrate", "web:1.4.0")]
     for spec in (new["spec"]["template"]["spec"], crashing["spec"]):
         spec["initContainers"] = [container("migrate", image)]
     crashing["status"]["initContainerStatuses"] = [done("migrate")]
-    found = facts(web, [old, new, serving, crashing], [log(crashing, "ok", container="migrate")])
-    assert ("migrated" in found) is migrated
+    assert verdict(web, [old, new, serving, crashing], [log(crashing, line, container="migrate")]) == expected
 
 
 def test_a_note_of_its_authors_is_heeded():
