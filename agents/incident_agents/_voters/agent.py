@@ -18,6 +18,7 @@ from incident_commander.api.statement import (
     Forecast,
     Proposal,
     Statement,
+    Vote,
 )
 
 
@@ -26,7 +27,7 @@ class Case:
     """A freshly read Incident and its verified statements.
 
     ``statements`` holds the latest statement of each role. ``previous_statement`` is this agent's previous statement,
-    if any.
+    if any, and ``previous_vote`` its vote in an earlier round.
     """
 
     now: datetime
@@ -34,6 +35,7 @@ class Case:
     statements: Mapping[Role, Statement] = field(default_factory=dict)
     previous_statement: Statement | None = None
     quarantined_roles: frozenset[Role] = frozenset()
+    previous_vote: Vote | None = None
 
     def assessment(self) -> Assessment | None:
         """Return the detection agent's statement, if any."""

@@ -10,6 +10,7 @@ import asyncio
 from collections.abc import Sequence
 
 from incident_agents._voters.agent import Agent, Ballot, Case
+from incident_agents._voters.approved_plans import may_overrule, select_approved_hypothesis
 from incident_agents._voters.evidence_source import EvidenceSource
 from incident_agents._voters.log_evidence import (
     find_logged_hypothesis,
@@ -81,6 +82,8 @@ class Judge:
             evidence, _ = await self._source.diagnosis(case.incident, changes=True, narrow=False)
             logged = confirm_reported_change(case, plan, evidence)
         review = own if logged is None else await self._rederive_plan(case, plan, logged, read_logs=False)
+        if review.objection is not None and may_overrule(case, plan, review.objection):
+            review = await self._check_approved_plan(case, plan) or review
         return abstain_without_logs(case, plan, review) if self._relies_on_readers else review
 
     async def needs_logs(self, case: Case, plan: Plan) -> bool:
@@ -88,6 +91,14 @@ class Judge:
         if find_logged_hypothesis(plan, case.diagnosis()) is None:
             return False
         return (await self._check_own_evidence(case, plan)).incomplete is not None
+
+    async def _check_approved_plan(self, case: Case, plan: Plan) -> Review | None:
+        """Re-derive the plan from its own cause and Runbook. Return None unless the voter sees the failure go on."""
+        evidence, _ = await self._source.diagnosis(case.incident, changes=True, narrow=False)
+        if (hypothesis := select_approved_hypothesis(case, plan, evidence)) is None:
+            return None
+        read_logs = self._source.has_read_logs(evidence)
+        return await self._rederive_plan(case, plan, hypothesis, read_logs=read_logs, is_approved=True)
 
     async def _check_own_evidence(self, case: Case, plan: Plan) -> Review:
         """Compare the plan with partial, narrowed and then full evidence, until one of them confirms it."""
@@ -119,13 +130,16 @@ class Judge:
             return None
         return await self._rederive_plan(case, plan, hypothesis, read_logs=self._source.has_read_logs(confirmed[0]))
 
-    async def _rederive_plan(self, case: Case, plan: Plan, hypothesis: Hypothesis | None, *, read_logs: bool) -> Review:
+    async def _rederive_plan(
+        self, case: Case, plan: Plan, hypothesis: Hypothesis | None, *, read_logs: bool, is_approved: bool = False
+    ) -> Review:
         """Plan for the hypothesis, or without one for the symptom, and object if the result differs from ``plan``."""
         incident, relies_on_readers = case.incident, self._relies_on_readers
         if hypothesis is not None:
             hypothesis = add_log_facts(case, plan, hypothesis, read_logs=read_logs, relies_on_readers=relies_on_readers)
         runbooks = merge_runbooks(parse_runbooks(await self._cluster.list(RUNBOOK))[0], self._packaged)
         runbooks = [runbook for runbook in runbooks if runbook.spec.match.causes or plan.is_symptom_only]
+        runbooks = [runbook for runbook in runbooks if not is_approved or runbook.metadata.name == plan.runbook]
         tried = tried_runbooks(incident.status.current_rounds, incident.status.current_attempts)
         derived, rulebook = await self._rules.candidates(
             incident, [hypothesis] if hypothesis else [], runbooks, tried, case.now, plan.issued_at

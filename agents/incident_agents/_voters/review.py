@@ -30,17 +30,20 @@ from incident_commander._facts.workloads.relevance import assess_relevance
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.gitops.plans import attach_change
 from incident_commander._fixes.planning.approval.invalid_edits import REJECTED_IN_LOGS
+from incident_commander._fixes.planning.approval.writes import Write
 from incident_commander._fixes.planning.blast_radius import find_unrecorded
 from incident_commander._fixes.planning.change_steps import LAST_WORKING_STATE, MEASURED_HARM
-from incident_commander._fixes.planning.planner import Candidates, find_object
+from incident_commander._fixes.planning.planner import Candidates, find_object, merge_verification
 from incident_commander._fixes.planning.policy import get_bounds
+from incident_commander._fixes.planning.prevention import extend_verification
 from incident_commander._fixes.planning.provenance import require_provenance, same_object
 from incident_commander._fixes.planning.recompute import confirm_step
 from incident_commander._fixes.planning.stuck_pods import list_flapping_pods
+from incident_commander._fixes.planning.symptoms import build_verification
 from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.causes import Cause
 from incident_commander.api.kinds import POD
-from incident_commander.api.plan import ActionName, Plan, Step
+from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.runbook import Runbook
@@ -243,18 +246,23 @@ def compare_with_candidates(
 ) -> Ballot | None:
     """Return an objection if the plan differs from ``own_candidates``, the voter's own candidates."""
     expected = own_candidates.plans[0] if own_candidates.plans else None
-    # A different cause can lead to the same fix through another Runbook, so compare the steps.
-    if expected is None or (expected.runbook != plan.runbook and not _has_same_effect(plan, expected)):
+    # A different cause can lead to the same fix through another Runbook, so compare the writes.
+    if expected is None or (expected.runbook != plan.runbook and not _has_same_effect(plan, expected, rulebook)):
         declined = next((d for d in own_candidates.declined if d.runbook == plan.runbook), None)
         if declined is not None:
             message = f"Runbook {plan.runbook} yields no plan now: {declined.message}"
             return Ballot(Decision.REJECT, declined.reason, message)
         instead = f"Runbook {expected.runbook}" if expected is not None else "no fix"
         return Ballot(Decision.REJECT, VoteReason.OTHER_PLAN, f"the evidence supports {instead}, not {plan.runbook}")
+    runbook = next((r for r in runbooks if r.metadata.name == plan.runbook), None)
     try:
-        require_provenance(case.incident, plan, next((r for r in runbooks if r.metadata.name == plan.runbook), None))
+        require_provenance(case.incident, plan, runbook)
     except Refusal as refusal:
         return _reject_stale(refusal)
+    if runbook is not None and expected.runbook != plan.runbook:  # Each Runbook has its own verification.
+        checks = build_verification(runbook, expected.symptom, case.incident.spec.target_ref)
+        expected = expected.model_copy(update={"verification": merge_verification(checks, rulebook.policy)})
+        expected = extend_verification(case.incident, expected)
     return compare_with_expected(case, plan, expected, rulebook)
 
 
@@ -292,16 +300,51 @@ def _omit_replacements(plan: Plan, flapping: Sequence[Object], rulebook: Ruleboo
     return plan.model_copy(update={"steps": steps})
 
 
-def _has_same_effect(plan: Plan, expected: Plan) -> bool:
+def _has_same_effect(plan: Plan, expected: Plan, rulebook: Rulebook) -> bool:
     """Return True if both plans make the same writes and ``plan`` omits no escalation step.
 
     Extra escalation steps are allowed: the proposer may know more from logs, such as a memory leak.
     """
     writes, expected_writes = (
-        [(step.action, str(step.target), step.parameters) for step in _list_writing_steps(candidate)]
+        [step for step in _list_writing_steps(candidate) if not step.replaces_stuck_pod]
         for candidate in (plan, expected)
     )
-    return writes == expected_writes and len(plan.steps) >= len(expected.steps)
+    escalations, expected_escalations = (len(p.steps) - len(_list_writing_steps(p)) for p in (plan, expected))
+    if len(writes) != len(expected_writes) or escalations < expected_escalations:
+        return False
+    return all(
+        _has_same_result(plan, step, own, rulebook)
+        or (step.parameters.keys() == own.parameters.keys() and not _explain_difference(plan, step, own, rulebook))
+        for step, own in zip(writes, expected_writes, strict=True)
+    )
+
+
+def _explain_difference(plan: Plan, step: Step, expected: Step, rulebook: Rulebook) -> str | None:
+    """Return how a step's write differs from the voter's own. ``confirm_step`` ties a write to its parameters."""
+    if _has_same_result(plan, step, expected, rulebook):
+        return None
+    if (step.action, str(step.target)) != (expected.action, str(expected.target)):
+        actual = f"{step.name} ({step.action} on {step.target})"
+        return f"step {expected.name} should be {expected.action} on {expected.target}, not {actual}"
+    for name, value in expected.parameters.items():
+        given = step.parameters.get(name, "")
+        if given != value and not (
+            name in ABSOLUTE_TOLERANCES and _is_within_tolerance(given, value, ABSOLUTE_TOLERANCES[name])
+        ):
+            return f"step {expected.name}: {name} should be {value}, not {given}"
+    return None
+
+
+def _has_same_result(plan: Plan, step: Step, other: Step, rulebook: Rulebook) -> bool:
+    """Return True if both steps are patches that leave the live object in the same state."""
+    is_same_endpoint = (str(step.target), step.subresource) == (str(other.target), other.subresource)
+    if not (is_same_endpoint and step.verb is other.verb is Verb.PATCH):
+        return False
+    situation = rulebook.situations[str(other.target)]
+    try:
+        return Write(plan, step, situation, plan.issued_at).after == Write(plan, other, situation, plan.issued_at).after
+    except Refusal:
+        return False
 
 
 def _list_writing_steps(plan: Plan) -> list[Step]:
@@ -318,8 +361,6 @@ def _require_same(plan: Plan, expected: Plan, rulebook: Rulebook) -> None:
         raise Refusal("Differs", "this agent measured a different symptom")
     if (plan.delivery, plan.repository_change) != (expected.delivery, expected.repository_change):
         raise Refusal("Differs", "the plan's delivery or repository change differs")
-    if plan.cause is Cause.HARMFUL_CHANGE and expected.cause is not plan.cause and not plan.needs_approval:
-        raise Refusal("Differs", "this agent's own measurements do not show the harm")
     if expected.reverts_invalid_edit and not plan.reverts_invalid_edit:
         raise Refusal("Differs", "the plan would let an undo restore an invalid edit")
     recorded, derived = plan.blast_radius or BlastRadius(), expected.blast_radius or BlastRadius()
@@ -328,22 +369,8 @@ def _require_same(plan: Plan, expected: Plan, rulebook: Rulebook) -> None:
     if len(plan.steps) < len(expected.steps) or len(_list_writing_steps(plan)) != len(_list_writing_steps(expected)):
         raise Refusal("Differs", f"expected {len(expected.steps)} steps, got {len(plan.steps)}")
     for step, expected_step in zip(_list_writing_steps(plan), _list_writing_steps(expected), strict=True):
-        if (step.name, step.action, str(step.target)) != (
-            expected_step.name,
-            expected_step.action,
-            str(expected_step.target),
-        ):
-            actual = f"{step.name} ({step.action} on {step.target})"
-            raise Refusal(
-                "Differs",
-                f"step {expected_step.name} should be {expected_step.action} on {expected_step.target}, not {actual}",
-            )
-        for name, value in expected_step.parameters.items():
-            given = step.parameters.get(name, "")
-            if given != value and not (
-                name in ABSOLUTE_TOLERANCES and _is_within_tolerance(given, value, ABSOLUTE_TOLERANCES[name])
-            ):
-                raise Refusal("Differs", f"step {expected_step.name}: {name} should be {value}, not {given}")
+        if difference := _explain_difference(plan, step, expected_step, rulebook):
+            raise Refusal("Differs", difference)
         confirm_step(plan, step, rulebook.situations[str(step.target)], get_bounds(rulebook.policy))
 
 

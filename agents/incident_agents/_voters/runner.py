@@ -5,7 +5,7 @@ All durable state is in the Incident, so the process can be restarted at any poi
 
 from collections import OrderedDict
 from collections.abc import Awaitable, Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
 import structlog
@@ -156,7 +156,8 @@ class AgentRunner:
         if signed is not None and (signed.round, signed.plan_digest) == (round_, plan.digest):
             # The earlier write may still succeed. Resend it, because a different vote would look like equivocation.
             return None if await self._write_vote(incident, signed.annotations) else _VOTE_RETRY_SECONDS
-        ballot = redact(await self._agent.vote(self._build_case(incident, agents), plan))
+        case = replace(self._build_case(incident, agents), previous_vote=self._find_own_vote(incident, agents))
+        ballot = redact(await self._agent.vote(case, plan))
         deadline = incident.status.consensus.deadline
         if ballot.deferred and deadline is not None and deadline - self._clock.now() > 3 * _EARLY_BALLOT_DELAY:
             return _EARLY_BALLOT_DELAY.total_seconds()
@@ -203,7 +204,7 @@ class AgentRunner:
         if member is None or self._identity.key.key_id not in member.key_ids:
             _log.info("Not a member of the round", agent=agent_name, round=consensus.round)
             return None
-        if self._has_voted(incident, agents):
+        if (vote := self._find_own_vote(incident, agents)) and vote.round >= consensus.round:
             return None
         if (
             plan.incident_uid != uid
@@ -220,21 +221,17 @@ class AgentRunner:
             return None
         return plan
 
-    def _has_voted(self, incident: Incident, agents: Sequence[AgentResource]) -> bool:
-        """Return True if the Incident has this agent's validly signed vote for the current or a later round."""
+    def _find_own_vote(self, incident: Incident, agents: Sequence[AgentResource]) -> Vote | None:
+        """Return this agent's latest vote on the Incident, if it is validly signed."""
         text = incident.metadata.annotations.get(vote_annotation(self._identity.name))
         if text is None:
-            return False
+            return None
         try:
             statement = open_signed(text, agents).statement
         except InvalidStatement:
-            return False
-        return (
-            statement.agent == self._identity.name
-            and statement.incident_uid == incident.metadata.uid
-            and isinstance(statement.body, Vote)
-            and statement.body.round >= incident.status.consensus.round
-        )
+            return None
+        is_own = statement.agent == self._identity.name and statement.incident_uid == incident.metadata.uid
+        return statement.body if is_own and isinstance(statement.body, Vote) else None
 
     def _sign_attached_statement(
         self, incident: Incident, agents: Sequence[AgentResource], ballot: Ballot

@@ -43,11 +43,22 @@ def test_another_remedy_is_another_plan() -> None:
     assert (len(other.plans), said(plan, other)) == (1, VoteReason.OTHER_PLAN)
 
 
-def test_the_same_steps_measured_in_another_way_are_not_the_same_plan() -> None:
+def test_a_plan_is_verified_as_its_own_runbook_says() -> None:
     [plan] = found(Cause.VOLUME_PERMISSION_DENIED, "rollback-unfit-release").plans
     [mine] = found(Cause.CRASH_AFTER_ROLLOUT, "rollback-bad-rollout").plans
     lax = mine.model_copy(update={"verification": mine.verification.model_copy(update={"alert_resolved": False})})
-    assert said(plan, Candidates((lax,), ())) == Reason.PLAN_STALE
+    assert said(plan, Candidates((lax,), ())) is None
+    weakened = plan.model_copy(update={"verification": lax.verification})
+    assert said(weakened, Candidates((lax,), ())) == Reason.PLAN_STALE
+
+
+@pytest.mark.parametrize(("has_same_patch", "reason"), [(True, None), (False, VoteReason.OTHER_PLAN)])
+def test_the_patch_decides_and_not_the_steps_name_or_parameters(has_same_patch, reason) -> None:
+    [plan] = found(Cause.VOLUME_PERMISSION_DENIED, "rollback-unfit-release").plans
+    [mine] = found(Cause.CRASH_AFTER_ROLLOUT, "rollback-bad-rollout").plans
+    operations = mine.steps[0].operations if has_same_patch else []
+    step = mine.steps[0].model_copy(update={"name": "other", "parameters": {}, "operations": operations})
+    assert said(plan, Candidates((mine.model_copy(update={"steps": [step, *mine.steps[1:]]}),), ())) == reason
 
 
 def test_a_plan_may_tell_people_besides_and_may_not_keep_it_from_them() -> None:

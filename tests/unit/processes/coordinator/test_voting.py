@@ -8,6 +8,7 @@ from incident_commander.api.incident import (
     MAX_ROUNDS,
     Approval,
     Outcome,
+    PastRound,
     Phase,
     RoundDecision,
 )
@@ -27,6 +28,19 @@ class TestVoting:
         certificate = board.status.consensus.certificate
         assert certificate is not None
         assert (certificate.plan_digest, len(certificate.envelopes)) == (plan.digest, 6)
+
+    @pytest.mark.parametrize(("reason", "phase"), [("DryRunUnknown", Phase.VOTING), ("CauseUnknown", Phase.PLANNING)])
+    def test_failed_reads_do_not_drop_a_certified_plan(self, reason, phase) -> None:
+        board = Board()
+        plan = board.voting()
+        past = PastRound(round=1, plan_digest=plan.digest, decision=RoundDecision.OUTDATED)
+        consensus = board.status.consensus.model_copy(update={"history": [past]})
+        board.incident = board.incident.model_copy(
+            update={"status": board.status.model_copy(update={"consensus": consensus})}
+        )
+        roles = (Role.DETECTION, Role.PREDICTION, Role.VERIFICATION)
+        board.step(vote_envelopes={role.value: board.vote(role, Decision.ABSTAIN, reason=reason) for role in roles})
+        assert board.status.phase is phase
 
     def test_one_voter_cannot_hide_anothers_reason_for_approval(self) -> None:
         board = Board()

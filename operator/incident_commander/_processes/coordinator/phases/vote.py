@@ -268,9 +268,13 @@ def vote_again(view: View, draft: Draft, plan: Plan, reason: str) -> Transition:
 
 
 def _handle_failed_revote(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote], result: Tally) -> Transition:
-    """Repeat a round that only lacked votes. Otherwise the evidence has changed, which needs a new plan."""
+    """Repeat a round that only lacked votes or reads. Otherwise the evidence has changed, which needs a new plan."""
+    consensus = view.incident.status.consensus
+    unread = sum(vote.decision is Decision.ABSTAIN and vote.reason in FAILED_READS for vote in votes)
     objections = [vote.message for vote in votes if vote.decision is not Decision.APPROVE]
-    if result.decision is RoundDecision.OPEN and not objections and view.incident.status.consensus.round < _MAX_REVOTE:
+    is_undecided = result.decision is RoundDecision.OPEN or unread > 0
+    # One voter cannot be known to be honest, so its objection alone does not end a plan that a quorum has certified.
+    if is_undecided and len(objections) - unread <= consensus.faults and consensus.round < _MAX_REVOTE:
         return vote_again(view, draft, plan, "too few agents voted")
     reasons = _join_reasons(objections)[:900] or result.message
     return replace_stale_plan(view, draft, f"the agents no longer approve the plan: {reasons}")
