@@ -32,6 +32,15 @@ async def test_a_bad_release_is_rolled_back_while_another_namespace_has_its_own(
     assert all(entry.reason != Reason.CORRELATING for entry in incident.status.timeline)
 
 
+async def test_two_bad_releases_whose_incidents_open_together_are_both_rolled_back():
+    teams = Teams(shop="", bank="")
+    await teams.fail(700)
+    for api in teams.apis.values():
+        api.roll_out(tag="bad")
+    await teams.fail(200)
+    assert teams.list_fixed() == ["bank", "shop"]
+
+
 async def test_a_failure_without_a_suspect_still_holds_both_releases():
     teams = Teams(shop="", bank="", mail="")
     await teams.fail(700)

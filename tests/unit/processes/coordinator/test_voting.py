@@ -33,11 +33,9 @@ class TestVoting:
     def test_failed_reads_do_not_drop_a_certified_plan(self, reason, phase) -> None:
         board = Board()
         plan = board.voting()
-        past = PastRound(round=1, plan_digest=plan.digest, decision=RoundDecision.OUTDATED)
+        past = PastRound(round=1, plan_digest=plan.digest, decision=RoundDecision.OUTDATED, approvals=6, rejections=0)
         consensus = board.status.consensus.model_copy(update={"history": [past]})
-        board.incident = board.incident.model_copy(
-            update={"status": board.status.model_copy(update={"consensus": consensus})}
-        )
+        board.status = board.status.model_copy(update={"consensus": consensus})
         roles = (Role.DETECTION, Role.PREDICTION, Role.VERIFICATION)
         board.step(vote_envelopes={role.value: board.vote(role, Decision.ABSTAIN, reason=reason) for role in roles})
         assert board.status.phase is phase

@@ -148,7 +148,8 @@ class PeerIndex:
         ]
         counted = [peer for peer in peers if may_share_cause(own, peer)]
         is_few = bool(counted) and is_usual_count(own, counted, listing.history)
-        return replace(found, others=peers, is_usual=is_few and await self._is_only_timing(own, counted))
+        is_usual = is_few and await self._is_only_timing(own, counted)
+        return replace(found, others=peers, is_usual=is_usual, being_diagnosed=listing.undiagnosed.keys())
 
     async def _mark_explained(
         self, peers: Sequence[Failure], outage: _ExplainedOutage, listing: _Listing

@@ -43,6 +43,8 @@ class Peers:
     """Whether a workload that could not be measured has an Incident that is still being diagnosed."""
     is_usual: bool = False
     """Whether chance explains the others, at the cluster's usual rate of failures."""
+    being_diagnosed: Collection[str] = ()
+    """The workloads whose Incidents have no diagnosis yet."""
 
 
 def is_proven_local(intent: Intent) -> bool:
@@ -62,6 +64,7 @@ def iter_peer_links(intent: Intent, peers: Peers) -> Iterator[Link]:
     if written and intent.step is Step.OFFER:  # So may its deployment for the rest of the application.
         written.update(*map(decode_failing, intent.incident.status.hypotheses))
     others = [other for other in peers.others if other.workload not in written and may_share_cause(own, other)]
+    peers, others = _await_suspects(intent, peers, others)
     # The workloads without an Incident are not read again for a member of a group.
     is_grouped = get_planning_reason(view.incident) == Reason.SHARED_CAUSE_GROUPED
     if peers.is_usual and _may_log_same_error(own, others):
@@ -87,6 +90,19 @@ def iter_peer_links(intent: Intent, peers: Peers) -> Iterator[Link]:
         yield Link(_classify(own, other, peer, breadth, intent.fix), Scope.CLUSTER, peer, failure, breadth=breadth)
     if view.now < (until := _find_wait_end(intent, peers)):
         yield Link(Kind.UNKNOWN, Scope.CLUSTER, Peer.NEITHER, detail=until)
+
+
+def _await_suspects(intent: Intent, peers: Peers, others: list[Failure]) -> tuple[Peers, list[Failure]]:
+    """Let an automatic revert wait for the diagnoses that are under way, which may find a peer's own suspect."""
+    own, waiting = peers.own, replace(peers, awaits_diagnosis=True)
+    if intent.step is not Step.WRITE or not own.follows_change or intent.view.now >= _find_wait_end(intent, waiting):
+        return peers, others
+    settled = [
+        other
+        for other in others
+        if other.workload not in peers.being_diagnosed or may_share_cause(own, replace(other, has_own_suspect=True))
+    ]
+    return (waiting, settled) if len(settled) < len(others) else (peers, others)
 
 
 def _find_suspected_namespace(incident: Incident) -> str:
