@@ -141,9 +141,10 @@ class JobRecorder:
         job = await self._cluster.get(kinds.JOB, namespace, owner.name) if owner else pod
         if (run := summarise_job(job)) is None or not (owner or run.hook):
             return None
-        selectors = (format_selector(job), None) if owner else (None, f"metadata.name={fields.name(pod)}")
+        by_label = format_selector(job) if owner else None
+        by_name = None if owner else f"metadata.name={fields.name(pod)}"
         labels = fields.strings(job, "metadata", "labels")
-        return FollowedJob(uid, namespace, *selectors, labels, bool(run.hook), self._clock.now())
+        return FollowedJob(uid, namespace, by_label, by_name, labels, bool(run.hook), self._clock.now())
 
     async def _has_managed_workload(self, namespace: str) -> bool:
         labels = fields.strings(await self._cluster.get(kinds.NAMESPACE, None, namespace), "metadata", "labels")
