@@ -27,7 +27,7 @@ from e2e.harness.result import Result
 from e2e.harness.scenario import Scenario, import_script
 from e2e.harness.stage import Stage
 from e2e.harness.waiting import Failure, SetupTimeout, Teller
-from incident_commander.api.names import LABEL_MANAGED, OPERATOR_NAMESPACE
+from incident_commander.api.names import ANNOTATION_ROLLBACK, LABEL_MANAGED, OPERATOR_NAMESPACE
 
 Script = Callable[[Stage], Awaitable[None]]
 
@@ -303,4 +303,5 @@ async def _leave(api: Api, say: Teller) -> None:
 
 def build_namespace(name: str) -> Json:
     labels = {LABEL_MANAGED: "true", **MARK}
-    return {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": labels}}
+    metadata = {"name": name, "labels": labels, "annotations": {ANNOTATION_ROLLBACK: "safe"}}
+    return {"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}

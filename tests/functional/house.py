@@ -23,7 +23,7 @@ import yaml
 from incident_commander._core.consensus.keys import SigningKey
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
-from incident_commander.api.names import LABEL_MANAGED, OPERATOR_NAMESPACE, ROLES
+from incident_commander.api.names import ANNOTATION_ROLLBACK, LABEL_MANAGED, OPERATOR_NAMESPACE, ROLES
 from incident_commander.api.plan import EXECUTOR_ACTIONS
 from tests.controlplane import Assets
 from tests.controlplane.hollow_kubelet import HollowKubelet
@@ -97,8 +97,9 @@ class House:
         self._make(kinds.REMEDIATION_POLICY, None, body)
 
     def namespace(self, name: str) -> None:
-        """A namespace that is opted in."""
-        self._make(kinds.NAMESPACE, None, {"metadata": {"name": name, "labels": {LABEL_MANAGED: "true"}}})
+        """A namespace that is opted in, and declared safe to roll back."""
+        marks = {"labels": {LABEL_MANAGED: "true"}, "annotations": {ANNOTATION_ROLLBACK: "safe"}}
+        self._make(kinds.NAMESPACE, None, {"metadata": {"name": name, **marks}})
 
     def deploy(self, namespace: str, name: str, image: str = "app:1", replicas: int = 1) -> None:
         """A Deployment; see the hollow kubelet for what an image tag does."""

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from incident_commander import errors
+from incident_commander._fixes.planning.approval.permissions import list_required_permissions
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.plan import ActionName
@@ -23,6 +24,7 @@ from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
 from incident_rehearsal._simulator.world import World
 
 COMPONENTS = service_account("")
+WITHOUT_PROOF = ("drain-blocked", "node-pressure", "stale-configuration")
 EXECUTOR_USER = f"{COMPONENTS}executor"
 
 
@@ -83,12 +85,31 @@ async def rehearse(
     monitor = InvariantMonitor(system, disruptions)
     install_disruptions(system, disruptions)
     disturb(system)
+    if scenario in WITHOUT_PROOF and mode is Mode.AUTO:
+        approve_requests(system)
     await system.engine.run(seconds=seconds, until=noticed)
     before.append(stage.template())
     await system.engine.run(seconds=seconds, until=system.settled)
     await system.engine.run(seconds=300)
     ended = await system.engine.run(seconds=seconds, until=lambda: system.settled() and monitor.is_calm())
     return Run(system, stage, SCENARIOS[scenario].truth, before[0], ended, monitor)
+
+
+def approve_requests(system: RehearsedSystem) -> None:
+    """Let a user approve every request within a second."""
+
+    def approve() -> None:
+        for stored in list(system.world.api.store.scan(kinds.INCIDENT)):
+            if stored.get("status", {}).get("phase") != "AwaitingApproval":
+                continue
+            plan, meta = Incident.model_validate(stored).status.plan, stored["metadata"]
+            if stored["spec"].get("approval", {}).get("planDigest") != plan.digest:
+                permissions = [permission.to_json() for permission in list_required_permissions(plan)]
+                approval = {"approver": "kim", "decision": "Approve", "planDigest": plan.digest}
+                spec = stored["spec"] | {"approval": approval | {"permissions": permissions}}
+                system.world.edit(kinds.INCIDENT, meta["namespace"], meta["name"], spec=spec)
+
+    system.world.clock.every(1, approve)
 
 
 def withhold_logs(system: RehearsedSystem, roles: tuple[str, ...] = ("resolution", "verification")) -> None:

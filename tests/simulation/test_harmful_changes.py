@@ -38,10 +38,10 @@ class CallerMonitoring(RequestMonitoring):
 class Shop:
     """edge calls web, which calls api. The changes are made to api."""
 
-    def __init__(self, kind=kinds.DEPLOYMENT, monitoring=CallerMonitoring):
+    def __init__(self, kind=kinds.DEPLOYMENT, monitoring=CallerMonitoring, rollback="safe"):
         world = self.world = World(1)
         self.kind, self.system = kind, RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
-        world.add_namespace("shop", managed=True, rollback="safe")
+        world.add_namespace("shop", managed=True, rollback=rollback)
         for number in range(3):
             world.add_node(f"node-{number}")
         Traffic(world, monitoring())
@@ -125,9 +125,9 @@ async def test_harmful_edit_of_a_dependency_is_reverted(name):
 
 
 async def test_maintenance_switch_waits_for_approval():
-    status = await Shop(monitoring=RequestMonitoring).run(lambda s: s.configure(MAINTENANCE="on"))
+    status = await Shop(monitoring=RequestMonitoring, rollback="").run(lambda s: s.configure(MAINTENANCE="on"))
     assert (status.phase, status.execution.attempts) == (Phase.AWAITING_APPROVAL, []), status.message
-    assert "maintenance switch" in status.plan.approval_reason
+    assert status.plan.lacks_only_declaration
 
 
 @pytest.mark.parametrize(("delay", "evidence"), [(5, "its dependency"), (130, "healthy for a while")])

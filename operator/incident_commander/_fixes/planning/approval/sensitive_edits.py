@@ -90,8 +90,8 @@ def _classify(context: Sequence[str], change: ValueChange, services: Sequence[Ob
         return CREDENTIAL
     if _DATA_STORE.search(name):
         return "a data store"
-    if change.key == "name" and not _CONFIG_REFERENCES.isdisjoint(context):
-        return None  # The name of a ConfigMap is no address. Its data is compared instead.
+    if not _CONFIG_REFERENCES.isdisjoint(context):
+        return None  # A reference to a ConfigMap is no address. Its data is compared instead.
     by_name = {fields.name(service): service for service in services}
     hosts = change.list_changed_hosts(namespace)
     hosts |= {re.split(r"[\s=]", value)[-1].strip("\"',;") for value in (change.old, change.new)} & by_name.keys()
