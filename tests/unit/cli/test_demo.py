@@ -78,7 +78,7 @@ def incidents(story: str) -> list[str]:
 
 
 def test_the_first_release_is_rolled_back_without_a_page(incidents, played) -> None:
-    assert "Decision     ✓ Apply: harm serious, cause proven, way back safe" in incidents[0]
+    assert "Decision     ✓ Apply: harm serious, cause proven, way back declared" in incidents[0]
     assert "Message      ✓ nobody was paged" in incidents[0]
     recording = played["failing-release", 71]
     assert not recording.last.status.plan.needs_approval

@@ -10,6 +10,7 @@ import pytest
 
 from generators.crds.files import FOLDER, files
 from generators.crds.resources import RESOURCES, Resource
+from generators.crds.schema import REMOVED_FIELD
 from incident_commander.api import kinds, names
 from incident_commander.api.agent import Agent
 from incident_commander.api.change_query import CHANGE_QUERY
@@ -54,7 +55,10 @@ def own_nodes(resource: Resource) -> list[tuple[str, Schema]]:
 
 @each_resource
 def test_nothing_is_unbounded_untyped_or_a_float(resource: Resource) -> None:
-    for path, node in own_nodes(resource):
+    nodes_by_path = dict(own_nodes(resource))
+    for path in resource.removed:  # These only retain what an earlier release stored.
+        assert nodes_by_path.pop(f"spec.{path}") == REMOVED_FIELD
+    for path, node in nodes_by_path.items():
         kind = node.get("type")
         assert kind in ("string", "integer", "boolean", "array", "object"), path
         if kind == "string":

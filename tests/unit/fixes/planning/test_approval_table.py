@@ -21,15 +21,15 @@ from incident_commander._fixes.planning.data import require_data_kept
 from incident_commander.api import kinds
 from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Incident
+from incident_commander.api.meta import format_time
 from incident_commander.api.plan import ActionName
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 from tests.unit.fixes.actions.test_revert_spec import pods, service
 from tests.unit.fixes.actions.workloads import NOW, container, pod, replica_set, template, workload
-from tests.unit.fixes.guards.scene import policy, scene
+from tests.unit.fixes.guards.scene import incident, policy, scene
 from tests.unit.fixes.planning.test_harmful_changes import IMAGE, LIMIT, RUNBOOK, WATCHED_JOBS, derive_revert, env
-from tests.unit.fixes.planning.test_intent import roll_out
+from tests.unit.fixes.planning.test_intent import RELEASED_AT, SAFE, roll_out
 
 OLD, NEW = IMAGE
 
@@ -39,13 +39,14 @@ def blame(**facts):
 
 
 def judge(plan, situation, **facts):
-    """Return the planner's reasons. Unless facts of the diagnosis decide, the executor must agree."""
+    """Return the planner's reasons, if it asks. Unless facts of the diagnosis decide, the executor must agree."""
     situation = replace(situation, job_history=WATCHED_JOBS)
-    derivation = Derivation(Incident(), blame(**facts), RUNBOOK, {str(plan.object): situation}, policy(), plan)
-    reasons = [concern.message for concern in decide_autonomy(derivation).autonomy.concerns]
+    derivation = Derivation(incident(), blame(**facts), RUNBOOK, {str(plan.object): situation}, policy(), plan)
+    decided = decide_autonomy(derivation)
     if not facts:
-        assert judge_write(Write(plan, plan.steps[0], situation, NOW), policy()) == next(iter(reasons), None)
-    return "; ".join(reasons)
+        reason = decided.autonomy.reason if decided.needs_approval else None
+        assert judge_write(Write(plan, plan.steps[0], situation, NOW), policy()) == reason
+    return decided.approval_reason or ""
 
 
 def restore(*objects, path="template", start=0):
@@ -72,11 +73,11 @@ def restore(*objects, path="template", start=0):
         "operations": changes(live, {f"/spec/{path}": objects[start]["spec"][path]}).operations,
     }
     update = {"cause": Cause.HARMFUL_CHANGE, "object": ref, "steps": [plan.steps[0].model_copy(update=update)]}
-    return plan.model_copy(update=update), Situation(live, {"pods": []}, versions=versions[::-1])
+    return plan.model_copy(update=update | {"issued_at": NOW}), Situation(live, {"pods": []}, versions=versions[::-1])
 
 
 def deploy(*edits):
-    return [workload(spec={"template": template(container() | edit)}) for edit in edits]
+    return [workload(spec={"template": template(container() | edit)}, annotations=dict(SAFE)) for edit in edits]
 
 
 def test_a_restore_is_automatic_only_with_measured_harm():
@@ -95,15 +96,14 @@ def test_a_proven_return_to_the_last_working_state_is_automatic():
 @pytest.mark.parametrize(
     ("edits", "reason"),
     [
-        ([OLD | LIMIT[0], OLD | LIMIT[1], NEW | LIMIT[1]], ""),
-        ([OLD, OLD | {"securityContext": {"runAsUser": 7}}, NEW], "involves"),
+        ([OLD | LIMIT[0], OLD | LIMIT[1], NEW | LIMIT[1]], "beyond the last deployment"),
+        ([OLD, OLD | env(API_TOKEN="new"), NEW], "involves a credential"),
         ([OLD | env(DB_HOST="a"), NEW | env(DB_HOST="b")], "a database address"),
         ([OLD, NEW, NEW | env(COLOUR="red")], "may have migrated data"),
     ],
 )
 def test_every_crossed_change_is_judged(edits, reason):
-    reasons = judge(*restore(*deploy(*edits)))
-    assert reason in reasons if reason else not reasons
+    assert reason in judge(*restore(*deploy(*edits)))
 
 
 def test_a_release_that_was_withdrawn_by_re_creation_does_not_come_back():
@@ -127,7 +127,7 @@ def test_revision_records_apply_to_a_restore(index, observed, reason):
 
 def test_a_logged_migration_applies_to_a_restore():
     plan, situation = restore(*deploy(OLD, NEW))
-    assert "may have migrated" in judge(plan, situation, migrationUnknown="the log is gone")
+    assert judge(plan, situation, migrationUnknown="the log is gone") == ""  # The declaration replaces the log.
     assert "has migrated" in judge(plan, situation, migrated="applied V7")
     situation.target["metadata"]["annotations"] = {"example.com/note": "Do not roll back"}
     with pytest.raises(Refusal, match="has migrated"):
@@ -139,13 +139,16 @@ def test_a_restore_whose_history_is_gone_needs_approval():
     assert "journals lack" in judge(plan, replace(situation, versions=None))
 
 
-def test_a_service_is_not_exposed_again_automatically():
+def test_a_service_is_not_exposed_again_without_a_declaration():
     states = (service() | {"spec": service()["spec"] | {"type": name}} for name in ("LoadBalancer", "ClusterIP"))
     plan, situation = restore(*states, path="type")
-    assert "access control" in judge(plan, replace(situation, related=pods(app="stock", tier="backend")))
+    assert "nothing shows that the previous version works" in judge(
+        plan, replace(situation, related=pods(app="stock", tier="backend"))
+    )
 
 
-def build_caller(created, *, is_restart=False):
+def build_caller(seconds_later, *, is_restart=False):
+    created = format_time(RELEASED_AT + timedelta(seconds=seconds_later))
     front = workload(name="front", uid="uid-front")
     first, second = (template(container() | image) for image in (OLD, OLD if is_restart else NEW))
     second["metadata"]["annotations"] = {"kubectl.kubernetes.io/restartedAt": created}
@@ -156,11 +159,11 @@ def build_caller(created, *, is_restart=False):
 @pytest.mark.parametrize(
     ("caller", "has_served", "waits"),
     [
-        (build_caller("2026-02-02T00:05:00Z"), True, True),
-        (build_caller("2026-02-01T23:59:58Z"), True, True),
-        (build_caller("2026-02-01T23:55:00Z"), True, False),
-        (build_caller("2026-02-02T00:05:00Z", is_restart=True), True, False),
-        (build_caller("2026-02-02T00:05:00Z"), False, False),
+        (build_caller(120), True, True),
+        (build_caller(-2), True, True),
+        (build_caller(-300), True, False),
+        (build_caller(120, is_restart=True), True, False),
+        (build_caller(120), False, False),
     ],
     ids=["later", "same apply", "earlier", "restarted", "never ready"],
 )

@@ -5,6 +5,7 @@ import copy
 import pytest
 
 from incident_commander._facts.snapshot.evidence import build_target_ref
+from incident_commander.api.causes import Cause
 from tests.unit.fixes.actions.workloads import pod
 from tests.unit.fixes.planning.case import FACTS, deployment, find, hypothesis, runbook, situation, situations
 from tests.unit.fixes.planning.test_stakes import ANY, RESTART, ROLL_BACK
@@ -12,10 +13,10 @@ from tests.unit.fixes.planning.test_stakes import ANY, RESTART, ROLL_BACK
 MIGRATED = hypothesis(confidence=97, facts={**FACTS, "migrated": "Batch 9 run: 2 migrations"})
 
 
-@pytest.mark.parametrize(("step", "way_back"), [(ROLL_BACK, "Unsafe"), (RESTART, "Safe")])
+@pytest.mark.parametrize(("step", "way_back"), [(ROLL_BACK, "Unsafe"), (RESTART, "Unknown")])
 def test_no_confidence_goes_back_behind_a_migration_without_approval(step, way_back):
     (plan,) = find(runbook("r", step, **ANY), hypotheses=[MIGRATED]).plans
-    assert (plan.autonomy.way_back, plan.needs_approval) == (way_back, step is ROLL_BACK)
+    assert (plan.autonomy.way_back, plan.needs_approval) == (way_back, True)
 
 
 def test_a_rollback_behind_a_migration_is_not_offered_if_its_owner_forbids_it():
@@ -84,10 +85,14 @@ def test_nothing_is_tried_against_what_only_a_provider_can_change(step):
 @pytest.mark.parametrize("allowed", [False, True])
 def test_discarding_data_that_may_be_replicated_needs_approval_unless_it_is_disposable(allowed):
     target = declare_disposable(with_folder("/data"), "d" if allowed else "other")
+    serving = pod(owner=situation(target).related["replicasets.apps"][0])
+    serving["spec"] |= target["spec"]["template"]["spec"]
+    serving["metadata"]["annotations"] = target["spec"]["template"]["metadata"]["annotations"]
+    leak = hypothesis(Cause.MEMORY_LEAK, 97, facts={"dependencyHealth": "None"})
     (plan,) = find(
-        runbook("r", RESTART, **ANY),
-        hypotheses=[hypothesis(confidence=97, object=build_target_ref(target))],
-        situations=situations(situation(target)),
+        runbook("r", RESTART, match={"causes": [leak.cause]}),
+        hypotheses=[leak],
+        situations=situations(situation(target, pods=[serving])),
     ).plans
     assert (bool(plan.blast_radius.local_data), plan.needs_approval) == (not allowed, not allowed)
 

@@ -29,7 +29,7 @@ from tests.unit.core.consensus.answers import build_answer
 from tests.unit.fixes.actions.test_revert_spec import edited, pods, service
 from tests.unit.fixes.actions.workloads import NOW
 from tests.unit.fixes.guards.scene import incident, scene
-from tests.unit.fixes.planning.test_intent import roll_out
+from tests.unit.fixes.planning.test_intent import SAFE, roll_out
 
 RUNBOOK = Runbook.model_validate(
     yaml.safe_load((Path(__file__).parents[4] / "runbooks" / "revert-harmful-change.yaml").read_text())
@@ -71,20 +71,26 @@ LIMIT = tuple({"resources": {"limits": {"cpu": cpu}}} for cpu in ("1", "50m"))
 
 
 @pytest.mark.parametrize(
-    ("versions", "is_automatic"),
+    ("versions", "is_harmless"),
     [
         (IMAGE, True),
         ((env(STORE="db:5432"), env(STORE="bd:5432")), True),
         (LIMIT, True),
         ((env(WORKERS="8"), env(WORKERS="1")), True),
         ((IMAGE[0] | env(DB_HOST="a"), IMAGE[1] | env(DB_HOST="b")), False),
-        (({}, {"securityContext": {"runAsNonRoot": True}}), False),
+        (({}, {"securityContext": {"runAsNonRoot": True}}), True),
+        ((env(API_TOKEN="old"), env(API_TOKEN="new")), False),
     ],
 )
-def test_planner_and_executor_grant_the_same_autonomy(versions, is_automatic):
+@pytest.mark.parametrize("is_declared", [True, False])
+def test_planner_and_executor_grant_the_same_autonomy(versions, is_harmless, is_declared):
     target, related = roll_out(*versions)
+    related["pods"][0]["status"]["containerStatuses"] = [{"name": "web", "state": {"running": {}}}]
+    target["metadata"]["annotations"] = SAFE if is_declared else {}
+    is_automatic = is_declared and is_harmless
     plan = derive_revert(target, related, AUTO)
     assert plan.needs_approval is not is_automatic, plan.approval_reason
+    assert plan.lacks_only_declaration is (is_harmless and not is_declared)
     forged = plan.model_copy(update=build_answer())
     inputs = replace(scene(), plan=forged, step=plan.steps[0], target=target, related=related, policy=AUTO)
     situation = Situation(target, related, job_history=WATCHED_JOBS)
@@ -117,7 +123,7 @@ def test_step_outside_the_namespace_does_not_match_the_runbook():
 
 def test_only_the_edit_of_a_service_without_backends_is_invalid():
     plans = (derive_revert(service(), pods(app="stock", **labels), AUTO) for labels in ({}, {"tier": "backend"}))
-    assert [(plan.reverts_invalid_edit, plan.needs_approval) for plan in plans] == [(True, False), (None, False)]
+    assert [(plan.reverts_invalid_edit, plan.needs_approval) for plan in plans] == [(True, False), (None, True)]
 
 
 def reroute(kind, old, new):
@@ -135,8 +141,7 @@ def test_route_returns_to_a_backend_that_still_exists(kind):
     plan = derive_revert(*reroute(kind, "api", "next"), AUTO)
     (operation,) = plan.steps[0].operations
     assert json.loads(operation.value) == reroute(kind, "", "api")[0]["spec"]["rules"]
-    assert [concern.code for concern in plan.autonomy.concerns] == ["Cutover"]
-    assert "maintenance" in derive_revert(*reroute(kind, "api", "maintenance-page"), AUTO).approval_reason
+    assert plan.lacks_only_declaration
     with pytest.raises(Refusal, match="does not exist"):
         derive_revert(*reroute(kind, "retired", "next"), AUTO)
 
@@ -173,17 +178,10 @@ def find_category(before, after, services):
         ("RATES", "http://api", "https://rates.example", "an external address"),
         ("RATES", "https://rates.example", "http://api", "an external address"),
         ("RATES", "http://api", "http://partner", "an external address"),
-        ("ALLOWED_ORIGINS", "all", "none", "access control"),
-        ("REQUIRE_SIGNED_REQUESTS", "false", "true", "access control"),
-        ("DISABLE_WRITES", "false", "true", "a maintenance switch"),
         ("AWS_REGION", "eu-west-1", "eu-north-1", "an external address"),
         ("RATES", "fx.io", "rates.com", "an external address"),
-        ("WORKER_PAUSED", "0", "1", "a maintenance switch"),
         ("CACHE_PASSWORD", "1234", "5678", "a credential"),
         ("REDIS_CACHE_DB", "0", "1", "a database address"),
-        ("requireLogin", "0", "1", "access control"),
-        ("MAINTENANCE_MODE", "0", "1", "a maintenance switch"),
-        ("MODE", "normal", "read-only", "a maintenance switch"),
     ],
 )
 def test_category_does_not_depend_on_where_a_setting_is_stored(form, key, old, new, category):
@@ -198,9 +196,9 @@ def test_category_does_not_depend_on_the_name_of_the_workloads_namespace(namespa
         assert find_category({"API_HOST": "api"}, {"API_HOST": address}, services) == category
 
 
-@pytest.mark.parametrize("text", ["maintenance:\n  enabled: {}\n", "[auth]\nenabled = {}\n", "allow:\n- {}\n"])
+@pytest.mark.parametrize("text", ["database:\n  host: {}\n", "[database]\nname = {}\n", "tokens:\n- {}\n"])
 def test_enclosing_section_makes_a_line_sensitive(text):
-    assert find_category({"app.conf": text.format("no")}, {"app.conf": text.format("yes")}, SERVICES)
+    assert find_category({"app.conf": text.format("blue")}, {"app.conf": text.format("green")}, SERVICES)
 
 
 @pytest.mark.parametrize(("previous", "is_switch"), [("web", False), ("store", True), ("old-store", True)])
@@ -208,20 +206,6 @@ def test_a_selector_that_only_grew_around_stateless_pods_is_no_database_switch(p
     volumes = {"web": [], "store": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]}
     pods = [{"kind": "Pod", "metadata": {"labels": {"app": app}}, "spec": {"volumes": v}} for app, v in volumes.items()]
     assert switches_data({"app": previous}, pods) is is_switch
-
-
-@pytest.mark.parametrize(
-    ("old", "new", "is_switch"),
-    [
-        ("web:1", "web:maintenance", True),
-        ("shop/maintenance-page:1", "shop/web:2", True),
-        ("fleet-maintenance:1", "fleet-maintenance:2", False),
-        ("auth:1", "auth:2-fix-login", False),
-    ],
-)
-def test_an_image_can_be_a_maintenance_switch(old, new, is_switch):
-    before, after = ({"containers": [{"name": "web", "image": image}]} for image in (old, new))
-    assert find_category(before, after, SERVICES) == ("a maintenance switch" if is_switch else None)
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,7 @@
 """The evidence that makes an edit invalid."""
 
 from dataclasses import replace
+from datetime import timedelta
 
 import pytest
 
@@ -11,6 +12,8 @@ from incident_commander._fixes.guards.approval import check_approval
 from incident_commander._fixes.planning.approval.invalid_edits import is_rejected
 from incident_commander._fixes.planning.config_values import ValueChange
 from incident_commander.api.causes import Cause
+from incident_commander.api.meta import format_time
+from incident_commander.api.names import ANNOTATION_ROLLBACK
 from incident_commander.api.plan import ActionName
 from incident_commander.api.statement import Hypothesis
 from tests.unit.fixes.actions import test_revert_change as config
@@ -20,6 +23,8 @@ from tests.unit.fixes.guards.scene import scene
 
 Related = dict[str, list[Object]]
 REVERT = ActionName.REVERT_CHANGE
+RELEASED_AT = NOW - timedelta(minutes=5)
+SAFE = {ANNOTATION_ROLLBACK: "safe"}
 SERVICES = [{"metadata": {"namespace": "shop", "name": "db"}, "spec": {"ports": [{"port": 5432}]}}]
 
 
@@ -32,9 +37,10 @@ def is_automatic(action: ActionName, target: Object, related: Related, /, **para
 
 
 def roll_out(old: Object, new: Object) -> tuple[Object, Related]:
+    """Return a Deployment with a recent release, which its owner has declared safe to roll back."""
     before, after = template(container() | old), template(container() | new)
-    target = workload(spec={"template": after})
-    history = [replica_set(target, 1, before), replica_set(target, 2, after)]
+    target = workload(spec={"template": after}, annotations=dict(SAFE))
+    history = [replica_set(target, 1, before), replica_set(target, 2, after, created=format_time(RELEASED_AT))]
     return target, {"replicasets.apps": history, "services": list(SERVICES), "pods": [pod(owner=history[1])]}
 
 

@@ -9,7 +9,6 @@ from incident_commander.api.onset import Onset
 from incident_commander.api.plan import ActionName, BlastRadius
 from incident_commander.api.statement import Hypothesis
 from tests.unit.fixes.guards.scene import scene
-from tests.unit.fixes.planning.test_harmful_changes import RUNBOOK
 
 RESTART = scene().plan
 ROLLBACK = RESTART.model_copy(
@@ -31,7 +30,7 @@ def diagnose(**facts):
     ],
 )
 def test_a_failure_that_did_not_begin_with_the_release_is_not_rolled_back_automatically(plan, onset, needs_approval):
-    assert bool(find_onset_conflict(plan, diagnose(failureOnset=onset), {})) is needs_approval
+    assert bool(find_onset_conflict(plan, diagnose(failureOnset=onset))) is needs_approval
 
 
 @pytest.mark.parametrize(
@@ -48,5 +47,5 @@ def test_an_unreachable_dependency_speaks_against_new_pods_with_the_same_address
 
 
 def test_activating_a_pending_edit_needs_approval():
-    assert explain_pending_config(BlastRadius(), RUNBOOK, diagnose()) is None
-    assert "edits" in explain_pending_config(BlastRadius(pending_config=["ConfigMap/app"]), RUNBOOK, diagnose())
+    assert explain_pending_config(BlastRadius()) is None
+    assert "edits" in explain_pending_config(BlastRadius(pending_config=["ConfigMap/app"]))

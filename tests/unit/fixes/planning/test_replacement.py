@@ -133,7 +133,8 @@ def test_a_deletion_does_not_activate_a_staged_template(revision, allowed):
     given = pod_scene()
     (owner,) = given.related["statefulsets.apps"]
     owner["spec"]["updateStrategy"], owner["status"] = {"type": "OnDelete"}, {"updateRevision": "web-new"}
-    given.target["metadata"]["labels"]["controller-revision-hash"] = revision
+    for member in given.related["pods"]:
+        member["metadata"]["labels"]["controller-revision-hash"] = revision if member is given.target else "web-new"
     assert check_side_effects(given).allowed is allowed
 
 
@@ -164,12 +165,13 @@ def test_members_with_a_failing_sidecar_are_not_deleted_together(states, is_kept
         require_still_stuck(given.plan, given.step, situation)
 
 
-@pytest.mark.parametrize(("seconds", "allowed"), [(600, False), (5, True)])
-def test_crash_recovery_on_a_volume_needs_approval(seconds, allowed):
+@pytest.mark.parametrize(("seconds", "warns"), [(600, True), (5, False)])
+def test_a_request_warns_of_crash_recovery_on_a_volume(seconds, warns):
     given = restart("D")
     member = run(given.related["pods"][0], seconds, restarts=1)
     member["spec"]["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]
-    assert check_side_effects(given).allowed is allowed
+    verdict = check_side_effects(given)
+    assert (verdict.allowed, "may be recovering" in verdict.message) == (False, warns)
 
 
 def test_a_sidecar_that_already_runs_the_new_image_does_not_hide_an_upgrade():

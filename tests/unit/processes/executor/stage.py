@@ -13,6 +13,7 @@ from incident_commander._core.consensus.membership import list_members, quorum
 from incident_commander._core.ports import Cluster, Object, PatchType, Telemetry
 from incident_commander._facts.collect.situation import read_situation
 from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander._fixes.planning.approval.permissions import list_required_permissions
 from incident_commander._fixes.planning.policy import get_bounds
 from incident_commander._processes.executor.gather import read_agents
 from incident_commander._processes.executor.reconciler import Executor
@@ -183,6 +184,20 @@ class Stage:
         await coordinator.patch(
             kinds.INCIDENT, self.home, self.inc, {"status": fields}, patch_type=PatchType.MERGE, subresource="status"
         )
+
+    async def approve(self, plan: Plan) -> None:
+        """Request an approval as the coordinator, and give it as a user."""
+        expiry = format_time(plan.issued_at + timedelta(minutes=15))
+        await self.status(approval={"required": True, "planDigest": plan.digest, "expiresAt": expiry})
+        permissions = [permission.to_json() for permission in list_required_permissions(plan)]
+        await self.decide(
+            approval={"planDigest": plan.digest, "decision": "Approve", "approver": "ann", "permissions": permissions}
+        )
+
+    async def decide(self, **spec: Any) -> None:
+        """Patch the Incident's spec as a user."""
+        user = self.world.cluster("ann")
+        await user.patch(kinds.INCIDENT, self.home, self.inc, {"spec": spec}, patch_type=PatchType.MERGE)
 
     async def edit(self, **spec: Any) -> None:
         """Change the Deployment's spec as somebody else."""

@@ -75,6 +75,12 @@ class Node(Stage):
         assert made.plans, made.message
         return made.plans[0]
 
+    async def prepare(self, **options: Any) -> Plan:
+        """No proof covers a drain, so a user approves it."""
+        plan = await super().prepare(**options)
+        await self.approve(plan)
+        return plan
+
     def writes(self) -> list[str]:
         calls = [e.call for e in self.world.audit.writes(user=EXECUTOR)]
         others = [call for call in calls if call.resource != kinds.INCIDENT.resource]

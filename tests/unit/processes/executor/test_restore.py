@@ -1,24 +1,20 @@
 """The executor restores recorded versions exactly once, whenever it crashes, and can undo each restore."""
 
-from datetime import timedelta
-
 import pytest
 
 from incident_commander._core.consensus.digest import with_digest
-from incident_commander._core.ports import PatchType
 from incident_commander._facts.collect.situation import read_situation
 from incident_commander._fixes.actions.action import Bounds
 from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander._fixes.actions.handover import executor_paths
 from incident_commander._fixes.actions.restore.step import explain_doubt
 from incident_commander._fixes.journal.journal import Journal
-from incident_commander._fixes.planning.approval.permissions import list_required_permissions
 from incident_commander._fixes.planning.blast_radius import compute_blast_radius
 from incident_commander._processes.executor.reconciler import ExecutorSettings
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import StepOutcome
-from incident_commander.api.meta import TargetRef, format_time
+from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import LABEL_MANAGED
 from incident_commander.api.plan import ActionName, Plan, Risk
 from incident_commander.errors import Refusal
@@ -73,17 +69,6 @@ class Restoring(Site):
         plan = with_digest(plan.model_copy(update={"blast_radius": radius}))
         await self.approve(plan)
         return plan
-
-    async def approve(self, plan):
-        expiry = format_time(plan.issued_at + timedelta(minutes=15))
-        await self.status(approval={"required": True, "planDigest": plan.digest, "expiresAt": expiry})
-        permissions = [permission.to_json() for permission in list_required_permissions(plan)]
-        await self.decide(
-            approval={"planDigest": plan.digest, "decision": "Approve", "approver": "ann", "permissions": permissions}
-        )
-
-    async def decide(self, **spec):
-        await self.world.cluster("ann").patch(kinds.INCIDENT, "shop", "inc", {"spec": spec}, patch_type=PatchType.MERGE)
 
     async def undo(self):
         await self.decide(undo={"planDigest": (await self.attempt()).plan_digest, "requester": "ann"})
