@@ -301,7 +301,7 @@ async def _leave(api: Api, say: Teller) -> None:
     await uninstall(api, say)
 
 
-def build_namespace(name: str) -> Json:
+def build_namespace(name: str, rollback: str | None = "safe") -> Json:
     labels = {LABEL_MANAGED: "true", **MARK}
-    metadata = {"name": name, "labels": labels, "annotations": {ANNOTATION_ROLLBACK: "safe"}}
+    metadata = {"name": name, "labels": labels, "annotations": {ANNOTATION_ROLLBACK: rollback} if rollback else {}}
     return {"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}

@@ -64,8 +64,8 @@ class Stack:
         """Return an unused name, for a policy that must list the namespace before it exists."""
         return f"{prefix}-{next(self.suffixes)}"
 
-    async def create_reserved_namespace(self, name: str) -> None:
-        await self.api.apply([build_namespace(name)])
+    async def create_reserved_namespace(self, name: str, rollback: str | None = "safe") -> None:
+        await self.api.apply([build_namespace(name, rollback)])
         await grant_reporter(self.api, [name], OPERATOR_NAMESPACE)
 
 

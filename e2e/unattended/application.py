@@ -10,7 +10,6 @@ from pathlib import Path
 
 from e2e.harness.api import Json
 from e2e.harness.commands import Ran
-from e2e.harness.suite import build_namespace
 from e2e.harness.waiting import Failure, NotYet, wait_for
 from e2e.reference.application import Application
 from e2e.reference.cases import Case, Request
@@ -21,7 +20,6 @@ from e2e.unattended.pager import Pager, list_openings
 from e2e.unattended.score import Details
 
 HERE = Path(__file__).resolve().parent
-_ROLLBACK_ANNOTATION = "incidentcommander.io/rollback"
 _REQUESTS_PER_SECOND = 2
 _FIRST_REQUEST_WEIGHT = 7
 """Users send the first request this many times as often as each other one, which can cost more CPU."""
@@ -48,11 +46,7 @@ class HelmApplication(Application):
         """The error of the latest request to a retired endpoint."""
 
     async def deploy(self, install: str = "") -> None:
-        await self.stack.create_reserved_namespace(self.namespace)
-        if self._declaration:
-            namespace = build_namespace(self.namespace)
-            namespace["metadata"]["annotations"] = {_ROLLBACK_ANNOTATION: self._declaration}
-            await self.stack.api.apply([namespace])
+        await self.stack.create_reserved_namespace(self.namespace, self._declaration)
         await super().deploy(install or self.case.app.install)
 
     async def run_script(self, script: str, *, check: bool = True) -> Ran:

@@ -40,11 +40,11 @@ SPOOL = {
 class Shop:
     """A namespace with one shared ConfigMap."""
 
-    def __init__(self, mode=Mode.AUTO, **world):
+    def __init__(self, mode=Mode.AUTO, rollback="safe", **world):
         self.world = World(3, **world)
         self.system = RehearsedSystem(self.world, policies=[build_policy(mode)])
         self.monitor = InvariantMonitor(self.system)
-        self.world.add_namespace("shop", managed=True, rollback="safe")
+        self.world.add_namespace("shop", managed=True, rollback=rollback)
         self.world.add_node("node", cpu="32", memory="64Gi")
         self.set_timeout("5")
 

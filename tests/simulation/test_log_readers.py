@@ -95,7 +95,7 @@ async def test_a_forged_configuration_error_does_not_waive_approval(monkeypatch)
 
     monkeypatch.setattr(DiagnosisAgent, "speak", forge)
     monkeypatch.setattr("tests.simulation.test_blast_radius.REJECTS_TIMEOUT", Behaviour(exit_after=1.0))
-    shop = Shop()
+    shop = Shop(rollback="")
     await shop.break_web_by_edit()
     status = await shop.result()
     assert (status.phase, shop.timeout) == (Phase.AWAITING_APPROVAL, "5x")

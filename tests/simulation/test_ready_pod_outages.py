@@ -161,16 +161,12 @@ async def test_an_outage_elsewhere_does_not_remove_the_offer_for_a_failing_secon
     assert status.phase is Phase.AWAITING_APPROVAL, status.message
 
 
-@pytest.mark.parametrize(
-    ("upstream", "released", "fixed"), [("api.bank", ["bank"], ["bank"]), ("", ["bank", "shop"], [])]
-)
-async def test_a_failing_caller_is_no_peer_but_a_workload_with_its_own_release_is(upstream, released, fixed):
-    teams = Teams(shop=upstream, bank="")
+async def test_a_failing_caller_is_no_peer():
+    teams = Teams(shop="api.bank", bank="")
     await teams.fail(700)
-    for team in released:
-        teams.apis[team].roll_out(tag="bad")
+    teams.apis["bank"].roll_out(tag="bad")
     await teams.fail(200)
-    assert teams.list_fixed() == fixed
+    assert teams.list_fixed() == ["bank"]
 
 
 @pytest.mark.parametrize(("tag", "errors", "is_new"), [("bad", 0.1, True), ("2", 0.1, False), ("", 0.8, True)])

@@ -17,6 +17,7 @@ from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
 from incident_rehearsal._simulator.scenarios.scenario import Service
 from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
 from incident_rehearsal._simulator.world import World
+from tests.simulation.run import approve_requests
 
 CRASH = Exit(1, ("Traceback (most recent call last):", "KeyError: 'TAX'"))
 
@@ -167,6 +168,7 @@ async def test_a_node_that_a_person_uncordons_is_not_cordoned_by_the_next_plan()
     world = World(3)
     system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
     SCENARIOS["node-pressure"].prepare(world)
+    approve_requests(system)
     await until(system, Phase.VERIFYING)
     (node,) = [one["metadata"]["name"] for one in world.api.store.scan(kinds.NODE) if dig(one, "spec", "unschedulable")]
     edit(world, kinds.NODE, None, node, lambda spec: spec.pop("unschedulable"))

@@ -100,7 +100,8 @@ def _classify(context: Sequence[str], change: ValueChange, services: Sequence[Ob
         return "a database port" if not hosts and name.endswith("port") else "a database address"
     if any(not fields.mapping(by_name[host], "spec", "selector") if host in by_name else "." in host for host in hosts):
         return "an external address"
-    return "an external address" if "region" in name.split() or _DOMAIN.search(f"{change.old} {change.new}") else None
+    is_region = change.key and "region" in name.split()  # Without a key, only a variable was added.
+    return "an external address" if is_region or _DOMAIN.search(f"{change.old} {change.new}") else None
 
 
 def _split_words(*texts: str) -> str:
