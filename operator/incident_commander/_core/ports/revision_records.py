@@ -27,6 +27,8 @@ class Observed(IntFlag):
     """The workload had this rollback declaration while it ran the template."""
 
 
+RECORDED_BARRIERS = Observed.DECLARED_ASK | Observed.DECLARED_NEVER
+
 RevisionRecords = Mapping[str, Observed]
 """One workload's observations by template digest, and those about health also by ``identify_content``."""
 

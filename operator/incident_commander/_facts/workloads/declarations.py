@@ -30,13 +30,13 @@ def find_invalid_value(obj: Object | None) -> str | None:
 def resolve_declaration(workload: Object, namespace: Object | None, deployed_at: datetime | None = None) -> Declaration:
     """Return the workload's value, or else its Namespace's.
 
-    A default of ``safe`` that was written after ``deployed_at`` may have replaced a barrier, so it does not count.
+    A default of ``safe`` that was written after ``deployed_at`` may have replaced a barrier, so it counts as ``ask``.
     """
     if (own := read_declaration(workload)) is not Declaration.NONE:
         return own
     default = read_declaration(namespace)
     is_later = deployed_at is not None and any(at > deployed_at for at in _iter_write_times(namespace))
-    return Declaration.NONE if default is Declaration.SAFE and is_later else default
+    return Declaration.ASK if default is Declaration.SAFE and is_later else default
 
 
 def find_strictest(declarations: Iterable[Declaration]) -> Declaration:

@@ -8,14 +8,13 @@ from typing import NamedTuple
 
 from pydantic import AwareDatetime, TypeAdapter, ValidationError
 
-from incident_commander._core.ports.revision_records import Observed, RevisionRecords
+from incident_commander._core.ports.revision_records import RECORDED_BARRIERS, Observed, RevisionRecords
 from incident_commander._facts.kube.revisions_order import TemplateId, is_rollback
 from incident_commander.api.meta import format_time
 
 MAX_TEMPLATES = 12
 """Per workload: more than the default ``revisionHistoryLimit`` retains."""
 _WITHDRAWAL = Observed.ROLLED_BACK | Observed.WITHDRAWN
-_BARRIERS = Observed.DECLARED_ASK | Observed.DECLARED_NEVER
 _HEALTH = Observed.SERVED | Observed.FAILED
 
 
@@ -53,7 +52,7 @@ class RevisionLog:
         if len(introduced) > MAX_TEMPLATES:
             # A run of bad releases must not displace the one that they were all rolled back to.
             older = (old for old in introduced[: MAX_TEMPLATES // 2] if old != template)
-            del self.templates[min(older, key=lambda old: self.templates[old] == Observed.SERVED)]
+            del self.templates[min(older, key=lambda old: self.templates[old] & ~RECORDED_BARRIERS == Observed.SERVED)]
 
     def switch_content(self, content: str) -> bool:
         """Make a content current, and return True if another was."""
@@ -106,4 +105,4 @@ def _find_common(left: Observed, right: Observed) -> Observed:
     # Hiding a failure must not leave the template with a clean record.
     is_disputed = Observed.FAILED in left ^ right
     agreed = left & right & ~Observed.SERVED if is_disputed else left & right
-    return agreed | ((left | right) & _BARRIERS)
+    return agreed | ((left | right) & RECORDED_BARRIERS)

@@ -13,7 +13,7 @@ from enum import Enum, auto
 
 from incident_commander._core.ports import Metrics, Object
 from incident_commander._core.ports.object_store import ObjectStore
-from incident_commander._core.ports.revision_records import Observed
+from incident_commander._core.ports.revision_records import RECORDED_BARRIERS, Observed
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.authors import last_edit
 from incident_commander._facts.kube.listing import format_selector
@@ -175,7 +175,7 @@ class RevisionRecorder:
             log.switch(template, now, by_user=edited_at is not None and edited_at > log.since)
             self._changed.add(uid)
             since = self._sole_since.pop(uid, None)
-            if self._metrics and since and log.templates.get(replaced) == Observed.NOTHING:
+            if self._metrics and since and replaced in log.templates and log.templates[replaced] in RECORDED_BARRIERS:
                 self._ended.append(_EndedRun(workload, replaced, max(since, now - _MAX_COUNTED_PERIOD), now))
         if log.switch_content(identify_content(fields.mapping(workload, "spec", "template"))):
             previous = None

@@ -71,7 +71,7 @@ def test_one_undeclared_workload_outweighs_a_safe_one():
 
 @pytest.mark.parametrize(
     ("default", "minutes", "expected"),
-    [("safe", -1, "safe"), ("safe", 1, None), ("ask", 1, "ask"), ("never", 1, "never")],
+    [("safe", -1, "safe"), ("safe", 1, "ask"), ("ask", 1, "ask"), ("never", 1, "never")],
 )
 def test_a_default_that_was_written_after_the_deployment_can_only_restrict(default, minutes, expected):
     namespace = build_namespace(default, NOW + timedelta(minutes=minutes))

@@ -38,9 +38,9 @@ class Effect(Flag):
     ADDS_CAPACITY = auto()
     """It only raises replicas, autoscaler bounds, CPU, memory or the size of a volume."""
     REPLACES_POD = auto()
-    """It replaces one pod that has no volume claim."""
+    """It replaces one failing pod that has no volume claim or folder of its node."""
     RESTARTS = auto()
-    """It restarts a Deployment or Rollout without a volume claim, and no release or edit came before the failure."""
+    """It restarts a Deployment or Rollout without those, and no release or edit came before the failure."""
     RESTORES_ROUTE = auto()
     """It restores a Service that leads to no pod, because only its target port changed or its selector grew."""
     RESTORES_POD_FIELDS = auto()

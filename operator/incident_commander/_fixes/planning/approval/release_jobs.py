@@ -6,13 +6,17 @@ from incident_commander._core.ports import Object
 from incident_commander._core.ports.job_runs import JobRun
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.image_tags import split_image
-from incident_commander._facts.kube.migrators import runs_migration_tool
+from incident_commander._facts.kube.migrators import list_migrators, runs_migration_tool
+from incident_commander._facts.kube.mounts import pod_spec
 from incident_commander._facts.workloads.job_runs import list_images, may_concern
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.edits import MAX_EDIT_AGE
 from incident_commander._fixes.actions.job_risks import explain_interruption
+from incident_commander._fixes.actions.patch.effects import only_resizes
 from incident_commander._fixes.planning.approval.revisions import list_replaced_images, restores_older_image
 from incident_commander._fixes.planning.approval.writes import Write, find_source, read_template
+from incident_commander._fixes.planning.autonomy.pod_states import list_new_pods
+from incident_commander.api import kinds
 
 _MAX_LEAD_TIME = timedelta(minutes=30)
 """How long before a release a Job may have prepared it."""
@@ -24,7 +28,7 @@ _HOOK_LEAD_TIME = timedelta(minutes=5)
 
 def explain_deployment_job(write: Write) -> str | None:
     """Name a Job, hook or init container that may have changed data for the deployment that the step takes back."""
-    return explain_release_job(write) or _explain_settings_job(write)
+    return explain_release_job(write) or _explain_settings_job(write) or _explain_rerun_init(write)
 
 
 def explain_affected_job(write: Write) -> str | None:
@@ -46,6 +50,19 @@ def explain_release_job(write: Write) -> str | None:
         return f"{subject} ran {when} the release, and may have changed data that the previous version cannot read"
     if name := _find_init_container(write):
         return f"init container {name} ran with the release, and may have changed data that the previous version needs"
+    return None
+
+
+def _explain_rerun_init(write: Write) -> str | None:
+    """Name a migration container that completed with changed settings, which may hold its statements or its target."""
+    if write.source is None or list_replaced_images(write) or only_resizes(write.step):
+        return None
+    is_config = write.step.target.kind == kinds.CONFIG_MAP.kind
+    restored, current = (fields.items(pod_spec(read_template(obj)), "initContainers") for obj in write.edit)
+    changed = {fields.text(spec, "name") for spec in current if spec not in restored}
+    for container in (c for pod in list_new_pods(write) for c in list_migrators(pod)):
+        if container.name in changed or (is_config and container.spec.keys() & {"volumeMounts", "envFrom"}):
+            return f"init container {container.name} ran with the change, and may have changed data"
     return None
 
 

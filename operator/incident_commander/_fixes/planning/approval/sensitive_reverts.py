@@ -22,15 +22,15 @@ _MAX_NAME_LENGTH = 60
 
 def explain_changed_address(write: Write) -> str | None:
     """Name a changed address to which data may have moved. One that leads nowhere is a typo."""
-    if write.plan.cause is Cause.DNS_RESOLUTION_FAILURE:
-        return None
     services = write.situation.related.get(kinds.SERVICE.resource, ())
-    moved = (
+    moved = [
         f"{category} of {write.step.target}{_name(change)}"
         for category, change in _iter_reverted(write)
         if category != CREDENTIAL and not change.is_dangling(services)
-    )
-    what = f"the database behind {write.step.target}" if _moves_database(write) else next(moved, None)
+    ]
+    if len(moved) == 1 and write.plan.cause is Cause.DNS_RESOLUTION_FAILURE:
+        return None  # With several, it is not known which one does not resolve.
+    what = f"the database behind {write.step.target}" if _moves_database(write) else next(iter(moved), None)
     return what and f"the change moved {what}, so it may be a failover, and data may already be there"
 
 

@@ -4,19 +4,23 @@ from incident_commander._core.ports import Object
 from incident_commander._core.tables.autonomy.way_back_facts import Effect
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.mounts import pod_spec
+from incident_commander._facts.kube.ownership import find_controller
 from incident_commander._facts.kube.storage import has_claims
 from incident_commander._fixes.actions.patch.bounds import list_reductions
 from incident_commander._fixes.actions.patch.effects import starts_workload
 from incident_commander._fixes.planning.approval.invalid_edits import may_be_invalid
 from incident_commander._fixes.planning.approval.writes import Write, read_template
+from incident_commander._fixes.planning.autonomy.pod_states import is_steady
 from incident_commander._fixes.planning.replacement.order import TAKES_ONE_POD
 from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName
 
 RESOURCES = frozenset({"resources"})
 PROBES = frozenset({"livenessProbe", "readinessProbe", "startupProbe"})
 PLACEMENT = frozenset({"nodeSelector", "affinity", "tolerations", "topologySpreadConstraints"})
 _CONTAINER_LISTS = ("containers", "initContainers")
+_FAILS_WHILE_READY = (Cause.REPLICA_DEGRADED, Cause.APP_NOT_ANSWERING, Cause.RESOURCE_LIMIT_REACHED)
 _COUNTS = ("/spec/replicas", "/spec/minReplicas", "/spec/maxReplicas")
 
 
@@ -24,9 +28,10 @@ def measure_effect(write: Write) -> Effect:
     """Return the narrowest class that covers the whole write."""
     step, target = write.step, write.situation.target
     if step.action in TAKES_ONE_POD:
-        return Effect.OTHER if has_claims(target) else Effect.REPLACES_POD
+        is_broken = write.plan.cause in _FAILS_WHILE_READY or not is_steady(target, write.now)
+        return Effect.REPLACES_POD if is_broken and _is_stateless(target) else Effect.OTHER
     if step.action is ActionName.RESTART_ROLLOUT:
-        is_stateless = step.target.kind in (kinds.DEPLOYMENT.kind, kinds.ROLLOUT.kind) and not has_claims(target)
+        is_stateless = step.target.kind in (kinds.DEPLOYMENT.kind, kinds.ROLLOUT.kind) and _is_stateless(target)
         return Effect.RESTARTS if is_stateless else Effect.OTHER
     if write.before is None or write.after is None:
         return Effect.OTHER
@@ -41,6 +46,13 @@ def list_changed_fields(write: Write) -> set[str]:
     pairs = [(old, new), *zip(pods.all_containers(old), pods.all_containers(new), strict=True)]
     changed = {key for one, other in pairs for key in one | other if (one.get(key) or None) != (other.get(key) or None)}
     return changed.difference(_CONTAINER_LISTS)
+
+
+def _is_stateless(obj: Object) -> bool:
+    """Return False for a claim, or a folder of a node to which the replacement may not return."""
+    is_daemon = (owner := find_controller(obj)) is not None and owner.kind == kinds.DAEMON_SET.kind
+    uses_node = any("hostPath" in volume for volume in fields.items(pod_spec(obj), "volumes"))
+    return not has_claims(obj) and (is_daemon or not uses_node)
 
 
 def _only_sizes(write: Write) -> bool:

@@ -79,7 +79,7 @@ def keeps_old_pods(write: Write) -> bool:
         old = pods_of_revision(write.revision, list_active_pods(write.situation)) if write.revision else []
         groups = [(write.situation.target, old)]
     restarts = any(step.action is ActionName.RESTART_ROLLOUT for step in write.plan.steps)
-    are_whole = (0 < desired_pods(owner) <= sum(_is_steady(p, write.now) for p in old) for owner, old in groups)
+    are_whole = (0 < desired_pods(owner) <= sum(is_steady(p, write.now) for p in old) for owner, old in groups)
     return bool(groups) and all(are_whole) and not restarts
 
 
@@ -146,10 +146,11 @@ def _are_peers_ready(write: Write) -> bool:
     wanted = fields.text(find_owner(pod, situation.related), "status", "updateRevision") or pods.get_revision_hash(pod)
     others = (other for other in list_active_pods(situation) if fields.name(other) != fields.name(pod))
     peers = [other for other in others if pods.get_revision_hash(other) == wanted]
-    return bool(peers) and all(_is_steady(peer, write.now) for peer in peers)
+    return bool(peers) and all(is_steady(peer, write.now) for peer in peers)
 
 
-def _is_steady(pod: Object, now: datetime) -> bool:
+def is_steady(pod: Object, now: datetime) -> bool:
+    """Return True if the pod is ready, and not only between two crashes."""
     return pods.is_ready(pod) and not pods.is_terminating(pod) and not has_crashed_recently(pod, now)
 
 

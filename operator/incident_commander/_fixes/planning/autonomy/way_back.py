@@ -1,6 +1,7 @@
 """Look a plan's writes up in the table of proofs. Pure."""
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import NamedTuple
 
 from incident_commander._core.consensus.autonomy.record import format_name, format_reason
@@ -22,8 +23,10 @@ from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander._facts.workloads.declarations import (
     find_invalid_value,
     format_declare_command,
+    read_declaration,
     resolve_declaration,
 )
+from incident_commander._fixes.actions.patch.bounds import list_reductions
 from incident_commander._fixes.actions.restore.span import is_retry
 from incident_commander._fixes.planning.approval.derivation import Derivation
 from incident_commander._fixes.planning.approval.invalid_edits import names_reverted_setting
@@ -98,7 +101,8 @@ _NO_PROOF = WayBackAnswer(WayBack.UNKNOWN, Proof.NO_PROOF, format_reason(Proof.N
 def judge_way_back(derivation: Derivation, writes: Sequence[Write]) -> WayBackAnswer:
     """Return the worst answer for any of the plan's writes."""
     facts, plan = derivation.hypothesis.facts, derivation.plan
-    is_listed = plan.is_proposed_fix or plan.is_symptom_only or is_preventive(derivation.incident, plan)
+    is_teams = plan.is_proposed_fix or plan.is_symptom_only or all(write.step.is_custom_fix for write in writes)
+    is_listed = is_teams or is_preventive(derivation.incident, plan)
     try:
         findings = Findings(
             is_setting_named=any(names_reverted_setting(write, derivation.hypothesis) for write in writes),
@@ -180,7 +184,8 @@ def _measure_facts(write: Write, findings: Findings) -> WayBackFacts:
 
 def _is_field_blamed(write: Write) -> bool:
     changed, members, cause = list_changed_fields(write), list_new_pods(write), write.plan.cause
-    is_limited = any(map(pods.was_oom_killed, members)) or cause in (Cause.CPU_THROTTLED, Cause.QUOTA_EXCEEDED)
+    is_exhausted = any(map(pods.was_oom_killed, members)) or cause is Cause.CPU_THROTTLED
+    is_limited = cause is Cause.QUOTA_EXCEEDED or (is_exhausted and list_reductions(*write.edit))
     is_probed = any(pods.phase(pod) == "Running" and not pods.is_ready(pod) for pod in members)
     return bool(
         (changed & (RESOURCES | PLACEMENT) and any(map(is_unschedulable, members)))
@@ -193,4 +198,12 @@ def _explain(proof: Proof, write: Write) -> str:
     declaring = (*list_declaring_workloads(write), write.situation.namespace) if proof is Proof.OWNER_ASKS else ()
     if invalid := next(filter(None, map(find_invalid_value, declaring)), None):
         return f"{ANNOTATION_ROLLBACK} is {invalid[:_MAX_QUOTE_LENGTH]!r} and not safe, ask or never, so it means ask"
+    if declaring and read_declaration(write.situation.namespace) is Declaration.SAFE and _is_only_late(write):
+        return f"the Namespace got {ANNOTATION_ROLLBACK}: safe after this deployment, and may have had a barrier before"
     return format_reason(proof)
+
+
+def _is_only_late(write: Write) -> bool:
+    """Return True if nothing but the Namespace's default makes the write ask."""
+    without_default = replace(write, situation=replace(write.situation, namespace=None))
+    return measure_declaration(without_default) is not Declaration.ASK
