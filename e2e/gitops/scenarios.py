@@ -207,8 +207,9 @@ async def fix_forward(team: Team) -> None:
 
 
 async def replace_pods(team: Team) -> None:
-    """Hung pods are replaced directly, and the GitOps tool sees no drift."""
+    """After approval, hung pods are replaced directly, and the GitOps tool sees no drift."""
     rollouts = await team.count_rollouts()
+    await team.stage.approve(team.incident, TIMEOUT_SECONDS)
     await _check_remediated(team)
     await team.check_agreement()
     await team.check_requests()

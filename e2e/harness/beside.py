@@ -27,7 +27,9 @@ from tests.ports import free_port
 
 _ACCOUNT = "e2e-monitoring"
 _BUILD_SECONDS = 20 * 60
-_RESOURCES = "configmaps,deployments,horizontalpodautoscalers,jobs,namespaces,nodes,pods,replicasets,statefulsets"
+_RESOURCES = (
+    "configmaps,deployments,horizontalpodautoscalers,jobs,namespaces,nodes,pods,replicasets,secrets,statefulsets"
+)
 _TIMEOUT = aiohttp.ClientTimeout(total=10)
 
 

@@ -19,6 +19,7 @@ class Scenario:
     ``messages`` enables notifications. ``outage_image`` requires the image with PostgreSQL and Python. ``local``
     requires the local cluster's fake nodes, loop devices or node processes. ``about_nodes`` Incidents target fake nodes
     and are therefore in the operator's namespace. ``addons`` are extra add-ons for the local cluster.
+    ``rollback`` is the declaration on the scenario's namespace.
     """
 
     name: str
@@ -32,6 +33,7 @@ class Scenario:
     messages: bool
     folder: Path
     addons: tuple[str, ...] = ()
+    rollback: str | None = "safe"
 
 
 def find(names: list[str], *, everything: bool = False) -> list[Scenario]:
@@ -62,4 +64,7 @@ def _load(name: str, folder: Path) -> Scenario:
     about_nodes = getattr(module, "ABOUT_NODES", False)
     local = about_nodes or getattr(module, "LOCAL", False)
     addons = getattr(module, "ADDONS", ()) + (("fake-nodes",) if about_nodes else ())
-    return Scenario(name, module.LETTER, title, alone, core, local, about_nodes, outage, messages, folder, addons)
+    rollback = getattr(module, "ROLLBACK", "safe")
+    return Scenario(
+        name, module.LETTER, title, alone, core, local, about_nodes, outage, messages, folder, addons, rollback
+    )

@@ -168,6 +168,12 @@ class Stage(Workbench):
         self.say(f"phase {found['status']['phase']}: {found['status'].get('message', '')[:160]}")
         return found
 
+    async def approve(self, name: str, seconds: float = ENDED_SECONDS) -> Json:
+        """Wait for an approval request and approve it. Returns the Incident as it was before the approval."""
+        incident = await self.phase(name, ["AwaitingApproval"], seconds)
+        await self.cli("approve", name, "--yes", person=self.people.approver)
+        return incident
+
     async def ended(self, name: str, phase: str, outcome: str, seconds: float = ENDED_SECONDS) -> Json:
         """Wait for the Incident to finish, and assert its phase and outcome."""
         incident = await self.phase(name, _TERMINAL, seconds)

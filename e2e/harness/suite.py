@@ -218,7 +218,7 @@ async def prepare(
         await have_outage_image(cluster, say)
     namespaces = [suite.namespace(scenario) for scenario in scenarios]
     nodes = [node for scenario in scenarios for node in suite.stage(scenario).nodes]
-    await api.apply([build_namespace(name) for name in namespaces])
+    await api.apply([build_namespace(suite.namespace(scenario), scenario.rollback) for scenario in scenarios])
     homes = [*namespaces, OPERATOR_NAMESPACE] if nodes else namespaces
     await grant(api, homes)
     account = await grant_reporter(api, homes, OPERATOR_NAMESPACE)
@@ -245,7 +245,7 @@ async def attach(
     await release.ignore_earlier_restarts()
     suite = Suite(cluster, api, release, users, monitoring, audit, missing, None, None, _create_run_id(), say)
     namespaces = [suite.namespace(scenario) for scenario in scenarios]
-    await api.apply([build_namespace(name) for name in namespaces])
+    await api.apply([build_namespace(suite.namespace(scenario), scenario.rollback) for scenario in scenarios])
     await grant(api, namespaces)
     await release.start(say)
     await monitoring.ready(say)

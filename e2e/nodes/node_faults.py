@@ -32,7 +32,7 @@ _RESPONSE_SECONDS = 360
 
 
 async def check_dead_node(lab: Lab, namespace: str, audit: AuditLog) -> Result:
-    """Expect a dead node to be cordoned with a page, and to be uncordoned after it has booted."""
+    """Expect a page for a dead node, its cordon after approval, and the same for the uncordon once it has booted."""
     result, node = Result(), await _deploy(lab, namespace)
 
     async def find_incident(cause: str) -> Json:
@@ -45,14 +45,29 @@ async def check_dead_node(lab: Lab, namespace: str, audit: AuditLog) -> Result:
     async def find_page() -> Json:
         return await _find_page(lab, started, (await find_incident("NodeNotReady"))["metadata"]["name"])
 
+    async def approve(cause: str) -> None:
+        incident = await wait_for("a plan", lambda: find_incident(cause), seconds=240, say=lab.log, every=3)
+        if incident["status"]["phase"] != "AwaitingApproval":
+            result.violations.append((Violation.WRONG_RESULT, f"the Incident for {cause} requested no approval"))
+            return
+        metadata = incident["metadata"]
+        await lab.context.run_cli("approve", metadata["name"], "--namespace", metadata["namespace"], "--yes")
+        await wait_for("the approved plan to end", lambda: require_end(cause), seconds=240, say=lab.log, every=3)
+
+    async def require_end(cause: str) -> None:
+        if (await find_incident(cause))["status"]["phase"] == "AwaitingApproval":
+            raise NotYet("AwaitingApproval")
+
     async with lab.nodes.power_off(node):
         started = time.time()
         await _measure(lab, result, started, find_page)
+        with contextlib.suppress(WaitTimeout):
+            await approve("NodeNotReady")
         result.outcomes["dead"] = await _describe_incidents(lab, namespace, node)
         if not await _is_cordoned(lab, node):
             result.violations.append((Violation.WRONG_RESULT, "the dead node was not cordoned"))
     with contextlib.suppress(WaitTimeout):
-        await wait_for("an uncordon", lambda: find_incident("NodeCordoned"), seconds=240, say=lab.log, every=3)
+        await approve("NodeCordoned")
     result.outcomes["booted"] = await _describe_incidents(lab, namespace, node)
     if await _is_cordoned(lab, node):
         result.violations.append((Violation.WRONG_RESULT, "the recovered node is still cordoned"))

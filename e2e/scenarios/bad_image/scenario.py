@@ -1,9 +1,10 @@
-"""A release uses an image that does not exist: rolled back."""
+"""A release uses an image that does not exist: rolled back on a proof, without a declaration."""
 
 from e2e.harness.stage import Stage
 
 LETTER = "a"
 CORE = True
+ROLLBACK = None
 
 
 async def play(stage: Stage) -> None:
@@ -19,5 +20,7 @@ async def play(stage: Stage) -> None:
     stage.check(
         incident["status"]["cause"] == "ImageNotFound", "the cause is ImageNotFound", incident["status"]["cause"]
     )
+    proof = incident["status"]["plan"]["autonomy"]["proof"]
+    stage.check(proof == "NeverServed", "the proof is NeverServed", proof)
     await stage.resolved_for_kubectl_wait(name)
     await stage.verified_offline(incident)

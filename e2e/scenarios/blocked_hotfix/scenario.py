@@ -1,4 +1,6 @@
-"""A crashing pod blocks a StatefulSet's hotfix, which crashes too: the pod is deleted, then a rollback is offered."""
+"""A crashing pod blocks a StatefulSet's hotfix, which crashes too: its deletion is offered, then a rollback."""
+
+import json
 
 from e2e.harness.stage import Stage
 
@@ -16,6 +18,12 @@ async def play(stage: Stage) -> None:
     await _release_crash(stage, "index out of range")
 
     name = await stage.incident()
+    await stage.approve(name)
+    await stage.phase(name, ["Verifying"])
+    # A rollback would have been offered before the deletion, so the policy allows it only now.
+    actions = json.dumps({"spec": {"actions": ["DeletePod", "RollbackRollout"]}})
+    await stage.kubectl("patch", "remediationpolicy", stage.namespace, "--type=merge", "--patch", actions)
+
     incident = await stage.phase(name, ["AwaitingApproval"])
     stage.attempted(incident, "DeletePod")
     summary = incident["status"]["plan"]["summary"]

@@ -1,4 +1,4 @@
-"""A repeatable CronJob fails because its input is late: it is rerun once."""
+"""A repeatable CronJob fails because its input is late: it is rerun once, after approval."""
 
 from e2e.harness.stage import Stage
 
@@ -10,7 +10,9 @@ async def play(stage: Stage) -> None:
     await stage.deploy("import")
     await stage.run_cron_job("import", "import-1")
     await stage.execute("feed", "echo 1,2,3 > /tmp/www/today.csv")
-    incident = await stage.ended(await stage.incident(), "Resolved", "Remediated")
+    name = await stage.incident()
+    await stage.approve(name)
+    incident = await stage.ended(name, "Resolved", "Remediated")
     stage.diagnosed(incident, "CronJobFailing")
     stage.attempted(incident, "RunJob")
     jobs = await stage.api.items(f"/apis/batch/v1/namespaces/{stage.namespace}/jobs")

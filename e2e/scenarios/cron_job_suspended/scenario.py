@@ -1,4 +1,4 @@
-"""A CronJob keeps failing: suspended and escalated."""
+"""A CronJob keeps failing: suspended after approval, and escalated."""
 
 from e2e.harness.stage import Stage
 
@@ -10,7 +10,9 @@ async def play(stage: Stage) -> None:
     path = f"/apis/batch/v1/namespaces/{stage.namespace}/cronjobs/import"
     before = (await stage.api.get(path))["spec"]
     await stage.run_cron_job("import", "import-1", "import-2")
-    incident = await stage.ended(await stage.incident(), "Escalated", "Escalated")
+    name = await stage.incident()
+    await stage.approve(name)
+    incident = await stage.ended(name, "Escalated", "Escalated")
     stage.diagnosed(incident, "CronJobFailing")
     stage.attempted(incident, "SuspendCronJob")
     after = (await stage.api.get(path))["spec"]

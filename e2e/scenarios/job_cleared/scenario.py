@@ -1,4 +1,4 @@
-"""A repeatable Job fails: deleted and escalated; an undo recreates it suspended."""
+"""A repeatable Job fails: deleted after approval, and escalated; an undo recreates it suspended."""
 
 from e2e.harness.stage import Stage
 
@@ -12,6 +12,7 @@ async def play(stage: Stage) -> None:
     before = await stage.api.get(job)
     stage.broken("a Job that fails")
     name = await stage.incident()
+    await stage.approve(name)
     incident = await stage.ended(name, "Escalated", "Escalated")
     stage.diagnosed(incident, "JobFailed")
     stage.attempted(incident, "DeleteJob")

@@ -1,4 +1,4 @@
-"""An export Job takes all database connections: suspended and escalated."""
+"""An export Job takes all database connections: suspended after approval, and escalated."""
 
 from e2e.harness.stage import Stage
 
@@ -9,7 +9,9 @@ async def play(stage: Stage) -> None:
     await stage.deploy()
     await stage.add("export.yaml")
     stage.broken("a Job that takes all connections")
-    incident = await stage.ended(await stage.incident(), "Escalated", "Escalated")
+    name = await stage.incident()
+    await stage.approve(name)
+    incident = await stage.ended(name, "Escalated", "Escalated")
     stage.diagnosed(incident, "DatabaseConnectionsExhausted")
     stage.attempted(incident, "SuspendJob")
     job = await stage.api.get(f"/apis/batch/v1/namespaces/{stage.namespace}/jobs/export")

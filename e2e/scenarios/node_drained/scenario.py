@@ -1,5 +1,6 @@
-"""A node is under memory pressure: its pods are evicted within their disruption budget, then it is escalated."""
+"""A node is under memory pressure: after approval, its pods are evicted within their disruption budget."""
 
+import asyncio
 from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime
 
@@ -36,8 +37,7 @@ async def check_drain(stage: Stage, meanwhile: Callable[[Stage], Awaitable[None]
     }
     await stage.change(f"{node}/status", {"status": {"conditions": [pressure]}})
     name = await stage.incident()
-    if meanwhile is not None:
-        await meanwhile(stage)
+    await asyncio.gather(stage.approve(name), *([meanwhile(stage)] if meanwhile else []))
     incident = await stage.ended(name, "Escalated", "Escalated")
     stage.diagnosed(incident, "NodePressure")
     stage.attempted(incident, "DrainNode", *["EvictPod"] * len(original_pods))

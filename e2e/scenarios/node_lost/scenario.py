@@ -1,4 +1,4 @@
-"""A node becomes unreachable: only that node is cordoned and escalated, then uncordoned on recovery."""
+"""A node becomes unreachable: only that node is cordoned, and uncordoned on recovery, each after approval."""
 
 from datetime import UTC, datetime
 
@@ -17,14 +17,18 @@ async def play(stage: Stage) -> None:
     lease = f"/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/{stage.nodes[0]}"
     held = {"holderIdentity": "nobody", "leaseDurationSeconds": 3600, "renewTime": f"{datetime.now(UTC):%FT%T.%fZ}"}
     await stage.change(lease, {"spec": held})
-    incident = await stage.ended(await stage.incident(), "Escalated", "Escalated")
+    name = await stage.incident()
+    await stage.approve(name)
+    incident = await stage.ended(name, "Escalated", "Escalated")
     stage.diagnosed(incident, "NodeNotReady")
     stage.attempted(incident, "CordonNode")
     stage.check(await stage.cordoned(node), "the node is cordoned", "not cordoned")
 
     await stage.api.delete(lease)
     stage.say("the node has recovered")
-    incident = await stage.ended(await stage.incident(), "Resolved", "Remediated")
+    name = await stage.incident()
+    await stage.approve(name)
+    incident = await stage.ended(name, "Resolved", "Remediated")
     stage.diagnosed(incident, "NodeCordoned")
     stage.attempted(incident, "UncordonNode")
     stage.check(not await stage.cordoned(node), "the node is uncordoned", "cordoned")

@@ -1,4 +1,4 @@
-"""Pod Security rejects a release's privileged pods: rolled back after approval, as it changes access control."""
+"""Pod Security rejects a release's privileged pods: rolled back."""
 
 from e2e.harness.stage import Stage
 
@@ -12,10 +12,7 @@ async def play(stage: Stage) -> None:
     await stage.api.merge(f"/api/v1/namespaces/{stage.namespace}", {"metadata": {"labels": enforced}})
     before = await stage.snapshot("web")
     await stage.roll_out("web", securityContext={"privileged": True})
-    name = await stage.incident()
-    await stage.phase(name, ["AwaitingApproval"])
-    await stage.cli("approve", name, "--yes", person=stage.people.approver)
-    incident = await stage.ended(name, "Resolved", "Remediated")
+    incident = await stage.ended(await stage.incident(), "Resolved", "Remediated")
     stage.diagnosed(incident, "PodSecurityRefused")
     stage.attempted(incident, "RollbackRollout")
     await stage.as_before("web", before, "the rollout")

@@ -1,4 +1,4 @@
-"""Pods still use old credentials after a rotation: restarted."""
+"""Pods still use old credentials after a rotation: restarted after approval."""
 
 from e2e.harness.stage import Stage
 
@@ -12,7 +12,9 @@ async def play(stage: Stage) -> None:
     await stage.change(f"{config_maps}/store", {"data": {"login": "orders-2"}})
     # A database rejects all clients at once. A pod update makes the kubelet refresh the volume without its usual delay.
     await stage.kubectl("annotate", "pods", "--all", "example.com/rotated=true")
-    incident = await stage.ended(await stage.incident(240), "Resolved", "Remediated")
+    name = await stage.incident(240)
+    await stage.approve(name)
+    incident = await stage.ended(name, "Resolved", "Remediated")
     stage.diagnosed(incident, "DatabaseCredentialsInvalid")
     stage.attempted(incident, "RestartRollout")
     await stage.available("orders")

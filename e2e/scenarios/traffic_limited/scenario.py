@@ -1,4 +1,4 @@
-"""Traffic flood: a NetworkPolicy blocks the client that overloads a service, and a user undoes it."""
+"""Traffic flood: an approved NetworkPolicy blocks the client that overloads a service, and a user undoes it."""
 
 from e2e.harness.api import Json, deployment
 from e2e.harness.network import simulated_plugin
@@ -20,6 +20,7 @@ async def play(stage: Stage) -> None:
         await stage.execute("honest", "touch /tmp/go")
         await stage.execute("crawler", "touch /tmp/go")
         name = await stage.incident()
+        await stage.approve(name)
         incident = await stage.ended(name, "Resolved", "Remediated")
         stage.attempted(incident, "LimitTraffic")
         created = await stage.api.items(policies)

@@ -1,9 +1,10 @@
-"""Pods fail after a valid ConfigMap edit: reverted only after approval, even in Auto mode."""
+"""Pods fail after a valid ConfigMap edit: without a declaration, mode Auto reverts it only after approval."""
 
 from e2e.harness.config_map import check_setting, deploy_with_setting, edit_and_restart
 from e2e.harness.stage import Stage
 
 LETTER = "g"
+ROLLBACK = None
 
 
 async def play(stage: Stage) -> None:
@@ -11,8 +12,7 @@ async def play(stage: Stage) -> None:
     await edit_and_restart(stage, "REGION", "east", "api")
 
     name = await stage.incident()
-    await stage.phase(name, ["AwaitingApproval"])
-    await stage.cli("approve", name, "--yes", person=stage.people.approver)
+    await stage.approve(name)
     incident = await stage.ended(name, "Resolved", "Remediated")
     stage.diagnosed(incident, "ConfigurationChanged")
     stage.attempted(incident, "RevertChange", "RestartRollout")

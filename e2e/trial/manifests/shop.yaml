@@ -3,6 +3,7 @@ kind: Namespace
 metadata:
   name: shop
   labels: {incidentcommander.io/managed: "true"}
+  annotations: {incidentcommander.io/rollback: safe}
 ---
 apiVersion: v1
 kind: Service

@@ -1,10 +1,8 @@
 """The API server restarts, Prometheus is away, voices are missing or forged: nothing is lost or guessed."""
 
-import subprocess
-
 from incident_commander.api import kinds
 from tests.controlplane.stub_prometheus import StubPrometheus
-from tests.functional.house import COMMAND, House, alert
+from tests.functional.house import House, alert
 from tests.functional.operator.case import ALERT, ENDED, Case, remedied_once
 
 
@@ -13,11 +11,6 @@ def test_an_api_server_that_restarts_in_the_middle_loses_nothing(house: House, p
     case.fire()
     case.await_phase("Diagnosing", "Planning", "Voting", "Executing", "Verifying")
     house.plane.restart_apiserver()
-    incident = case.await_phase("AwaitingApproval", "Verifying", *ENDED)
-    if incident["status"]["phase"] == "AwaitingApproval":  # The restart has left a gap in the journals' watch of Jobs.
-        assert [c["code"] for c in incident["status"]["plan"]["autonomy"]["concerns"]] == ["UnwatchedJobs"]
-        command = [COMMAND, "approve", incident["metadata"]["name"], "-n", case.namespace, "--yes"]
-        subprocess.run([*command, "--kubeconfig", house.plane.kubeconfig], check=True)
     remedied_once(case)
 
 
