@@ -32,13 +32,13 @@ from incident_rehearsal._campaign.users import ON_CALL
 from tests.simulation.test_fault_families import compose, declare
 
 
-def generate(seed, inputs):
-    """Return a seed's trial with rollbacks declared safe, so that it reaches the write that had the defect."""
-    return declare(generate_trial(seed, inputs))
+def generate(seed, inputs, rollback="safe"):
+    """Return a seed's trial with a fixed declaration. Most defects need an automatic rollback to show."""
+    return declare(generate_trial(seed, inputs), rollback)
 
 
-def run_without_violations(trial, inputs=None):
-    result = run_trial(declare(trial), inputs or Inputs(), trace=True)
+def run_without_violations(trial, inputs=None, rollback="safe"):
+    result = run_trial(declare(trial, rollback), inputs or Inputs(), trace=True)
     trace = "\n".join(result.trace)
     assert not result.violations, trace
     return trace
@@ -103,7 +103,7 @@ def test_a_chronic_error_of_pods_that_outlived_a_release_is_not_held_against_its
 
 def test_a_release_that_is_rolled_back_already_does_not_justify_reverting_a_later_edit():
     inputs = Inputs(preset=Preset.AUTO, noise=True)
-    result = run_trial(generate(12210251, inputs), inputs, trace=True)
+    result = run_trial(generate(12210251, inputs, ""), inputs, trace=True)
     trace = "\n".join(result.trace)
     assert ("second event: harmless-edit" in trace, "ApprovedByPolicy" in trace) == (True, False), trace
     assert not result.violations
@@ -111,7 +111,7 @@ def test_a_release_that_is_rolled_back_already_does_not_justify_reverting_a_late
 
 def test_losing_the_last_pod_of_a_workload_that_cannot_create_any_is_reported():
     inputs = Inputs(preset=Preset.AUTO, noise=True)
-    result = run_trial(generate(12220072, inputs), inputs, trace=True)
+    result = run_trial(generate(12220072, inputs, "ask"), inputs, trace=True)
     trace = "\n".join(result.trace)
     assert ("all pods are now failing" in trace, result.violations) == (True, ()), trace
 
@@ -455,7 +455,7 @@ def test_a_useless_fix_stays_if_its_undo_would_stop_the_peers_of_a_crashing_memb
 def test_an_incident_about_a_service_pages_again_when_a_release_fails_more_requests():
     trial = generate(950005, Inputs())
     release = replace(trial.second_events[0], kind="release-with-errors", phase="Diagnosing")
-    trace = run_without_violations(replace(trial, second_events=(release,)))
+    trace = run_without_violations(replace(trial, second_events=(release,), activities=()))
     assert re.search(r"Incident billing/cart-\w+ \(Pending\): EffectOfAnother", trace), trace
     assert re.search(r"Incident billing/cart-\w+ \(Diagnosing\): FailureChanged", trace), trace
     assert re.search(r"Incident billing/cart-\w+ \((Escalated|AwaitingApproval|Executing)\)", trace), trace
@@ -592,7 +592,7 @@ def test_the_preset_asks_before_an_untested_rollout(monkeypatch):
     # The rollout is left untested only if the first crashing release is not rolled back.
     monkeypatch.setattr("incident_rehearsal._simulator.run_recorders.RehearsedRunRecorder._discover", lambda _: None)
     inputs = Inputs(preset=Preset.AUTO, noise=True)
-    assert "restore StatefulSet" in run_without_violations(generate(11800701, inputs), inputs)
+    assert "restore StatefulSet" in run_without_violations(generate(11800701, inputs), inputs, rollback="")
 
 
 def test_an_approval_just_after_the_recovery_restarts_nothing():

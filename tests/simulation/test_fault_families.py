@@ -210,7 +210,7 @@ def test_a_users_workload_is_restored_under_the_users_policy():
 
 
 async def test_the_oracle_detects_an_ignored_outage_and_a_repeated_page():
-    simulation = Simulation(compose("crashing-recreate-release"), GENERATED)
+    simulation = Simulation(declare(compose("crashing-recreate-release")), GENERATED)
     world, pager = simulation.site.world, simulation.system.destinations["pager"]
     world.clock.advance(900)
     assert simulation.judge().miss.reason == "NoIncident"
@@ -260,7 +260,8 @@ async def test_a_pull_request_that_is_closed_before_its_review_is_requested_stil
 
 def test_a_user_does_not_report_a_job_that_a_fix_has_deleted():
     job = ServiceSpec("billing", "cart", "Job", 1, ("suspended", "rerunnable"))
-    trial = Trial(1, (job,), (Fault("failed-job", job.key, 704),), (Activity("report", job.key, 900),))
+    activities = (Activity("approve", job.key, 0), Activity("report", job.key, 900))
+    trial = Trial(1, (job,), (Fault("failed-job", job.key, 704),), activities)
     result = run_trial(trial, GENERATED, trace=True)
     assert "DeleteJob" in result.actions
     assert "user: report" in "\n".join(result.trace)

@@ -17,6 +17,8 @@ from incident_rehearsal._campaign.workload import Symptom, Workload, crash, fail
 
 Place = Literal["variable", "config", "release"]
 _PLACES: tuple[Place, ...] = ("variable", "config", "release")
+Harm = Literal["errors", "outage", "late-crash"]
+_HARMS: tuple[Harm, ...] = ("errors", "outage", "late-crash")
 _VALUES = (("false", "true"), ("true", "false"), ("500", "10"), ("1", "2"), ("blue", "green"), ("v1", "v2"))
 _SERVING_SECONDS = 45.0
 
@@ -26,7 +28,7 @@ class _SetSwitch(Step):
     """Deploy a setting whose name and values depend on the seed. Without an ``effect``, it gets its harmless value."""
 
     place: Place
-    effect: Literal["", "errors", "outage", "late-crash"] = ""
+    effect: Harm | None = None
 
     def apply(self, site: Site, roles: Mapping[str, Workload]) -> None:
         rng = random.Random(f"switch/{site.world.seed}")
@@ -76,6 +78,6 @@ EDITS = tuple(
         mitigations=(ActionName.REVERT_CHANGE, ActionName.SET_ENV, *_ROLLBACK),
     )
     for place in _PLACES
-    for effect in ("errors", "outage", "late-crash")
+    for effect in _HARMS
 )
 FAMILIES = (*MIGRATIONS, *EDITS)
