@@ -84,7 +84,7 @@ async def test_a_namespaces_default_covers_only_later_deployments():
     app = Releases()
     app.release("2", seconds=150)
     declare(app, "safe", kinds.NAMESPACE)
-    assert await find_proof(app) is Proof.UNDECLARED
+    assert await find_proof(app) is Proof.OWNER_ASKS
     app.release("3")
     assert await find_proof(app) is Proof.DECLARED
 
