@@ -60,12 +60,14 @@ def extend_simulator(monkeypatch):
 class Site:
     """edge calls web, which calls api. Only web has alerts on its requests."""
 
-    def __init__(self, *, reverts_objects=True, pod=None, container=None, address=None, settings=None, **policy):
+    def __init__(
+        self, *, reverts_objects=True, pod=None, container=None, address=None, settings=None, rollback="safe", **policy
+    ):
         world = self.world = World(1)
         policy["verification"] = {"windowSeconds": 240}
         policies = [build_policy(Mode.AUTO, release_grace_seconds=0, **policy)]
         self.system = RehearsedSystem(world, policies=policies, reverts_objects=reverts_objects)
-        world.add_namespace("shop", managed=True, rollback="safe")
+        world.add_namespace("shop", managed=True, rollback=rollback)
         world.add_node("a", cpu="32", memory="64Gi")
         Traffic(world, CallerMonitoring())
         world.set_config("shop", "api", {"LAYOUT": "rows", **(settings or {})})
@@ -231,7 +233,7 @@ async def test_hung_init_container_is_rolled_back_past_a_restart(monkeypatch):
         return site.world.api.change_status(kinds.POD, worker.pod, worker.pod["status"] | statuses)
 
     monkeypatch.setattr(PodWorker, "_start_containers", wait_forever)
-    site = Site()
+    site = Site(rollback="")
     waiting = {"initContainers": [{"name": "wait", "image": f"{site.api.repository}:1"}]}
     status = await site.run(lambda s: s.release(waiting), Site.restart)
     await site.approve(ROLLBACK)
@@ -310,7 +312,7 @@ async def test_command_is_given_for_a_service_whose_only_workload_was_deleted():
 
 
 async def test_service_edit_is_reverted_and_a_later_label_is_kept():
-    site = Site()
+    site = Site(rollback="")
     await site.run(
         lambda s: s.patch(kinds.SERVICE, spec={"selector": {"app": "apl"}}),
         lambda s: s.patch(kinds.SERVICE, metadata={"labels": {"team": "orders"}}),
@@ -360,7 +362,7 @@ async def test_command_is_given_for_a_pod_security_label_and_not_for_a_later_one
     assert_command(await site.run(enforce, label(team="orders"), Site.lose_pods), "Namespace/shop")
 
 
-async def test_release_that_violates_a_restriction_of_the_same_second_is_offered_for_rollback():
+async def test_release_that_violates_a_restriction_of_the_same_second_is_rolled_back():
     def apply(site):
         labels = {"pod-security.kubernetes.io/enforce": "baseline"}
         site.patch(kinds.NAMESPACE, "shop", None, metadata={"labels": labels})
@@ -369,8 +371,8 @@ async def test_release_that_violates_a_restriction_of_the_same_second_is_offered
     site = Site()
     site.patch(kinds.DEPLOYMENT, spec={"strategy": {"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": 0}}})
     status = await site.run(apply)
-    assert (status.phase, list_writes(status)) == (Phase.AWAITING_APPROVAL, [ROLLBACK]), describe(status)
-    assert [concern.code for concern in status.plan.autonomy.concerns] == ["ProtectiveEdit"]
+    assert (status.phase, list_writes(status)) == (Phase.VERIFYING, [ROLLBACK]), describe(status)
+    assert status.plan.autonomy.proof == "NeverServed"
 
 
 def add_webhook(monkeypatch, kind, admit):
@@ -478,14 +480,14 @@ async def test_harmless_coincidence_is_not_offered(name):
     assert not any("revertCommand" in hypothesis.facts for hypothesis in status.hypotheses), describe(status)
 
 
-async def test_restore_that_rests_on_timing_needs_approval_despite_the_opt_in():
+async def test_restore_that_rests_on_timing_needs_a_declaration():
     def replace_before_a_fault(site):
         site.recreate(args=["--quiet"])
         site.world.clock.after(12, lambda: site.fail_requests(pods=6))
 
-    status = await Site().run(replace_before_a_fault)
+    status = await Site(rollback="").run(replace_before_a_fault)
     assert (status.phase, status.execution.attempts) == (Phase.AWAITING_APPROVAL, []), describe(status)
-    assert "another fault at that moment would look the same" in status.plan.approval_reason
+    assert "another fault at that moment would look the same" in status.plan.summary
 
 
 async def test_new_config_map_that_was_optional_is_deleted():
@@ -578,8 +580,7 @@ async def test_error_of_an_ingress_controller_does_not_clear_an_edit_of_its_back
         lambda s: labels and s.patch(kinds.SERVICE, metadata={"labels": labels}),
         pause=10,
     )
-    phase = Phase.AWAITING_APPROVAL if labels else Phase.VERIFYING
-    assert (status.phase, list_writes(status)) == (phase, ["RevertChange Service/api"]), describe(status)
+    assert (status.phase, list_writes(status)) == (Phase.VERIFYING, ["RevertChange Service/api"]), describe(status)
 
 
 def report_api_down(site):

@@ -31,11 +31,11 @@ class AlertsOnAnyError(RequestMonitoring):
 class Shop:
     """Every failure of api is reported with ``status``. Release 2 fails all requests."""
 
-    def __init__(self, monitoring, status, detection="Watch"):
+    def __init__(self, monitoring, status, detection="Watch", rollback="safe"):
         world = self.world = World(1, target_labels=True)
         policy = build_policy(Mode.AUTO, detection=detection, verification={"windowSeconds": 240})
         self.system, self.keeps_rejecting = RehearsedSystem(world, policies=[policy]), False
-        world.add_namespace("shop", managed=True, rollback="safe")
+        world.add_namespace("shop", managed=True, rollback=rollback)
         world.add_node("node", cpu="32", memory="64Gi")
         Traffic(world, replace(monitoring, is_lazy=True))
         scrape = world.prometheus.exporters["http"]
@@ -71,7 +71,7 @@ class Shop:
 
 @pytest.mark.parametrize(("monitoring", "status"), [(APPLICATION, "401"), (PROXY, "404")], ids=["pods", "proxy"])
 async def test_it_is_detected_and_rolled_back_after_approval(monitoring, status):
-    shop = Shop(monitoring, status)
+    shop = Shop(monitoring, status, rollback="safe" if status == "401" else "")  # Only a denial is a veto.
     incident = await shop.release(MAX_DETECTION_SECONDS)
     assert "client errors (4xx)" in incident.spec.alerts[0].annotations["summary"]
     status = await shop.approve()

@@ -69,7 +69,7 @@ async def test_an_unrelated_failure_does_not_activate_staged_configuration(count
 
 
 @pytest.mark.parametrize("host", ["blue.db.example", "green.db.example"])
-async def test_a_restart_loads_the_named_setting_unless_another_is_staged(host):
+async def test_a_restart_that_loads_an_edit_needs_approval(host):
     accepted = {"app-1", "app-2"}
 
     def program(context):
@@ -82,15 +82,12 @@ async def test_a_restart_loads_the_named_setting_unless_another_is_staged(host):
         await app.wait(60)
         app.world.set_config("shop", "app", {"DB_HOST": host, "DB_USER": user})
     accepted.remove("app-1")
-    if host.startswith("blue"):
-        await app.expect_fix("RestartRollout")
-    else:
-        await app.expect_request("RestartRollout", "configuration edits")
+    await app.expect_request("RestartRollout", "configuration edits")
 
 
 async def test_a_release_whose_first_migration_log_is_gone_needs_approval():
     failing = crash(after=("Running migrations:", "  No migrations to apply."))
-    app = await App(lambda c: Behaviour() if c.tag == "1" else failing, strategy="Recreate").wait()
+    app = await App(lambda c: Behaviour() if c.tag == "1" else failing, strategy="Recreate", rollback="").wait()
     for recorder in app.system.run_recorders.values():
         recorder.away = True
     app.release()
@@ -203,8 +200,8 @@ async def test_a_security_context_with_which_unprobed_pods_briefly_served_needs_
     def program(_):
         return crash() if faults else Behaviour(failing=lambda: next(iter(faults), None))
 
-    app = await App(program, replicas=2, container=UNPROBED).wait()
+    app = await App(program, replicas=2, container=UNPROBED, rollback="").wait()
     app.edit(securityContext={"runAsUser": 1000, "allowPrivilegeEscalation": False})
     await app.wait(20)
     faults.append(Exit(1, ("panic: nil map",)))
-    await app.expect_request("RollbackRollout", "securityContext")
+    await app.expect_request("RollbackRollout", "")

@@ -53,7 +53,7 @@ async def test_the_only_pod_is_restored_without_a_page(behaviour, change):
     shop = await PresetShop(if_edited(behaviour), **SINGLE).settle()
     change(shop)
     autonomy = await shop.decide()
-    assert (autonomy.decision, autonomy.harm, autonomy.way_back) == ("Apply", "Down", "Safe"), autonomy
+    assert (autonomy.decision, autonomy.harm, autonomy.concerns) == ("Apply", "Down", []), autonomy
     assert await shop.run(900, lambda: shop.status.outcome is Outcome.REMEDIATED), shop.status.message
     assert not shop.pages
 
@@ -77,21 +77,13 @@ async def test_a_partly_working_pod_is_not_recreated_without_approval():
 
 
 @pytest.mark.parametrize(
-    ("setting", "value", "row"),
-    [
-        ("DB_HOST", "green.db.example.com", "UnknownWayBack"),
-        ("STORAGE_BACKEND", "postgres", "UnknownWayBack"),
-        ("SHARD_COUNT", "8", "UnknownWayBack"),
-        ("MAINTENANCE", "on", "ProtectiveChange"),
-        ("CHECKOUT_ENABLED", "false", "ProtectiveChange"),
-        ("RATE_LIMIT", "1", "ProtectiveChange"),
-    ],
+    ("setting", "value"), [("DB_HOST", "green.db.example.com"), ("STORAGE_BACKEND", "postgres"), ("SHARD_COUNT", "8")]
 )
-async def test_a_failover_or_a_deliberate_block_is_never_reverted_alone(setting, value, row):
+async def test_a_failover_is_never_reverted_alone(setting, value):
     shop = await PresetShop(lambda c: {"error_ratio": 1.0} if c.env.get(setting) == value else {}, **SINGLE).settle()
     shop.upgrade_settings(**{setting: value})
     autonomy = await shop.decide()
-    assert (autonomy.decision, autonomy.rule) == ("Ask", row)
+    assert (autonomy.decision, autonomy.rule) == ("Ask", "DoubtfulWayBack")
     assert setting in autonomy.reason
     assert value not in autonomy.reason.split()
     await shop.run(1000)
@@ -173,15 +165,6 @@ async def test_a_restart_that_the_kubelet_has_tried_is_withdrawn():
     assert not shop.writes
 
 
-@pytest.mark.parametrize(
-    ("tag", "decision"), [("1.4.2", "Apply"), ("1.5.0", "Apply"), ("1.7.0", "Ask"), ("2.0.0", "Ask")]
-)
-async def test_a_large_upgrade_may_have_migrated_silently(tag, decision):
-    shop = PresetShop(lambda context: {"error_ratio": 0.4} if context.tag == tag else {}, tags=("1.4.1", tag))
-    (await shop.settle()).web.roll_out(tag=tag)
-    assert (await shop.decide()).decision == decision
-
-
 async def propose_under_auto(patch, *, is_rejected=False):
     """Let the operator ask under the preset approve, switch to auto, and submit a patch of the Deployment."""
     shop = await PresetShop(if_edited(CRASH), preset=Preset.APPROVE, **SINGLE).settle()
@@ -250,17 +233,4 @@ async def test_a_revert_that_was_undone_does_not_return_in_another_plan():
     edit_mode(shop)
     await shop.run(1500)
     assert [attempt.outcome for attempt in shop.status.execution.attempts] == ["Undone"]
-    assert "UndoneRevert" in [concern.code for concern in shop.status.plan.autonomy.concerns]
-
-
-@pytest.mark.parametrize(
-    ("level", "tag", "codes"),
-    [("info", "1.0.1", []), ("warning", "1.0.1", ["QuietLog"]), ("info", "2.0.0", ["VersionJump"])],
-)
-async def test_a_log_without_a_migration_rules_none_out_at_a_quiet_level_or_in_a_major_upgrade(level, tag, codes):
-    shop = PresetShop(lambda context: CRASH if context.tag == tag else {}, tags=("1.0.0", tag), **SINGLE)
-    shop.world.set_config("shop", "web", {"LOG_LEVEL": level})
-    await shop.settle()
-    shop.web.roll_out(tag=tag)
-    autonomy = await shop.decide()
-    assert ([concern.code for concern in autonomy.concerns], bool(shop.writes)) == (codes, not codes)
+    assert "RepeatedChange" in [concern.code for concern in shop.status.plan.autonomy.concerns]

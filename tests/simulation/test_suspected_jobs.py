@@ -166,4 +166,4 @@ async def test_greedy_job_that_is_safe_to_restart_keeps_its_own_runbook():
     await site.system.engine.run(seconds=600)
     env = [{"name": name, "value": value} for name, value in DATABASE.items()]
     status = await site.run(lambda s: s.start_job(env=env), exhaust_connections, pause=5)
-    assert (status.plan.runbook, status.phase) == ("suspend-greedy-job", Phase.VERIFYING), describe(status)
+    assert (status.plan.runbook, status.phase) == ("suspend-greedy-job", Phase.AWAITING_APPROVAL), describe(status)

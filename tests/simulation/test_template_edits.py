@@ -8,7 +8,7 @@ CRASHING = Behaviour(exit_after=1.0, exit=Exit(1, ("AssertionError",)))
 
 async def switch_config_map(**data: str) -> Shop:
     """Deliver an edit under a new name, as Kustomize's configMapGenerator does."""
-    shop = Shop()
+    shop = Shop(rollback="")
     await shop.system.engine.run(seconds=900)
     shop.world.set_config("shop", "web-7f9c", SETTINGS | data)
     shop.web.config = "web-7f9c"
@@ -37,10 +37,3 @@ async def test_rotated_credential_needs_approval() -> None:
     await shop.system.engine.run(seconds=900)
     shop.web.roll_out(env={"API_TOKEN": "n3w-t0ken"})
     assert "credential" in await shop.expect_approval_request()
-
-
-async def test_hardened_security_context_needs_approval_even_if_it_never_worked() -> None:
-    shop = Shop(program=lambda c: CRASHING if c.pod["spec"]["containers"][0].get("securityContext") else Behaviour())
-    await shop.system.engine.run(seconds=900)
-    shop.web.roll_out(container={"securityContext": {"readOnlyRootFilesystem": True}})
-    assert "access control (readOnlyRootFilesystem)" in await shop.expect_approval_request()

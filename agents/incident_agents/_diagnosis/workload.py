@@ -247,6 +247,8 @@ class Workload:
         all_series = (*(readiness.series if readiness is not None else ()), *self.evidence.series.get("pods_ready", ()))
         if ready_ratios := _filter_revision_series(all_series, revision):
             return max(series.points[-1][1] for series in ready_ratios) >= _MIN_READY_RATIO
+        if all_series:
+            return None  # Its pods were too short-lived to be measured, and unready ones do not restart either.
         restarts = self.evidence.metrics.get("container_restarts")
         restart_series = (
             _filter_revision_series(restarts.series, revision) if restarts is not None and not suffix else []

@@ -186,14 +186,15 @@ def _iter_rollout_edits(case: Case, deployment: ChangeSet, rolled_back: Set[str]
 
 
 def _find_shared_migration(case: Case, deployment: ChangeSet, reverted: Set[str]) -> dict[str, str]:
-    """Return a doubt if an image is rolled back while another workload, which may share its database, migrated data."""
+    """Return the migration facts of the deployment's other workloads, which may share a rolled-back one's database."""
     upgrades = [e for e in deployment.edits if any(difference.key == "image" for difference in list_differences(e))]
     if not any(edit.object.short_ref in reverted for edit in upgrades):
         return {}
+    facts: dict[str, str] = {}
     for edit in (edit for edit in upgrades if edit.object.short_ref not in reverted):
-        if sign := next(iter(omit_lost_log(find_migrations(case, Change((edit,)))).values()), ""):
-            return {"migrationUnknown": f"{edit.object.short_ref} was deployed with it and may share its data: {sign}"}
-    return {}
+        for name, sign in omit_lost_log(find_migrations(case, Change((edit,)))).items():
+            facts.setdefault(name, f"{edit.object.short_ref} was deployed with it and may share its data: {sign}")
+    return facts
 
 
 def _find_sibling_migrations(case: Case, edits: Sequence[ObjectEdit]) -> dict[str, str]:

@@ -23,6 +23,7 @@ from incident_commander._core.tables.cause import facts as causes
 from incident_commander._facts.changes.edits import ChangeKind
 from incident_commander._facts.logs.gist import extract_message
 from incident_commander._fixes.planning.change_steps import CHANGE_FIT, FAILURE_LINK, LAST_WORKING_STATE
+from incident_commander.api.causes import Cause
 from incident_commander.api.certainty import RESTARTED_DATASTORE
 from incident_commander.api.statement import Citation, CitationKind
 
@@ -76,7 +77,8 @@ def explain(
     )
     facts = {LAST_WORKING_STATE: "true"} if is_offer and suspect.decision is not Decision.NAME else {}
     facts |= {FAILURE_LINK: link} if suspect.link and (is_offer or not is_measured) else {}
-    if not is_measured and (fit := assess_change_fit(case, suspect)):
+    is_starting = any(f.cause is Cause.WORK_IN_PROGRESS and str(f.object) in change.workloads for f in confident)
+    if not (is_measured or is_starting) and (fit := assess_change_fit(case, suspect)):
         facts[CHANGE_FIT] = fit.value
     if isinstance(failure, Outage) and not link and (datastore := find_restarted_datastore(case, failure, change)):
         facts[RESTARTED_DATASTORE] = datastore.short_ref

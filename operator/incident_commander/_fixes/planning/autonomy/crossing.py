@@ -14,7 +14,8 @@ from incident_commander._facts.workloads.declarations import (
     list_crossed_barriers,
     resolve_declaration,
 )
-from incident_commander._fixes.actions.patch.effects import only_resizes
+from incident_commander._fixes.actions.fields import read
+from incident_commander._fixes.actions.patch.effects import is_low_risk
 from incident_commander._fixes.planning.approval.edits import keeps_later_edit, list_crossed_edits
 from incident_commander._fixes.planning.approval.writes import Write, read_template
 from incident_commander.api.blast_radius import Dependency
@@ -26,11 +27,13 @@ _SAME_APPLY = timedelta(seconds=10)
 
 
 def goes_back(write: Write) -> bool:
-    """Return True if the write restores an earlier state, or patches a pod template back to one."""
+    """Return True if the write restores an earlier state, or patches its object back to one."""
     if write.source is not None:
         return True
-    if not write.step.changes_pod_template or only_resizes(write.step):
+    if is_low_risk(write.step):
         return False
+    if not write.step.changes_pod_template:
+        return write.step.is_patch and _repeats_earlier_version(write)
     old, new = (identify_template(read_template(obj)) for obj in (write.before, write.after))
     return is_rollback(old, new, [*write.situation.revision_history.introduced, old, new])
 
@@ -73,6 +76,12 @@ def list_declaring_workloads(write: Write) -> list[Object]:
     if read_template(write.situation.target):
         return [write.situation.target]
     return [d.workload for d in write.impact.direct_dependants if d.dependency is not Dependency.CLIENT]
+
+
+def _repeats_earlier_version(write: Write) -> bool:
+    paths = [operation.path for operation in write.step.operations]
+    earlier = (version.content for version in (write.situation.versions or ())[1:] if version.content)
+    return any(all(read(old, path) == read(write.after or {}, path) for path in paths) for old in earlier)
 
 
 def _list_revisions_since(write: Write, workload: Object, at: datetime | None) -> list[Object]:
