@@ -121,7 +121,7 @@ class Judge:
         support = review_diagnosis(case, plan, evidence, diagnosis, read_logs=read_logs)
         if isinstance(support, Review):
             return support
-        return mark_incomplete(await self._rederive_plan(case, plan, support, read_logs=read_logs), support)
+        return mark_incomplete(await self._rederive_plan(case, plan, support, read_logs=read_logs), support, plan)
 
     async def _check_partial_evidence(self, case: Case, plan: Plan) -> Review | None:
         """Re-derive the plan from partial evidence. None or an objection is inconclusive."""

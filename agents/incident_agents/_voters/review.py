@@ -121,9 +121,11 @@ def review_diagnosis(
     return support
 
 
-def mark_incomplete(review: Review, hypothesis: Hypothesis) -> Review:
+def mark_incomplete(review: Review, hypothesis: Hypothesis, plan: Plan) -> Review:
     """Attach the voter's hypothesis if logs that it has not read could resolve its objection."""
-    lacks_evidence = review.objection is not None and review.objection.reason in MISSING_EVIDENCE_REASONS
+    reason = review.objection.reason if review.objection else ""
+    lacks_proof = reason == VoteReason.APPROVAL_NEEDED and hypothesis.cause is not plan.cause  # Each cause has its own.
+    lacks_evidence = lacks_proof or reason in MISSING_EVIDENCE_REASONS
     return replace(review, incomplete=hypothesis) if lacks_evidence and not review.read_logs else review
 
 

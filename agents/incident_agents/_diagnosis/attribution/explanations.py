@@ -77,7 +77,7 @@ def explain(
     )
     facts = {LAST_WORKING_STATE: "true"} if is_offer and suspect.decision is not Decision.NAME else {}
     facts |= {FAILURE_LINK: link} if suspect.link and (is_offer or not is_measured) else {}
-    is_starting = any(f.cause is Cause.WORK_IN_PROGRESS and str(f.object) in change.workloads for f in confident)
+    is_starting = any(f.cause is Cause.WORK_IN_PROGRESS and str(f.object) in change.workloads for f in findings)
     if not (is_measured or is_starting) and (fit := assess_change_fit(case, suspect)):
         facts[CHANGE_FIT] = fit.value
     if isinstance(failure, Outage) and not link and (datastore := find_restarted_datastore(case, failure, change)):

@@ -70,8 +70,8 @@ class Veto(Enum):
         "A caller of the target, or a producer for its queue, was released since the change.", WayBack.DOUBTFUL
     )
     REPEATED_CHANGE = Objection(
-        "The change was made again after a revert, stopped a workload, or set a field such as a Service's "
-        "`externalName`.",
+        "The change was made again after a revert, stopped or suspended a workload, or set a field such as a "
+        "Service's `externalName`.",
         Intent.PROTECTIVE,
     )
     AUTHORS_NOTE = Objection(

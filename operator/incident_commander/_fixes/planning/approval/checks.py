@@ -73,6 +73,7 @@ CHECKS: tuple[WriteCheck | PlanCheck, ...] = (
     WriteCheck(Veto.NEWER_CALLER, explain_newer_caller),
     PlanCheck(Veto.REPEATED_CHANGE, lambda d: proof.explain_unusual_edit(d.plan, d.hypothesis)),
     PlanCheck(Veto.REPEATED_CHANGE, explain_undone_revert),
+    WriteCheck(Veto.REPEATED_CHANGE, proof.explain_suspension),
     WriteCheck(Veto.AUTHORS_NOTE, explain_authors_note),
     PlanCheck(Condition.UNPROVEN, proof.explain_other_suspect),
     PlanCheck(Condition.FAILURE_ONSET, lambda d: onset.find_onset_conflict(d.plan, d.hypothesis)),

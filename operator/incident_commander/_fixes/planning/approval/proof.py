@@ -1,13 +1,14 @@
 """Decide whether the evidence for a fix is strong enough, and of a kind that the policy trusts. Pure."""
 
-from incident_commander._facts.kube import pods
+from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.workloads.pod_history import may_have_served
 from incident_commander._fixes.planning.approval.derivation import Derivation
-from incident_commander._fixes.planning.approval.writes import Source, find_source
+from incident_commander._fixes.planning.approval.writes import Source, Write, find_source
 from incident_commander._fixes.planning.change_steps import CHANGE_FIT, MEASURED_HARM, UNUSUAL_EDIT, ChangeFit
 from incident_commander._fixes.planning.deployments import is_added
 from incident_commander._fixes.planning.replacement.order import list_active_pods
 from incident_commander._fixes.planning.stakes import explain_low_confidence
+from incident_commander.api.approval_reason import MAY_BE_DELIBERATE
 from incident_commander.api.causes import Cause
 from incident_commander.api.forwarding import LABEL_REPORTED_BY_CALLER, find_group_copy, get_origin_namespace
 from incident_commander.api.incident import Incident
@@ -79,3 +80,10 @@ def explain_unusual_edit(plan: Plan, hypothesis: Hypothesis) -> str | None:
     if plan.only_asks or UNUSUAL_EDIT not in hypothesis.facts:
         return None
     return "an edit of this kind, or a repeated one, is never reverted automatically"
+
+
+def explain_suspension(write: Write) -> str | None:
+    """State that the step resumes what a user has suspended or paused."""
+    before, after = (fields.mapping(obj, "spec") for obj in (write.before, write.after))
+    is_resumed = write.source and any(before.get(name) and not after.get(name) for name in ("suspend", "paused"))
+    return f"the plan resumes {write.step.target}, whose stop {MAY_BE_DELIBERATE}" if is_resumed else None
