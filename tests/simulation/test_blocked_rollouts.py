@@ -71,7 +71,7 @@ async def test_a_failing_hotfix_is_diagnosed_and_its_rollback_offered():
     app = await unblock(crash("panic: index out of range"))
     assert (app.status.phase, app.status.cause) == (Phase.AWAITING_APPROVAL, "CrashAfterRollout")
     assert "index out of range" in app.status.plan.summary
-    assert "may have migrated data" in app.status.timeline[-1].message
+    assert "may have migrated" in app.status.plan.approval_reason
     written = [operation.path for operation in app.status.plan.steps[0].operations]
     assert written == ["/spec/template/spec/containers/0/image"], "the later variable stays"
     assert "Fix" in dict(_build_plan_rows(app.status.plan, app.status.execution)), "only the earlier plan has run"
@@ -108,7 +108,7 @@ async def test_an_expired_offer_keeps_its_warning_and_does_not_deny_the_deletion
     app = await unblock(crash())
     await app.wait(1000)
     assert app.status.outcome == "Expired"
-    assert "may have migrated data" in app.status.message
+    assert "may have migrated" in app.status.message
     assert "nothing was changed" not in app.status.message
 
 

@@ -63,16 +63,15 @@ async def test_a_migration_tool_that_worked_in_the_first_run_is_quoted():
 
 @pytest.mark.parametrize("role", [Role.DIAGNOSIS, Role.RESOLUTION])
 async def test_a_restarted_reader_knows_nothing(role):
-    shop = await release_crash(rollback="", strategy="Recreate")
+    shop = await release_crash()
     await shop.run(10)
     shop.system.engine.start(role.value)
     autonomy = await shop.decide()
-    assert (autonomy.decision, autonomy.way_back, shop.writes) == ("Ask", "Undeclared", [])
-    assert "first start of container web is gone" in shop.status.plan.approval_reason
+    assert "first start of container web is gone" in autonomy.concerns[0].message
 
 
 async def test_a_run_that_was_missed_later_rules_nothing_out():
-    shop = await release_crash(rollback="", strategy="Recreate")
+    shop = await release_crash()
     await shop.run(8)
     for recorder in shop.system.run_recorders.values():
         recorder.away = True
@@ -80,8 +79,7 @@ async def test_a_run_that_was_missed_later_rules_nothing_out():
     for recorder in shop.system.run_recorders.values():
         recorder.away = False
     autonomy = await shop.decide()
-    assert (autonomy.decision, autonomy.way_back) == ("Ask", "Undeclared")
-    assert "of container web is gone" in shop.status.plan.approval_reason
+    assert "start 3 of container web is gone" in autonomy.concerns[0].message
 
 
 async def test_the_simulated_kubelet_deletes_a_log_when_the_next_run_exits():

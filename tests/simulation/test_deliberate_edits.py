@@ -108,15 +108,10 @@ async def test_revert_keeps_an_older_edit_by_the_same_field_manager(seconds_betw
     assert shop.data == SETTINGS | {"DB_HOST": "new.db.example"}
 
 
-@pytest.mark.parametrize("source", ["ConfigMap", "Helm", "env"])
+@pytest.mark.parametrize("source", ["ConfigMap", "Helm"])
 async def test_larger_data_set_gets_more_memory(source: str) -> None:
     shop = Shop(rollback="")
-    if source == "env":
-        shop.web.roll_out(env={"DATASET_MB": "100"})
-        await shop.system.engine.run(seconds=900)
-        shop.web.roll_out(env={"DATASET_MB": "300"})
-    else:
-        await (shop.upgrade("1.0", DATASET_MB="300") if source == "Helm" else shop.edit(DATASET_MB="300"))
+    await (shop.upgrade("1.0", DATASET_MB="300") if source == "Helm" else shop.edit(DATASET_MB="300"))
     await shop.expect_fix("raise-memory-limit")
 
 

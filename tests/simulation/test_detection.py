@@ -30,7 +30,8 @@ SLOW = Behave({"ready_after": 150.0}, scope="starting")
 class Shop:
     def __init__(self, *traits, kind="Deployment", rules=False, mode=Mode.AUTO, policies=(), policy=None):
         services = [ServiceSpec("shop", "web", kind, traits=traits), ServiceSpec("shop", "db", replicas=1)]
-        self.site = Site(1, services, (), () if rules else [rule.alert for rule in STOCK_RULES], stock_monitoring=True)
+        disabled = () if rules else [rule.alert for rule in STOCK_RULES]
+        self.site = Site(1, services, (), disabled, stock_monitoring=True, declarations={"shop": "safe"})
         default = build_policy(mode, detection="Watch", release_grace_seconds=0, verification={"windowSeconds": 120})
         self.world, self.web = self.site.world, self.site.workloads["shop/web"]
         self.system = RehearsedSystem(
@@ -71,7 +72,7 @@ async def test_a_hang_gets_a_request_for_a_restart_without_an_alert_rule():
     (incident,) = await Shop().inject([Behave(fail_probes(), scope="running")], 170)
     status = incident.status
     assert (status.alert, status.phase) == ("DetectedNoEndpoints", Phase.AWAITING_APPROVAL), status.message
-    assert (status.plan.steps[0].action, status.plan.autonomy.rule) == ("RestartRollout", "TimingOnly")
+    assert (status.plan.steps[0].action, status.plan.autonomy.rule) == ("RestartRollout", "UnknownWayBack")
 
 
 @pytest.mark.parametrize(

@@ -43,6 +43,7 @@ class Shop:
             tuple(Fault(family, f"shop/{name}", 420) for name in broken),
             tuple(Activity(kind, "shop/web", 0) for kind in users),
             mode=mode,
+            declarations={"shop": "safe"},
             policy={"gitOps": delivery, "verification": {"windowSeconds": 240, "pollSeconds": 30}},
         )
         self.simulation = Simulation(trial, Inputs())

@@ -14,7 +14,8 @@ from incident_rehearsal._campaign.model import Inputs
 from incident_rehearsal._campaign.run import Simulation
 from incident_rehearsal._campaign.situations import SITUATIONS
 from incident_rehearsal._simulator.system import build_policy
-from tests.simulation.run import rehearse
+from tests.simulation.run import approve_requests, rehearse
+from tests.simulation.test_fault_families import declare
 from tests.simulation.test_related_incidents import Platform, alert, webhook
 
 FAMILY = FAMILIES["recreate-rollback-while-dependency-down"]
@@ -22,7 +23,7 @@ FAMILY = FAMILIES["recreate-rollback-while-dependency-down"]
 
 def simulate(situation, **limits):
     inputs = Inputs(policies=(build_policy(Mode.AUTO, limits=limits),))
-    return Simulation(compose_trial(1, inputs, [FAMILY], SITUATIONS[situation]), inputs)
+    return Simulation(declare(compose_trial(1, inputs, [FAMILY], SITUATIONS[situation])), inputs)
 
 
 async def escalate_and_resolve_warning():
@@ -76,6 +77,7 @@ async def test_an_undone_fix_verifies_offline_after_the_next_plan_is_deferred():
 
     def add_useless_runbook(system):
         system.world.apply(RUNBOOK, None, {"metadata": {"name": "scale-in"}, "spec": spec})
+        approve_requests(system)
 
     run = await rehearse(
         "memory-limit-too-low", 1, disturb=add_useless_runbook, limits={"maxAttempts": 3, "cooldownSeconds": 3000}

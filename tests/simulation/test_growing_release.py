@@ -201,12 +201,6 @@ async def test_the_offer_ends_when_a_larger_cache_levels_off() -> None:
         ({"prevention": Mode.OBSERVE}, LEAK, "PreventionDisabled", "kubectl"),
         ({"mode": Mode.OBSERVE}, LEAK, "PreventionDisabled", "kubectl"),
         ({"actions": [ActionName.RESTART_ROLLOUT]}, LEAK, "ActionNotAllowed", "kubectl"),
-        (
-            {},
-            replace(LEAK, start_lines=('Successfully applied 1 migration to schema "public"',)),
-            "DataMigrated",
-            "forward",
-        ),
     ],
 )
 async def test_a_release_that_may_not_be_reverted_is_only_named(

@@ -120,9 +120,9 @@ def claim(shop):
     shop.respond(claim={"by": "kim", "at": kube_time(shop.world.clock.now())})
 
 
-async def request_for_three(manager, **options):
+async def request_for_three(manager, errors=ERRORS, **options):
     """Break three workloads with one deployment. One has migrated its data, so the plan needs approval."""
-    behave = when_changed(web=ERRORS, api=ERRORS | MIGRATION, cart=ERRORS)
+    behave = when_changed(web=errors, api=errors | MIGRATION, cart=errors)
     shop = await ReleaseShop(behave, ("api", "cart"), manager=manager, **options).settle()
     for name in shop.names:
         shop.release(name, tag="2")
@@ -150,7 +150,7 @@ async def test_a_claimed_deployment_pages_again_if_its_pods_stop_serving():
 
 
 async def test_a_higher_severity_pages_the_claimed_incident_and_not_its_siblings():
-    shop = await request_for_three(HELM)
+    shop = await request_for_three(HELM, {"error_ratio": 0.15})
     claim(shop)
     await shop.run(600)
     assert [page.name for page in shop.pages] == [shop.incident_name] * 2

@@ -187,7 +187,7 @@ async def test_failing_image_is_reverted_and_a_later_variable_is_kept():
     site = Site()
     await site.run(lambda s: s.release(image=f"{s.api.repository}:2"), lambda s: s.release(env=[ZONE]))
     reason = site.incident.status.plan.approval_reason
-    assert ("unproven" in reason, "may have migrated data" in reason) == (False, True)
+    assert ("unproven" in reason, "may have migrated" in reason) == (False, True)
     await site.approve(RESTORE)
     assert (site.get_container()["image"][-2:], site.get_container()["env"]) == (":1", [ZONE])
 

@@ -103,7 +103,7 @@ async def test_a_forged_configuration_error_does_not_waive_approval(monkeypatch)
 
 @pytest.mark.parametrize("withheld", [(), ("resolution", "verification")])
 async def test_a_release_that_fails_requests_while_ready_reaches_a_quorum(withheld):
-    shop = Shop(rules=[Rule("OrdersLost", "shop_lost_orders > 0.1", 120.0, "critical")])
+    shop = Shop(rollback="", rules=[Rule("OrdersLost", "shop_lost_orders > 0.1", 120.0, "critical")])
     withhold_logs(shop.system, withheld)
     error = "ERROR django.security.DisallowedHost Invalid HTTP_HOST header: 'shop.example'. You may need to add it"
     failing = Behaviour(periodic_log=error, periodic_log_seconds=5, metrics={"shop_lost_orders": lambda _: 0.9})

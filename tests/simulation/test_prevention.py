@@ -117,7 +117,9 @@ async def test_a_failed_scrape_does_not_cancel_the_restart_for_a_threshold_alert
 async def test_one_policy_without_the_opt_in_leaves_only_a_report() -> None:
     trial = Trial("leak", 1, 600)
     trial.world.apply(
-        kinds.REMEDIATION_POLICY, None, {"metadata": {"name": "z"}, "spec": build_policy(Mode.AUTO).spec.to_json()}
+        kinds.REMEDIATION_POLICY,
+        None,
+        {"metadata": {"name": "z"}, "spec": build_policy(Mode.AUTO, prevention="Observe").spec.to_json()},
     )
     status = await warn(trial)
     assert (status.phase, status.cause) == (Phase.ESCALATED, Cause.EXHAUSTION_PREDICTED)
@@ -130,7 +132,9 @@ async def test_the_executor_refuses_an_approved_plan_after_the_opt_in_is_withdra
     trial = Trial("leak", 1, 900, prevention=Mode.APPROVE)
     status = await warn(trial)
     assert status.phase is Phase.AWAITING_APPROVAL
-    trial.world.edit(kinds.REMEDIATION_POLICY, None, "rehearsal", spec=build_policy(Mode.AUTO).spec.to_json())
+    trial.world.edit(
+        kinds.REMEDIATION_POLICY, None, "rehearsal", spec=build_policy(Mode.AUTO, prevention="Observe").spec.to_json()
+    )
     approval = {"planDigest": status.consensus.plan_digest, "decision": "Approve", "approver": "alice"}
     spec = trial.system.incidents()[0].spec.to_json() | {"approval": approval}
     trial.world.edit(kinds.INCIDENT, trial.warning.metadata.namespace, "predicted", spec=spec)

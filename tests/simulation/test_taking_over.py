@@ -16,7 +16,7 @@ from incident_rehearsal._simulator.objects import kube_time
 from incident_rehearsal._simulator.scenarios.catalogue import SCENARIOS
 from incident_rehearsal._simulator.system import RehearsedSystem, build_policy
 from incident_rehearsal._simulator.world import World
-from tests.simulation.run import EXECUTOR_USER
+from tests.simulation.run import EXECUTOR_USER, approve_requests
 
 SCENES = ["bad-image", "unhelpful-fix", "node-pressure"]
 REQUESTS = {"bad-image": 30, "unhelpful-fix": 60, "node-pressure": 49}
@@ -72,6 +72,7 @@ async def test_nothing_is_begun_and_nothing_left_half_done(scene: str, request_n
     world = World(3)
     system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
     stage = SCENARIOS[scene].prepare(world)
+    approve_requests(system)
     person = Person(system, request_number)
     await system.engine.run(seconds=3600, until=lambda: person.mark >= 0)
     assert person.mark >= 0, "the executor made fewer requests; lower REQUESTS"

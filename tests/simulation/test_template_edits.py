@@ -8,7 +8,7 @@ CRASHING = Behaviour(exit_after=1.0, exit=Exit(1, ("AssertionError",)))
 
 async def switch_config_map(**data: str) -> Shop:
     """Deliver an edit under a new name, as Kustomize's configMapGenerator does."""
-    shop = Shop(rollback="")
+    shop = Shop()
     await shop.system.engine.run(seconds=900)
     shop.world.set_config("shop", "web-7f9c", SETTINGS | data)
     shop.web.config = "web-7f9c"
@@ -16,9 +16,9 @@ async def switch_config_map(**data: str) -> Shop:
     return shop
 
 
-async def test_larger_data_set_in_a_generated_config_map_gets_more_memory() -> None:
+async def test_a_generated_config_map_that_never_served_is_rolled_back() -> None:
     shop = await switch_config_map(DATASET_MB="300")
-    await shop.expect_fix("raise-memory-limit")
+    await shop.expect_fix("rollback-misconfigured-release")
 
 
 async def test_new_endpoint_in_a_generated_config_map_needs_approval() -> None:

@@ -73,10 +73,10 @@ async def test_a_cron_job_whose_first_job_is_still_retrying(restart_policy, with
 
 
 @pytest.mark.slow
-def test_a_client_that_only_the_access_log_identifies_is_blocked_without_approval():
+def test_a_client_that_only_the_access_log_identifies_is_blocked_after_one_vote():
     result = run_trial(compose("flooding-client", "attended"), GENERATED, trace=True)
     assert (result.runbooks, result.violations) == (("limit-flooding-client",), ()), "\n".join(result.trace)
-    assert not any("ApprovalRequired" in line for line in result.trace)
+    assert not any("QuorumNotReached" in line for line in result.trace)
 
 
 async def test_a_plan_that_voters_derive_without_logs_is_not_marked():

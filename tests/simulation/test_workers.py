@@ -153,8 +153,6 @@ async def test_a_harmful_release_is_detected_and_rolled_back(tag, broker):
     shop = await start(broker=broker)
     released_at = shop.world.clock.now()
     shop.worker.roll_out(tag=tag)
-    if tag == "slow":  # The worker may have begun to batch.
-        await shop.approve("RollbackRollout")
     incident = await shop.finish()
     assert_remediated(incident)
     (alert,), top = incident.spec.alerts, incident.status.hypotheses[0]
@@ -197,7 +195,8 @@ async def test_a_harmful_config_map_edit_is_reverted():
 async def test_a_scale_down_that_leaves_a_backlog_is_reverted(replicas):
     shop = await start(rules=[BACKLOG])
     shop.patch(kinds.DEPLOYMENT, "worker", spec={"replicas": replicas})
-    await shop.approve("RevertChange")
+    if not replicas:  # No declaration covers starting a stopped workload.
+        await shop.approve("RevertChange")
     assert_remediated(await shop.finish())
 
 

@@ -293,17 +293,14 @@ def _prefer_automatic_substitute(plans: list[tuple[Hypothesis, Runbook, Plan]], 
 
 
 def _is_substitute(best: Plan, other: Plan, situations: Situations) -> bool:
-    """Return True if ``best`` takes too many pods down, or ``other`` is a part of it or adds capacity for its edit.
+    """Return True if ``best`` takes too many pods down, or ``other`` only adds capacity for the edit that it reverts.
 
     More capacity would only hide a bad image.
     """
     if best.blast_radius is not None and best.blast_radius.min_ready_pods is not None:
         return True
-    planned = {(step.action, str(step.target)) for step in best.steps}
-    allowed = () if any(map(list_replaced_images, list_writes(best, situations))) else _ADDS_CAPACITY
-    return all(
-        s.action in allowed or (s.action, str(s.target)) in planned for s in other.steps if s.verb is not Verb.NONE
-    )
+    adds_capacity = all(step.action in _ADDS_CAPACITY for step in other.steps if step.verb is not Verb.NONE)
+    return adds_capacity and not any(map(list_replaced_images, list_writes(best, situations)))
 
 
 def _demote_failed_fixes(plans: list[tuple[Hypothesis, Runbook, Plan]], failed_runbooks: Collection[str]) -> None:
