@@ -103,7 +103,7 @@ async def test_a_wrong_proposal_is_undone_and_the_next_is_verified(finished):
 @pytest.mark.parametrize("name", [name for name, outage in OUTAGES.items() if not outage.has_proposer])
 async def test_scenario_is_diagnosed_fixed_and_verified(finished, name):
     incident = finished.find_planned(OUTAGES[name].team)
-    assert summarize(incident) == EXPECTED[name]
+    assert summarize(incident) == EXPECTED[name], incident.status.message
     assert "VerificationPassed" in [entry.reason for entry in incident.status.timeline]
 
 

@@ -40,7 +40,7 @@ class Shop:
         trial = Trial(
             tool,
             tuple(ServiceSpec("shop", name, replicas=1, traits=traits) for name in ("web", "cart")),
-            tuple(Fault(family, f"shop/{name}", 420) for name in broken),
+            tuple(Fault(family, f"shop/{name}", 420 + 100 * n) for n, name in enumerate(broken)),
             tuple(Activity(kind, "shop/web", 0) for kind in users),
             mode=mode,
             declarations={"shop": "safe"},

@@ -300,7 +300,8 @@ def _is_substitute(best: Plan, other: Plan, situations: Situations) -> bool:
     if best.blast_radius is not None and best.blast_radius.min_ready_pods is not None:
         return True
     adds_capacity = all(step.action in _ADDS_CAPACITY for step in other.steps if step.verb is not Verb.NONE)
-    return adds_capacity and not any(map(list_replaced_images, list_writes(best, situations)))
+    writes = list_writes(best, situations)
+    return adds_capacity and any(write.source for write in writes) and not any(map(list_replaced_images, writes))
 
 
 def _demote_failed_fixes(plans: list[tuple[Hypothesis, Runbook, Plan]], failed_runbooks: Collection[str]) -> None:

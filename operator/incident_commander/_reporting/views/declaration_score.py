@@ -26,7 +26,7 @@ class DeclarationScore(View):
 def count_undeclared(records: Sequence[Record]) -> list[DeclarationScore]:
     """Return one row for each workload, most saved pages first."""
     groups: dict[str, list[UndeclaredRollback]] = defaultdict(list)
-    for rollback in filter(None, (record.score and record.score.undeclared for record in records)):
+    for rollback in filter(None, (record.score.undeclared for record in records if record.score)):
         for workload in rollback.workloads:
             groups[workload].append(rollback)
     rows = [

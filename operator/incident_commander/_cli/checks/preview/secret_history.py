@@ -30,7 +30,9 @@ class CachedMetrics:
     async def query(self, query: Query, at: datetime) -> list[Series]:
         """Run an instant query. Raises ``MetricsUnavailable``, as does every query after a failed one."""
         if (key := (query.promql, at)) not in self._results:
-            result = self.failure or await read(partial(self._prometheus.read_series, *key))
+            if self.failure:
+                raise MetricsUnavailable(self.failure.message)
+            result = await read(partial(self._prometheus.read_series, *key))
             if isinstance(result, Unread):
                 self.failure = result
                 raise MetricsUnavailable(result.message)
