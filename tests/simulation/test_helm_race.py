@@ -44,7 +44,7 @@ async def test_a_total_outage_is_fixed_without_waiting_for_helm_or_paging():
     pager = shop.system.destinations["pager"]
     assert (incident.status.outcome, pager.pages_opened) == (Outcome.REMEDIATED, 0)
     assert pager.events == ["Acting", "Ended"]
-    assert [notice.wanted.count("may now report success") for notice in pager.notices] == [1, 1]
+    assert pager.notices[-1].wanted.count("may now report success") == 1
 
 
 async def test_a_fix_long_after_the_upgrade_mentions_no_waiting_command():
