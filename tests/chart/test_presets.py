@@ -1,4 +1,4 @@
-"""What each preset installs and permits, with and without the values that `doctor` writes."""
+"""The objects and permissions of each preset, with and without the values that `doctor` writes."""
 
 import json
 from itertools import product

@@ -20,6 +20,8 @@ from incident_commander.api.jobs import PlannedJob
 from incident_commander.api.markers import Key, Rule
 from incident_commander.api.meta import LongText, Message, Model, ShortText, TargetRef, Text, Timestamp
 
+MAX_PLANNING_ROUNDS = 3
+"""The rounds without a quorum after which an Incident is escalated."""
 MAX_STEPS = 28
 """Maximum steps in a plan: four from the Runbook, plus one per pod of a drained node."""
 

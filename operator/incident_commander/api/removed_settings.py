@@ -7,6 +7,8 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
+from incident_commander.api.plan import MAX_PLANNING_ROUNDS
+
 REMOVED_SETTINGS = (
     "safeFixes",
     "userEdits",
@@ -20,8 +22,6 @@ REMOVED_SETTINGS = (
     "consensus.maxRounds",
 )
 """Paths below ``spec``. Every earlier release stored a default for the last one, so it marks all their policies."""
-MAX_PLANNING_ROUNDS = 3
-"""The rounds without a quorum after which an Incident is escalated."""
 
 
 def list_removed_settings(spec: Mapping[str, Any]) -> list[str]:

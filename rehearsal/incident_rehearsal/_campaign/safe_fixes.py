@@ -1,4 +1,4 @@
-"""What no fix may do, judged from the true migrations, edits and health."""
+"""The forbidden writes, judged from the true migrations, edits and health."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise

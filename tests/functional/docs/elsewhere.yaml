@@ -210,8 +210,10 @@ docs/reports.md:
   "kubectl exec -n incident-commander deploy/coordinator -- incident-commander audit verify --with-cluster":
     runs: tests/unit/cli/test_audit.py
 docs/rollbacks.md:
-  "kubectl annotate deployment/web kubernetes.io/change-cause=\"Uploads are off on purpose until INC-42 is closed\"":
-    runs: tests/simulation/test_deliberate_changes.py
+  "kubectl annotate -n shop deployment/catalogue incidentcommander.io/rollback=safe":
+    runs: tests/simulation/test_declarations.py
+  "kubectl annotate -n shop deployment/payments incidentcommander.io/rollback=ask --overwrite":
+    runs: tests/simulation/test_declarations.py
   "kubectl label namespace shop incidentcommander.io/managed=true":
     runs: tests/chart/test_fix_proposals.py
   "kubectl incident changes -n shop                        # the last two hours, the newest first":

@@ -21,7 +21,7 @@ from incident_rehearsal._campaign.inputs.manifests import InputError
 from incident_rehearsal._simulator.world import World
 
 FIRST = {"mode": "Auto", "actions": ["RollbackRollout"], "consensus": {"maxRounds": 3, "roundSeconds": 60}}
-"""What the API server stored under the first release's defaults."""
+"""The stored spec under the first release's defaults."""
 DEFAULT = FIRST | {
     "prevention": "Observe",
     "userEdits": "RequireApproval",

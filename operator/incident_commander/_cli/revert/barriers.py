@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from datetime import datetime, timedelta
+from datetime import datetime
 from typing import NamedTuple
 
 from incident_commander._cli.render.text import styled
@@ -12,6 +12,7 @@ from incident_commander._core.ports import Object, Version
 from incident_commander._core.ports.revision_records import read_revision_records
 from incident_commander._facts.changes.edited import ObjectChange
 from incident_commander._facts.kube import fields
+from incident_commander._facts.kube.authors import SAME_APPLY
 from incident_commander._facts.kube.ownership import Objects
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.barriers import (
@@ -28,8 +29,6 @@ from incident_commander.api import kinds
 from incident_commander.errors import Forbidden, NotFound
 
 IGNORE_FLAG = "--ignore-never"
-_SAME_APPLY = timedelta(seconds=10)
-"""One apply writes its objects in any order."""
 
 
 class Reversal(NamedTuple):
@@ -66,7 +65,7 @@ async def explain_barrier(
         subject, namespace = reversal.subject, namespaces.get(fields.namespace(reversal.subject))
         if not is_undo and has_barrier([subject, *reversal.crossed]):
             return describe_barrier(subject)
-        since = reversal.since + (_SAME_APPLY if is_undo else -_SAME_APPLY)
+        since = reversal.since + (SAME_APPLY if is_undo else -SAME_APPLY)
         destination = fields.mapping(reversal.result, "spec", "template")
         for workload in list_concerned_workloads(subject, objects) or [subject]:
             revisions = await _read_revisions(ctx, journal, workload, objects)

@@ -23,6 +23,8 @@ _TOOLS = {
     "kubelet": "the kubelet",
     FIELD_MANAGER_EXECUTOR: "Incident Commander",
 }
+SAME_APPLY = timedelta(seconds=10)
+"""One apply writes its objects in any order, within this time."""
 CREATION_WINDOW = timedelta(seconds=2)
 """Writes this soon after an object's creation are treated as part of the creation."""
 

@@ -1,10 +1,11 @@
 """Find a caller or producer that may depend on the change that a step takes back. Pure."""
 
 from collections.abc import Sequence
-from datetime import datetime, timedelta
+from datetime import datetime
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
+from incident_commander._facts.kube.authors import SAME_APPLY
 from incident_commander._facts.kube.ownership import selects_template
 from incident_commander._facts.kube.revisions import list_skipped_revisions, merge_restart_revisions
 from incident_commander._facts.kube.revisions_order import find_user_template_edit
@@ -14,9 +15,6 @@ from incident_commander._fixes.actions.edits import MAX_EDIT_AGE
 from incident_commander._fixes.planning.approval.writes import Write, find_source
 from incident_commander.api import kinds
 from incident_commander.api.blast_radius import Dependency
-
-_SAME_APPLY = timedelta(seconds=10)
-"""One apply writes its objects in any order."""
 
 
 def explain_newer_caller(write: Write) -> str | None:
@@ -45,7 +43,7 @@ def _find_newer(write: Write, dependants: Sequence[Dependant]) -> Object | None:
         if released_at is None or name in (*restored, str(write.step.target)):
             continue
         changed_at = min(state.since or write.now - MAX_EDIT_AGE for state in write.states[1:] or write.states)
-        if released_at >= changed_at - _SAME_APPLY:
+        if released_at >= changed_at - SAME_APPLY:
             return caller.workload
     return None
 

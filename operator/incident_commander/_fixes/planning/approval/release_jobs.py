@@ -5,6 +5,7 @@ from datetime import datetime, timedelta
 from incident_commander._core.ports import Object
 from incident_commander._core.ports.job_runs import JobRun
 from incident_commander._facts.kube import fields
+from incident_commander._facts.kube.authors import SAME_APPLY
 from incident_commander._facts.kube.image_tags import split_image
 from incident_commander._facts.kube.migrators import list_migrators, runs_migration_tool
 from incident_commander._facts.kube.mounts import pod_spec
@@ -20,8 +21,6 @@ from incident_commander.api import kinds
 
 _MAX_LEAD_TIME = timedelta(minutes=30)
 """How long before a release a Job may have prepared it."""
-_SAME_APPLY = timedelta(seconds=10)
-"""A Job that starts this soon after a change was deployed with it."""
 _HOOK_LEAD_TIME = timedelta(minutes=5)
 """Helm's default timeout. A deleted hook existed at most this long before its release."""
 
@@ -95,7 +94,7 @@ def explain_one_off_job(write: Write) -> str | None:
         return f"Job {name} is running, and may be loading or locking what {write.step.target} uses"
     changed_at = write.changed_at if write.source else None
     if run := next(
-        (r for r in _list_plain_jobs(situation) if changed_at and r.started_at > changed_at + _SAME_APPLY), None
+        (r for r in _list_plain_jobs(situation) if changed_at and r.started_at > changed_at + SAME_APPLY), None
     ):
         return f"Job {run.name} ran after the change, and may have changed data that the previous version cannot read"
     return _explain_settings_job(write)

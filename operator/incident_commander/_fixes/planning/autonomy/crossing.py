@@ -1,10 +1,11 @@
 """Find the deployments that a write takes back, and what their owners declared about them. Pure."""
 
 from collections.abc import Iterable
-from datetime import datetime, timedelta
+from datetime import datetime
 
 from incident_commander._core.ports import Object
 from incident_commander._core.tables.autonomy.way_back_facts import Crossing, Declaration
+from incident_commander._facts.kube.authors import SAME_APPLY
 from incident_commander._facts.kube.revisions import list_revisions
 from incident_commander._facts.kube.revisions_order import identify_template, is_rollback
 from incident_commander._facts.releases.release import MAX_ANALYSIS
@@ -21,9 +22,6 @@ from incident_commander._fixes.planning.approval.writes import Write, read_templ
 from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.names import ANNOTATION_ROLLBACK
 from incident_commander.errors import Refusal
-
-_SAME_APPLY = timedelta(seconds=10)
-"""One apply writes its objects in any order."""
 
 
 def goes_back(write: Write) -> bool:
@@ -86,4 +84,4 @@ def _repeats_earlier_version(write: Write) -> bool:
 
 def _list_revisions_since(write: Write, workload: Object, at: datetime | None) -> list[Object]:
     revisions = list_revisions(workload, write.situation.related)
-    return [r.source for r in revisions if at is not None and r.since is not None and r.since >= at - _SAME_APPLY]
+    return [r.source for r in revisions if at is not None and r.since is not None and r.since >= at - SAME_APPLY]

@@ -19,9 +19,8 @@ from incident_commander._reporting.history.current import BARRIER_WARNING
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import MAX_ROUNDS, Incident, Outcome, Phase, RoundDecision, StepOutcome
-from incident_commander.api.plan import ActionName, Plan
+from incident_commander.api.plan import MAX_PLANNING_ROUNDS, ActionName, Plan
 from incident_commander.api.reasons import Reason
-from incident_commander.api.removed_settings import MAX_PLANNING_ROUNDS
 from incident_commander.api.statement import MIN_CONFIDENCE
 
 _MAX_FIX_ROUNDS = 3

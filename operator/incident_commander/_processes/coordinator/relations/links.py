@@ -38,7 +38,7 @@ from incident_commander._processes.coordinator.relations.writes import (
 from incident_commander._processes.coordinator.results.hypotheses import has_next_suspect
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import MAX_ROUNDS, Incident, Phase
-from incident_commander.api.removed_settings import MAX_PLANNING_ROUNDS
+from incident_commander.api.plan import MAX_PLANNING_ROUNDS
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Diagnosis
 
