@@ -54,7 +54,7 @@ _ADVICE = {
     "NoPolicy": "create a RemediationPolicy whose spec.match selects the workload (docs/policies.md)",
     "ObserveMode": "set spec.mode to Approve or Auto in the RemediationPolicy",
     "ActionNotAllowed": "add the action to spec.actions in the RemediationPolicy",
-    "RollbackForbidden": f"set {ANNOTATION_ROLLBACK}: never only on deployments that cannot be taken back",
+    "RollbackForbidden": f"set {ANNOTATION_ROLLBACK}: never only on deployments that cannot be rolled back",
     "NoPreviousRevision": "set the workload's spec.revisionHistoryLimit to at least 1",
     "OnDeleteStrategy": "set the workload's spec.updateStrategy.type to RollingUpdate",
     "GitOpsProposal": "for Argo CD or Flux, set the policy's spec.gitOps to PullRequest or Mitigate (docs/gitops.md)",
@@ -69,8 +69,8 @@ _APPROVAL_BLOCKERS = (
 )
 """An approval rule's code, the finding if the rule has several, and the blocker's reason and advice."""
 _PROOF_ADVICE = {
-    "Undeclared": f"if its deployments can be taken back, annotate it or its Namespace with {ANNOTATION_ROLLBACK}=safe",
-    "OwnerAsks": f"set {ANNOTATION_ROLLBACK}: ask only on deployments whose rollback needs a decision",
+    "Undeclared": f"if its deployments can be rolled back, annotate it or its Namespace with {ANNOTATION_ROLLBACK}=safe",
+    "OwnerAsks": f"check the value of {ANNOTATION_ROLLBACK}; anything but safe or never asks",
 }
 """By the row of the table of proofs, which is also the blocker's reason."""
 

@@ -5,8 +5,8 @@ from enum import Flag, auto
 
 
 class Declaration(Flag):
-    """The annotation `incidentcommander.io/rollback` of the deployments that the write takes back. The strictest
-    value counts.
+    """The annotation `incidentcommander.io/rollback` of the deployments that the write rolls back. A workload's
+    value replaces its Namespace's, and the strictest of several deployments counts.
     """
 
     SAFE = auto()
@@ -107,7 +107,7 @@ class DataChange(Flag):
     """Whether anything other than the application's own containers may have changed data for the deployment."""
 
     NONE = auto()
-    """Jobs were being watched, and no Job, hook or init container ran with the change. No log mentions a migration."""
+    """Jobs were being watched, and no Job, hook or changed init container ran with it. No log mentions a migration."""
     POSSIBLE = auto()
     """Anything else."""
 
