@@ -1,20 +1,19 @@
 """A Secret is edited before a bad release: its rollback asks, unlike that of a twin whose Secret is unchanged."""
 
 import asyncio
-import time
 
 from e2e.harness.stage import Stage
 
 LETTER = "a"
 CORE = True
-_EDIT_DELAY_SECONDS = 62
-"""A Secret that is written in the minute after a pod's start counts as the one that the pod loaded."""
+_SERVING_SECONDS = 130
+"""The journals record that a revision served after two minutes. Recreate leaves no pod to show that."""
 
 
 async def play(stage: Stage) -> None:
     await stage.deploy()
-    edit_at = time.monotonic() + _EDIT_DELAY_SECONDS
-    await stage.aged("twin")
+    await stage.available("twin")
+    await asyncio.sleep(_SERVING_SECONDS)
     healthy = await stage.snapshot("twin")
 
     # The releases fail one after the other, because simultaneous failures suggest a common cause.
@@ -24,7 +23,6 @@ async def play(stage: Stage) -> None:
     stage.check(status["phase"] == "Verifying", "an unchanged Secret needs no approval", status["message"])
     await stage.available("twin")
 
-    await asyncio.sleep(edit_at - time.monotonic())
     await stage.change(f"/api/v1/namespaces/{stage.namespace}/secrets/web", {"stringData": {"GREETING": "welcome"}})
     await stage.roll_out("web", image=stage.variables["MISSING_IMAGE"] + "-2")
     broken = await stage.snapshot("web")

@@ -69,7 +69,7 @@ _APPROVAL_BLOCKERS = (
 )
 """An approval rule's code, the finding if the rule has several, and the blocker's reason and advice."""
 _PROOF_ADVICE = {
-    "Undeclared": f"if its deployments can be rolled back, annotate it or its Namespace with {ANNOTATION_ROLLBACK}=safe",
+    "Undeclared": f"if its rollbacks are safe, annotate it or its Namespace with {ANNOTATION_ROLLBACK}=safe",
     "OwnerAsks": f"check the value of {ANNOTATION_ROLLBACK}; anything but safe or never asks",
 }
 """By the row of the table of proofs, which is also the blocker's reason."""
