@@ -570,10 +570,10 @@ def test_the_agents_vote_again_on_a_plan_that_waited_for_the_executor():
     assert "PlanApplied" in trace.partition("VotesOutdated")[2], trace
 
 
-def test_a_diagnosis_that_weakens_during_a_wait_is_not_blamed_on_the_proposer():
+def test_a_diagnosis_that_weakens_during_a_wait_does_not_drop_the_approved_fix():
     inputs = Inputs(preset=Preset.AUTO, noise=True)
     trace = run_without_violations(generate(138, inputs), inputs)
-    assert "no cause is likely enough for another fix" in trace, trace
+    assert "PlanApplied" in trace.partition("VotesOutdated")[2], trace
     assert "did not respond" not in trace
 
 

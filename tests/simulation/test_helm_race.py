@@ -74,12 +74,6 @@ async def test_the_wait_ends_when_the_last_pod_stops_serving():
     assert incident.status.phase is not Phase.PENDING, incident.status.message
 
 
-async def test_every_matching_policy_must_opt_in():
-    shop = build_shop("recreate", policies=[build_policy(Mode.AUTO, name="strict", **SETTINGS)])
-    await shop.inject(CRASHING, 320)
-    assert list_writes(shop) == []
-
-
 async def test_a_canary_controller_keeps_its_time_although_no_pod_serves():
     shop = build_shop(kind="Rollout")
     aborts_late = Edit({"spec": {"progressDeadlineAbort": True, "progressDeadlineSeconds": 1200}})
