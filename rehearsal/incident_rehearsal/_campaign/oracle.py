@@ -117,7 +117,7 @@ class Oracle:
                 continue
             for first, second in pairwise(pages):
                 is_unchanged = not any(first <= at <= second for at in changes)
-                is_outdated = any(get_diagnosis_time(key, first) < at <= first for at, _ in observer.releases[key])
+                is_outdated = any(get_diagnosis_time(key, first) <= at <= first for at, _ in observer.releases[key])
                 if is_unchanged and not is_outdated and not self._has_recovered(key, first, second):
                     yield Violation("repeated-page", f"one fault of {key} paged at {first:.0f} s and at {second:.0f} s")
 
