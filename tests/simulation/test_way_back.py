@@ -4,7 +4,6 @@ import pytest
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
-from incident_commander.api.names import ANNOTATION_ROLLBACK_SAFE
 from incident_rehearsal._simulator.behaviour import Behaviour, Exit, Image
 from incident_rehearsal._simulator.scenarios.scenario import Service
 from tests.simulation.app import App, crash
@@ -27,7 +26,7 @@ async def release_unready(*lines, **options):
 
 
 async def test_a_schema_change_that_has_left_the_tail_is_quoted():
-    app = await release_unready("Bringing the schema to level 9", *CHATTER)
+    app = await release_unready("Bringing the schema to level 9", *CHATTER, rollback="")
     await app.expect_request("RollbackRollout", "container app logged: Bringing the schema to level 9")
 
 
@@ -43,7 +42,7 @@ async def test_a_long_log_without_a_migration_leaves_the_rollback_automatic():
 
 
 async def test_a_crash_loop_that_no_agent_recorded_has_lost_its_first_log():
-    app = await App(release_as(crash())).wait()
+    app = await App(release_as(crash()), rollback="", strategy="Recreate").wait()
     for recorder in app.system.run_recorders.values():
         recorder.away = True
     app.release()
@@ -74,7 +73,7 @@ def stop_journals(app, *, is_stopped=True):
 
 @pytest.mark.parametrize(("labels", "is_own"), [({}, True), ({"app": "invoices"}, False)])
 async def test_a_deleted_hook_is_named_although_the_image_never_started(labels, is_own):
-    app = await App(lambda _: Behaviour()).wait()
+    app = await App(lambda _: Behaviour(), rollback="").wait()
     await run_and_delete_job(app, "prepare", labels=labels, annotations={"helm.sh/hook": "pre-upgrade"})
     app.release("missing")
     if is_own:
@@ -84,7 +83,7 @@ async def test_a_deleted_hook_is_named_although_the_image_never_started(labels, 
 
 
 async def test_the_hook_of_the_restored_release_does_not_count():
-    app = App(lambda _: Behaviour())
+    app = App(lambda _: Behaviour(), rollback="")
     await run_and_delete_job(app, "seed", annotations={"helm.sh/hook": "post-install"})
     await app.wait()
     app.release("missing")
@@ -92,7 +91,7 @@ async def test_the_hook_of_the_restored_release_does_not_count():
 
 
 async def test_a_later_job_is_seen_without_a_journal():
-    app = await App(lambda _: Behaviour()).wait()
+    app = await App(lambda _: Behaviour(), rollback="").wait()
     stop_journals(app)
     app.release("missing")
     await app.wait(30)
@@ -101,7 +100,7 @@ async def test_a_later_job_is_seen_without_a_journal():
 
 
 async def test_a_gap_in_the_journals_may_hide_a_hook():
-    app = await App(lambda _: Behaviour()).wait()
+    app = await App(lambda _: Behaviour(), rollback="").wait()
     stop_journals(app)
     await run_and_delete_job(app, "prepare")
     stop_journals(app, is_stopped=False)
@@ -117,28 +116,21 @@ async def test_an_image_that_never_started_left_nothing_on_its_volume():
 
 async def release_migration(annotations):
     app = await App(release_as(crash(after=(MIGRATED,)))).wait()
-    notes = {key: note.format(app.repository) for key, note in annotations.items()}
-    app.body["spec"]["template"]["metadata"]["annotations"] = notes
+    app.body["spec"]["template"]["metadata"]["annotations"] = annotations
     app.release()
     return app
 
 
-@pytest.mark.parametrize("annotations", [{}, {ANNOTATION_ROLLBACK_SAFE: "{}:1"}])
-async def test_a_user_can_approve_a_rollback_over_a_migration(annotations):
-    app = await release_migration(annotations)
+async def test_a_user_can_approve_a_rollback_over_a_migration():
+    app = await release_migration({})
     await app.expect_request("RollbackRollout", "0042_drop_total")
     app.decide("Approve")
     await app.wait(120)
     assert app.status.phase is Phase.VERIFYING
 
 
-async def test_an_owner_can_declare_one_version_compatible():
-    app = await release_migration({ANNOTATION_ROLLBACK_SAFE: "{}:2"})
-    await app.expect_fix("RollbackRollout")
-
-
 async def test_the_declaration_yields_to_a_ban():
-    app = await release_migration({ANNOTATION_ROLLBACK_SAFE: "{}:2", "note": "do not roll back"})
+    app = await release_migration({"note": "do not roll back"})
     await app.expect(Phase.ESCALATED)
     assert "DataMigrated" in {plan.reason for plan in app.status.rejected_plans}
 
@@ -146,7 +138,7 @@ async def test_the_declaration_yields_to_a_ban():
 @pytest.mark.parametrize(
     ("key", "edits_config", "asks"),
     [
-        ("checksum/config", False, True),
+        ("checksum/config", False, False),
         ("checksum/secret", True, True),
         ("checksum/config", True, False),
         ("git-sha", False, False),
@@ -154,7 +146,7 @@ async def test_the_declaration_yields_to_a_ban():
 )
 async def test_a_revert_does_not_restore_a_secret(key, edits_config, asks):
     variable = {"name": "KEY", "valueFrom": {"secretKeyRef": {"name": "keys", "key": "key", "optional": True}}}
-    options = {"annotations": {key: "a1"}, "container": {"env": [variable]}}
+    options = {"strategy": "Recreate", "annotations": {key: "a1"}, "container": {"env": [variable]}}
     app = await App(lambda _: Behaviour(), **options).wait()
     if edits_config:
         app.world.set_config("shop", "app", {"DB_HOST": "blue.db.example", "DB_USER": "app-1", "PAGE_SIZE": "20"})

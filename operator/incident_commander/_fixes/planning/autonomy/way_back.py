@@ -200,7 +200,8 @@ def _explain(proof: Proof, write: Write) -> str:
         return f"{ANNOTATION_ROLLBACK} is {invalid[:_MAX_QUOTE_LENGTH]!r} and not safe, ask or never, so it means ask"
     if declaring and read_declaration(write.situation.namespace) is Declaration.SAFE and _is_only_late(write):
         return f"the Namespace got {ANNOTATION_ROLLBACK}: safe after this deployment, and may have had a barrier before"
-    return format_reason(proof)
+    gap = explain_unwatched_jobs(write) if proof is Proof.UNDECLARED else None
+    return "; ".join(filter(None, (format_reason(proof), gap)))
 
 
 def _is_only_late(write: Write) -> bool:
