@@ -105,7 +105,7 @@ async def test_a_rollback_asks_if_a_healthy_sibling_migrated_data(failure):
     assert "0042_drop_legacy_orders" in reason
 
 
-@pytest.mark.parametrize("seconds", [30.0, 170.0])
+@pytest.mark.parametrize("seconds", [10.0, 30.0, 50.0, 170.0])
 async def test_a_siblings_recreate_gap_does_not_put_it_into_the_plan(seconds):
     behave = when_changed(web={"ready_after": seconds}, api=ERRORS)
     shop = await ReleaseShop(behave, ("api",), strategy="Recreate").settle()

@@ -1,12 +1,12 @@
 """Decide which workloads a deployment broke, and which of its edits a rollback of them can leave in place."""
 
 from collections.abc import Mapping, Set
-from datetime import timedelta
+from datetime import datetime
 from typing import NamedTuple
 
 from incident_agents._diagnosis.attribution.effects import list_differences
 from incident_agents._diagnosis.attribution.failures import find_breakdown_after, may_be_starting
-from incident_agents._diagnosis.attribution.outages import measure_workloads
+from incident_agents._diagnosis.attribution.outages import list_ongoing_symptoms, measure_workloads
 from incident_agents._diagnosis.case import Case
 from incident_agents._diagnosis.workload import Workload
 from incident_commander._facts.changes.change_sets import ChangeSet
@@ -15,8 +15,6 @@ from incident_commander._facts.changes.edits import ChangeKind, ObjectEdit
 from incident_commander._facts.kube import fields
 from incident_commander._facts.workloads.config_state import readiness_changed_at
 
-_GAP_MEMORY = timedelta(seconds=45)
-"""How long after a rollout's downtime the newest scrape may still count its failed requests."""
 _DESTINATION_FIELDS = ("spec.selector", "spec.ports", "spec.rules", "spec.defaultBackend", "spec.externalName")
 
 
@@ -39,7 +37,7 @@ def find_failing(case: Case, deployment: ChangeSet, subject: str) -> Failing:
     unready = {ref for ref, breakdown in broken.items() if may_be_starting(case, breakdown)}
     starting = set() if subject in unready else unready
     degraded, _ = measure_workloads(case, deployment.at)
-    slow = {w.ref for w in workloads if w.ref in degraded and not _is_in_rollout_gap(case, w)}
+    slow = {w.ref for w in workloads if w.ref in degraded and not _is_in_rollout_gap(case, w, deployment.at)}
     return Failing(frozenset(known | ((slow | broken.keys()) - starting)), frozenset(broken.keys() - starting))
 
 
@@ -62,10 +60,12 @@ def uses_recreate(workload: Workload) -> bool:
     return fields.text(workload.object, "spec", "strategy", "type") == "Recreate"
 
 
-def _is_in_rollout_gap(case: Case, workload: Workload) -> bool:
+def _is_in_rollout_gap(case: Case, workload: Workload, deployed_at: datetime) -> bool:
     """Return True if the downtime of the workload's own rollout can explain its latest failed requests."""
-    changes = (readiness_changed_at(pod) or case.now for pod in workload.active_pods)
-    return uses_recreate(workload) and (not workload.ready or case.now - min(changes, default=case.now) < _GAP_MEMORY)
+    ready_at = min((readiness_changed_at(pod) or case.now for pod in workload.ready), default=case.now)
+    symptoms = list_ongoing_symptoms(case, workload.ref)
+    fits = all(symptom.fits_downtime(deployed_at, ready_at) for symptom in symptoms)
+    return uses_recreate(workload) and (not workload.ready or fits)
 
 
 def _can_stay(edit: ObjectEdit, failing: Failing, released: Set[str]) -> bool:

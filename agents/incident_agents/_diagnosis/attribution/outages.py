@@ -145,6 +145,12 @@ def measure_workloads(case: Case, since: datetime) -> tuple[set[str], set[str]]:
     return degraded, measured - {reading.subject for reading in ongoing}
 
 
+def list_ongoing_symptoms(case: Case, ref: str) -> list[Symptom]:
+    """Return the workload's error and latency series that got worse and have not come back."""
+    symptoms = (reading.symptom for reading in _list_readings(case) if reading.subject == ref)
+    return [symptom for symptom in symptoms if symptom.quantity.is_service_level and symptom.is_ongoing(case.now)]
+
+
 def find_dated_workloads(case: Case) -> set[str]:
     """Return the workloads whose errors or latency stepped together with an alert's, even if that has since ended."""
     exact = [r for r in _list_readings(case) if r.symptom.quantity.is_service_level and r.symptom.estimate is None]

@@ -168,6 +168,15 @@ class Symptom:
         lag = self.scrape_seconds if self.is_total_failure else self.window_seconds - self.scrape_seconds
         return self.points[-1][0] - self.step.first_bad_at < min(lag, _MAX_CONFIRMATION_SECONDS)
 
+    def fits_downtime(self, start: datetime, end: datetime) -> bool:
+        """Return True if the newest sample is no worse than a total outage in that period would have left it."""
+        at, value = self.points[-1]
+        overlap = min(at, end.timestamp() + self.scrape_seconds) - max(at - self.window_seconds, start.timestamp())
+        if self.quantity is not Quantity.ERROR_RATIO:
+            return overlap > 0 or (self.step is not None and self.step.scale(value) < _MIN_ONGOING_LEVEL)
+        span = max(self.window_seconds - self.scrape_seconds, self.scrape_seconds)
+        return value - (self.step.before if self.step else 0) <= max(overlap, 0) / span
+
     def get_recent_start(self, now: datetime) -> float:
         """Return the Unix time from which samples show the present. For a queue, that is as of its newest update."""
         newest = self.points[-1][0] + _SAMPLE_SECONDS if self.queue and self.queue.measured else math.inf
