@@ -12,6 +12,7 @@ from incident_commander._cli.delegated.helm import HistoryEntry
 from incident_commander._cli.work.failure import CommandError
 from incident_commander.api import kinds
 from incident_commander.api.names import ANNOTATION_ROLLBACK
+from incident_commander.errors import Forbidden
 from tests.simulation.test_approver_writes import ALL_ACTIONS, Approver, is_enforced, label_namespace
 from tests.simulation.test_approver_writes import Site as ApproverSite
 from tests.unit.cli.test_revert import BAD, GOOD, Site
@@ -69,6 +70,27 @@ def test_the_namespaces_default_applies_unless_the_workload_has_a_value(site, ow
     else:
         assert_refused(site, site.find_ids("cm")[0])
     assert site.settings == (GOOD if own else BAD)
+
+
+@pytest.mark.parametrize("own", [None, "safe"])
+def test_a_default_that_the_user_cannot_read_needs_the_flag(site, monkeypatch, own):
+    if own:
+        deploy(site, own)
+    site.edit(BAD)
+    change, adapter = site.find_ids("cm")[0], type(site.world.cluster())
+    get = adapter.get
+
+    async def get_without_namespaces(self, kind, *arguments, **options):
+        if kind == kinds.NAMESPACE:
+            raise Forbidden("namespaces is forbidden")
+        return await get(self, kind, *arguments, **options)
+
+    monkeypatch.setattr(adapter, "get", get_without_namespaces)
+    if not own:
+        assert "you may not get Namespace shop" in revert(site, change, code=1)
+        assert site.settings == BAD
+    revert(site, change, *([] if own else ["--ignore-never"]))
+    assert site.settings == GOOD
 
 
 def test_a_later_safe_does_not_remove_the_barrier(site):

@@ -5,7 +5,6 @@ from contextlib import suppress
 from datetime import datetime
 from typing import NamedTuple
 
-from incident_commander._cli.render.text import styled
 from incident_commander._cli.revert.plan import get_subject
 from incident_commander._cli.work.session import CommandContext
 from incident_commander._core.ports import Object, Version
@@ -26,9 +25,12 @@ from incident_commander._facts.workloads.revisions import RevisionHistory
 from incident_commander._fixes.actions.restore.compute import Restore
 from incident_commander._fixes.journal.memory import Memory
 from incident_commander.api import kinds
+from incident_commander.api.names import ANNOTATION_ROLLBACK
 from incident_commander.errors import Forbidden, NotFound
 
 IGNORE_FLAG = "--ignore-never"
+_UNREADABLE_NAMESPACE: Object = {"metadata": {"annotations": {ANNOTATION_ROLLBACK: "never"}}}
+"""A default that the user cannot read is taken for the strictest one."""
 
 
 class Reversal(NamedTuple):
@@ -65,14 +67,25 @@ async def explain_barrier(
         subject, namespace = reversal.subject, namespaces.get(fields.namespace(reversal.subject))
         if not is_undo and has_barrier([subject, *reversal.crossed]):
             return describe_barrier(subject)
-        since = reversal.since + (SAME_APPLY if is_undo else -SAME_APPLY)
-        destination = fields.mapping(reversal.result, "spec", "template")
         for workload in list_concerned_workloads(subject, objects) or [subject]:
             revisions = await _read_revisions(ctx, journal, workload, objects)
-            is_forbidden = not is_undo and is_return_forbidden(revisions, namespace, destination)
-            if is_forbidden or has_barrier_since(revisions, namespace, since):
-                return describe_barrier(workload)
+            if not _is_barred(reversal, revisions, namespace, is_undo=is_undo):
+                continue
+            if namespace is _UNREADABLE_NAMESPACE and not _is_barred(reversal, revisions, None, is_undo=is_undo):
+                return (
+                    f"you may not get Namespace {fields.namespace(subject)}, whose default for "
+                    f"{fields.text(workload, 'kind')}/{fields.name(workload)} may be {ANNOTATION_ROLLBACK}: never"
+                )
+            return describe_barrier(workload)
     return ""
+
+
+def _is_barred(reversal: Reversal, revisions: RevisionHistory, namespace: Object | None, *, is_undo: bool) -> bool:
+    if is_undo:
+        return has_barrier_since(revisions, namespace, reversal.since + SAME_APPLY)
+    destination = fields.mapping(reversal.result, "spec", "template")
+    is_forbidden = is_return_forbidden(revisions, namespace, destination)
+    return is_forbidden or has_barrier_since(revisions, namespace, reversal.since - SAME_APPLY)
 
 
 async def _read_namespace(ctx: CommandContext, name: str) -> Object | None:
@@ -81,8 +94,7 @@ async def _read_namespace(ctx: CommandContext, name: str) -> Object | None:
     except NotFound:
         return None
     except Forbidden:
-        ctx.out.print(styled(f"Note: you cannot read Namespace {name}, so its rollback declaration is not checked."))
-        return None
+        return _UNREADABLE_NAMESPACE
 
 
 async def _read_revisions(ctx: CommandContext, journal: Memory, workload: Object, objects: Objects) -> RevisionHistory:
