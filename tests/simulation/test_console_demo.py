@@ -83,10 +83,7 @@ async def finished():
     demo = Demo([await simulate_outage("bad-release", -1, DEMO_START - timedelta(days=40), "eu")])
     await demo.controls.reset()
     for name in OUTAGES:
-        if name != "ddos":
-            await demo.post(f"demo/scenarios/{name}")
-    await demo.run_until_idle()
-    await demo.post("demo/scenarios/ddos")  # A flood that waits long for its approval becomes the usual traffic.
+        await demo.post(f"demo/scenarios/{name}")
     await demo.run_until_idle()
     assert demo.find_planned("checkout").status.phase == "AwaitingApproval"
     for namespace in ("checkout", "gallery", "pricing", "search", "travel"):

@@ -22,6 +22,7 @@ from incident_commander._facts.metrics.workers.gather import replace_gauges
 from incident_commander._fixes.actions.patch.effects import is_stopped_by
 from incident_commander._fixes.planning.change_steps import LAST_WORKING_STATE, MEASURED_HARM
 from incident_commander._fixes.verification.credit.doubts import Doubt
+from incident_commander._fixes.verification.credit.load import blocks_flood
 from incident_commander._fixes.verification.delivery import estimate_delivery, estimate_rollout
 from incident_commander._fixes.verification.observation import NewFailure, Observation
 from incident_commander._fixes.verification.outage.signals import adds_capacity
@@ -118,7 +119,7 @@ async def observe_service(
                 cluster, metrics, tenant, surroundings, history, change, str(plan.object), undone
             )
             history = excuse_slowdowns(history, change) if is_catching_up else history
-            change = replace(change, has_lost_demand=effects.has_lost_demand)
+            change = replace(change, has_lost_demand=effects.has_lost_demand or blocks_flood(plan))
     except MetricsUnavailable as error:
         history, problem, is_blind = None, str(error), not isinstance(error, QueryRefused)
     served = (build_unknown_check(f"requests cannot be counted: {problem}"),) if plan.is_proposed_fix else ()

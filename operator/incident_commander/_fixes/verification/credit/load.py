@@ -9,6 +9,7 @@ from decimal import Decimal
 from incident_commander._facts.metrics.service.pods import MEASURED_KINDS
 from incident_commander._fixes.actions.fields import decode
 from incident_commander._fixes.actions.patch.effects import is_low_risk, list_effects, starts_workload, stops_workload
+from incident_commander.api.causes import Cause
 from incident_commander.api.plan import DELEGATED_ACTIONS, ActionName, Plan, Step, Verb
 from incident_commander.api.quantity import parse_quantity
 
@@ -59,6 +60,11 @@ def may_change_replicas(plan: Plan) -> bool:
         or any(_SIZE.search(op.path) or "/resources" in op.path for op in step.operations)
         for step in plan.steps
     )
+
+
+def blocks_flood(plan: Plan) -> bool:
+    """Return True if the plan blocks the client of a diagnosed surge, so that most traffic is meant to go."""
+    return plan.cause is Cause.TRAFFIC_SURGE and any(step.action is ActionName.LIMIT_TRAFFIC for step in plan.steps)
 
 
 def may_change_demand(plan: Plan) -> bool:

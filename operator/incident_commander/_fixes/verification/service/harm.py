@@ -61,7 +61,7 @@ class Change:
     rolled_out_at: datetime | None = None
     """When its new pods were serving. ``delivered_at`` also waits for the plan's settling time."""
     has_lost_demand: bool = False
-    """Whether most clients have left since for reasons of their own, so that a lack of traffic is no failure."""
+    """Whether most clients have left by themselves, or were a blocked flood, so that less traffic is no failure."""
 
 
 def build_service_check(reason: ServiceReason, message: str) -> Check:
