@@ -204,4 +204,5 @@ async def test_a_security_context_with_which_unprobed_pods_briefly_served_needs_
     app.edit(securityContext={"runAsUser": 1000, "allowPrivilegeEscalation": False})
     await app.wait(20)
     faults.append(Exit(1, ("panic: nil map",)))
-    await app.expect_request("RollbackRollout", "")
+    await app.expect_request("RollbackRollout", "nothing shows that the previous version works")
+    assert app.status.plan.autonomy.rule == "Undeclared"

@@ -72,6 +72,8 @@ def switches_data(previous_selector: object, backends: Sequence[Object]) -> bool
 
 
 def _classify(context: Sequence[str], change: ValueChange, services: Sequence[Object]) -> str | None:
+    if "securityContext" in context:  # Its users are Unix IDs, which no server can revoke.
+        return None
     name = _split_words(*context, change.key)
     # The last words say what a number is: AUTH_TIMEOUT is a duration, but WORKER_PAUSED is a switch.
     *tuned, rest = _TUNING.split(_split_words(change.key))
