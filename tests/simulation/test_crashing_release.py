@@ -67,7 +67,17 @@ async def test_a_restarted_reader_knows_nothing(role):
     await shop.run(10)
     shop.system.engine.start(role.value)
     autonomy = await shop.decide()
+    assert (autonomy.decision, autonomy.proof) == ("Apply", "NeverServed")
     assert "first start of container web is gone" in autonomy.concerns[0].message
+
+
+async def test_a_lost_log_is_quoted_in_the_request_if_the_rollback_would_start_pods():
+    shop = await release_crash(strategy="Recreate", rollback="")
+    await shop.run(10)
+    shop.system.engine.start(Role.DIAGNOSIS.value)
+    autonomy = await shop.decide()
+    assert (autonomy.decision, autonomy.way_back, shop.writes) == ("Ask", "Undeclared", [])
+    assert "first start of container web is gone" in shop.status.plan.approval_reason
 
 
 async def test_a_run_that_was_missed_later_rules_nothing_out():
@@ -79,6 +89,7 @@ async def test_a_run_that_was_missed_later_rules_nothing_out():
     for recorder in shop.system.run_recorders.values():
         recorder.away = False
     autonomy = await shop.decide()
+    assert (autonomy.decision, autonomy.proof) == ("Apply", "NeverServed")
     assert "start 3 of container web is gone" in autonomy.concerns[0].message
 
 

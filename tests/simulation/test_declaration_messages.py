@@ -1,4 +1,4 @@
-"""What the page, `show` and the scorecard say about the rollback declaration."""
+"""The rollback declaration in pages, `show` and the scorecard."""
 
 import io
 

@@ -115,6 +115,15 @@ async def test_larger_data_set_gets_more_memory(source: str) -> None:
     await shop.expect_fix("raise-memory-limit")
 
 
+async def test_a_variable_whose_data_set_never_fitted_is_rolled_back_by_proof() -> None:
+    shop = Shop(rollback="")
+    shop.web.roll_out(env={"DATASET_MB": "100"})
+    await shop.system.engine.run(seconds=900)
+    shop.web.roll_out(env={"DATASET_MB": "300"})
+    await shop.expect_fix("rollback-misconfigured-release")
+    assert (await shop.settle()).plan.autonomy.proof == "NeverServed"
+
+
 async def test_ordinary_edit_that_crashes_the_application_is_reverted() -> None:
     shop = Shop()
     await shop.edit(LAYOUT="columns")

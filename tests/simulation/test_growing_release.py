@@ -214,6 +214,14 @@ async def test_a_release_that_may_not_be_reverted_is_only_named(
     assert not list_foreign_writes(release.system)
 
 
+async def test_the_request_for_a_growing_release_quotes_its_migration() -> None:
+    line = 'Successfully applied 1 migration to schema "public"'
+    release = await Release(new=replace(LEAK, start_lines=(line,))).start()
+    status = await release.wait_for(Phase.AWAITING_APPROVAL)
+    assert (status.plan.autonomy.way_back, line in status.plan.approval_reason) == ("Unsafe", True)
+    assert not list_foreign_writes(release.system)
+
+
 async def test_a_rollback_that_does_not_stop_the_growth_is_not_verified() -> None:
     release = await Release().start()
     await release.wait_for(Phase.AWAITING_APPROVAL)
