@@ -156,7 +156,7 @@ class Evidence:
     first_logs: Sequence[Log] = ()
     """The beginning of each new image's first log, unless ``logs`` has all of it. Only used to find migrations."""
     recorded_runs: RunRecords = field(default_factory=dict)
-    """What this agent read earlier from the logs of new images and Jobs, which the kubelet may have deleted since."""
+    """This agent's earlier reads of the logs of new images and Jobs, which the kubelet may have deleted since."""
 
     def list_objects(self, kind: Kind) -> Sequence[Object]:
         """Return the objects of a kind; empty if there are none or they could not be read."""

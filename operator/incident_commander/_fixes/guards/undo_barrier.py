@@ -1,11 +1,11 @@
 """Find the deployment marked ``never`` that an undo would go back across. No request overrides it."""
 
 from contextlib import suppress
-from datetime import timedelta
 
 from incident_commander._core.ports import ChangeHistory, Cluster, Object
 from incident_commander._facts.collect.situation import read_situation
 from incident_commander._facts.kube import fields
+from incident_commander._facts.kube.authors import SAME_APPLY
 from incident_commander._facts.kube.revisions_order import identify_template
 from incident_commander._facts.snapshot.evidence import build_target_ref
 from incident_commander._facts.workloads.barriers import (
@@ -23,9 +23,6 @@ from incident_commander.api.incident import Attempt, StepRecord
 from incident_commander.api.plan import ActionName, Risk, Step, Undo, Verb
 from incident_commander.errors import NotFound
 
-_OWN_ROLLOUT = timedelta(seconds=10)
-"""A revision that begins this soon after a write is that write's own."""
-
 
 async def explain_forbidden_undo(cluster: Cluster, attempt: Attempt, history: ChangeHistory | None = None) -> str:
     """Return why the attempt must not be undone, or an empty string. Raises ``ClusterError``.
@@ -36,7 +33,7 @@ async def explain_forbidden_undo(cluster: Cluster, attempt: Attempt, history: Ch
         undo = _invert(record)
         if undo is None or not await is_in_effect(cluster, record):
             continue
-        since = (record.finished_at or attempt.started_at) + _OWN_ROLLOUT
+        since = (record.finished_at or attempt.started_at) + SAME_APPLY
         with suppress(NotFound):
             namespace = await cluster.get(kinds.NAMESPACE, None, record.target.namespace or "")
             for revisions in await _read_histories(cluster, undo, history):

@@ -93,7 +93,7 @@ class Family:
     """Whether the fix needs the chart value ``executor.revertObjects``."""
     proof: Proof = Proof.NONE
     must_stay: bool = False
-    """Whether only its owner knows that the deployment cannot be taken back, so that ``safe`` is false for it."""
+    """Whether the deployment is irreversible without any sign of it, so that a ``safe`` declaration is false."""
     is_safe_to_try: bool = False
     """Whether a revert or a restart is useless but harmless, so that a user may approve one."""
     protected_settings: tuple[str, ...] = ()

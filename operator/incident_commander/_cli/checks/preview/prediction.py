@@ -53,7 +53,7 @@ class Prediction:
 
 @dataclass(frozen=True, slots=True)
 class Observations:
-    """What the agents would read about a workload besides its objects."""
+    """The logs and metrics that the agents would read for a workload."""
 
     facts: Mapping[str, str]
     """The facts of a diagnosis that do not depend on the outage."""

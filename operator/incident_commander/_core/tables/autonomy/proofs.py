@@ -40,13 +40,13 @@ class Proof(Enum):
 
 
 _ONE = Crossing.RECENT | Crossing.OLD
-_RESTORES_PODS = Effect.RESTORES_POD_FIELDS | Effect.RESTORES_SETTINGS | Effect.RESTORES_RELEASE
+RESTORES_PODS = Effect.RESTORES_POD_FIELDS | Effect.RESTORES_SETTINGS | Effect.RESTORES_RELEASE
 
 PROOF_TABLE: tuple[Row[Proof, WayBack], ...] = (
     Row(Proof.FORBIDDEN, WayBack.UNSAFE, Declaration.NEVER),
     Row(Proof.OWNER_ASKS, WayBack.DOUBTFUL, Declaration.ASK),
-    Row(Proof.NEVER_SERVED, WayBack.SAFE, _ONE, _RESTORES_PODS, ~NewPods.OTHER, OtherPods.SERVING, DataChange.NONE),
-    Row(Proof.NEVER_STARTED, WayBack.SAFE, _ONE, _RESTORES_PODS, NewPods.NOT_STARTED, DataChange.NONE),
+    Row(Proof.NEVER_SERVED, WayBack.SAFE, _ONE, RESTORES_PODS, ~NewPods.OTHER, OtherPods.SERVING, DataChange.NONE),
+    Row(Proof.NEVER_STARTED, WayBack.SAFE, _ONE, RESTORES_PODS, NewPods.NOT_STARTED, DataChange.NONE),
     Row(Proof.REJECTED_FIELD, WayBack.SAFE, _ONE, Effect.RESTORES_POD_FIELDS, Symptom.FIELD_BLAMED, DataChange.NONE),
     Row(Proof.LOST_BACKENDS, WayBack.SAFE, _ONE, Effect.RESTORES_ROUTE, OtherPods.SERVING),
     Row(Proof.REFUSED_SETTING, WayBack.SAFE, _ONE, Effect.RESTORES_SETTINGS, NewPods.REFUSING, DataChange.NONE),

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from incident_commander._core.consensus.autonomy.record import format_name, format_reason
 from incident_commander._core.tables.autonomy.facts import WayBack
-from incident_commander._core.tables.autonomy.proofs import PROOF_TABLE, Proof
+from incident_commander._core.tables.autonomy.proofs import PROOF_TABLE, RESTORES_PODS, Proof
 from incident_commander._core.tables.autonomy.way_back_facts import (
     DataChange,
     Declaration,
@@ -72,7 +72,6 @@ _SYMPTOMS = {
 }
 RESTART_CAUSES = frozenset(cause for cause, symptom in _SYMPTOMS.items() if symptom in Symptom.LEAK | Symptom.HANG)
 """The causes whose proof needs ``DEPENDENCIES_FACT``."""
-_RESTORES_PODS = Effect.RESTORES_POD_FIELDS | Effect.RESTORES_SETTINGS | Effect.RESTORES_RELEASE
 _MAX_QUOTE_LENGTH = 40
 
 
@@ -173,7 +172,7 @@ def _measure_facts(write: Write, findings: Findings) -> WayBackFacts:
         declaration=measure_declaration(write),
         crossing=measure_crossing(write),
         effect=effect,
-        new_pods=measure_new_pods(write, is_setting_named=is_named) if effect in _RESTORES_PODS else NewPods.OTHER,
+        new_pods=measure_new_pods(write, is_setting_named=is_named) if effect in RESTORES_PODS else NewPods.OTHER,
         other_pods=measure_other_pods(write, effect),
         symptom=Symptom.FIELD_BLAMED if is_blamed else _SYMPTOMS.get(write.plan.cause, Symptom.OTHER),
         dependencies=findings.dependencies,
