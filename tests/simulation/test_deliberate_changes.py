@@ -126,28 +126,6 @@ async def test_a_proxy_that_was_switched_to_another_instance_asks():
     await assert_undeclared(shop)
 
 
-@pytest.mark.parametrize(("tier", "proof"), [("web", "Undeclared"), ("preview", "LostBackends")])
-async def test_a_selector_that_would_take_in_a_second_workload_asks(tier, proof):
-    shop = ChartShop(preset=Preset.AUTO, rollback="")
-
-    def label(value):
-        return lambda template: template["metadata"]["labels"].update(tier=value)
-
-    def select(**selector):
-        def change(old):
-            return old | {"spec": old["spec"] | {"selector": selector}}
-
-        shop.world.api.change(kinds.SERVICE, "shop", "web", change, manager="helm")
-
-    shop.add("web", lambda _: {}, edit=label("web"))
-    shop.add("preview", lambda _: {}, edit=label(tier))
-    select(tier="web")
-    shop.add_users("web")
-    await shop.settle()
-    select(tier="web", track="stable")
-    assert (await shop.decide()).proof == proof
-
-
 def start_job(shop, seconds):
     image = "registry.example/tools"
     shop.world.registry.publish(Image(image, frozenset("9"), lambda _: Behaviour(exit_after=seconds, exit=Exit(0))))

@@ -69,14 +69,16 @@ async def test_a_setting_is_restored_only_if_the_error_names_it(place, error, ex
 
 
 @pytest.mark.parametrize(
-    ("selector", "expected"),
-    [({"app": "web", "track": "stable"}, ("Apply", "LostBackends")), ({"app": "parked"}, ("Ask", "Undeclared"))],
+    ("edit", "expected"),
+    [
+        ({"ports": [{"name": "http", "port": 80, "targetPort": "web"}]}, ("Apply", "LostBackends")),
+        ({"selector": {"app": "web", "quarantine": "cleared"}}, ("Ask", "Undeclared")),
+    ],
 )
-async def test_a_service_is_restored_only_if_its_selector_grew(selector, expected):
+async def test_a_service_is_restored_only_if_just_its_target_port_changed(edit, expected):
     shop = await PresetShop(lambda _: {}, rollback="").settle()
-    shop.world.api.change(
-        kinds.SERVICE, "shop", "web", lambda old: old | {"spec": old["spec"] | {"selector": selector}}, manager="helm"
-    )
+    shop.world.api.change(kinds.SERVICE, "shop", "web", lambda old: old | {"spec": old["spec"] | edit}, manager="helm")
+    shop.change_running_pods(error_ratio=1.0)  # The simulated network ignores ports.
     assert await decide(shop) == expected
 
 

@@ -16,7 +16,7 @@ from tests.unit.fixes.planning.test_harmful_changes import IMAGE, LIMIT, env
 from tests.unit.fixes.planning.test_intent import roll_out
 
 CLAIM = {"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]}
-READY, STARTING = spec.pods(app="stock"), spec.pods("False", app="stock", tier="backend")
+READY = spec.pods(app="stock")
 PROBE = {"readinessProbe": {"httpGet": {"path": "/ready", "port": 80}}}
 
 
@@ -101,16 +101,12 @@ def test_only_a_write_that_raises_sizes_adds_capacity(action, target, parameters
 @pytest.mark.parametrize(
     ("target", "related", "effect"),
     [
-        (spec.service(), READY, Effect.RESTORES_ROUTE),
-        (
-            spec.service(),
-            {"pods": READY["pods"] + STARTING["pods"]},
-            Effect.OTHER,
-        ),
+        (spec.readdressed(8080, 9090), spec.serving({"containerPort": 8080}), Effect.RESTORES_ROUTE),
+        (spec.service(), READY, Effect.OTHER),
         (spec.service({"app": "stock-next"}), READY, Effect.OTHER),
         (spec.renumbered(), READY, Effect.OTHER),
     ],
-    ids=["grown selector", "starting pods", "replaced selector", "other port"],
+    ids=["target port", "grown selector", "replaced selector", "other port"],
 )
 def test_only_a_service_that_lost_its_pods_has_its_route_restored(target, related, effect):
     assert classify(ActionName.REVERT_CHANGE, target, related) is effect

@@ -42,7 +42,7 @@ class Effect(Flag):
     RESTARTS = auto()
     """It restarts a Deployment or Rollout without those, and no release or edit came before the failure."""
     RESTORES_ROUTE = auto()
-    """It restores a Service that leads to no pod, because only its target port changed or its selector grew."""
+    """It restores only the target port of a Service that leads to no pod. A new selector may be a quarantine."""
     RESTORES_POD_FIELDS = auto()
     """It restores only resources, probes or placement."""
     RESTORES_SETTINGS = auto()
@@ -70,8 +70,8 @@ class OtherPods(Flag):
     """The state of the pods that the write leaves or returns to."""
 
     SERVING = auto()
-    """For a revert, they provide every replica, so no pod starts. For a Service, they are ready and belong to one
-    workload. For one pod, all its peers of the same revision are ready."""
+    """For a revert, they provide every replica, so no pod starts. For a Service, one is ready. For one pod, all its
+    peers of the same revision are ready."""
     OTHER = auto()
     """Some are gone or not ready."""
 

@@ -79,12 +79,11 @@ def _classify_revert(write: Write) -> Effect:
 
 def _has_lost_backends(write: Write) -> bool:
     old, new = (fields.mapping(obj, "spec") for obj in write.edit)
-    has_grown = fields.strings(old, "selector").items() <= fields.strings(new, "selector").items()
-    return has_grown and _omit_route(old) == _omit_route(new) and may_be_invalid(write.step, write.situation)
+    return _omit_target_ports(old) == _omit_target_ports(new) and may_be_invalid(write.step, write.situation)
 
 
-def _omit_route(spec: Object) -> Object:
-    return {**spec, "selector": None, "ports": [{**port, "targetPort": None} for port in fields.items(spec, "ports")]}
+def _omit_target_ports(spec: Object) -> Object:
+    return {**spec, "ports": [{**port, "targetPort": None} for port in fields.items(spec, "ports")]}
 
 
 def _list_programs(workload: Object) -> list[tuple[str, str, str]]:

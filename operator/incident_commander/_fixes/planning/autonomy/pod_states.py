@@ -11,7 +11,6 @@ from incident_commander._facts.kube.owners import find_owner, list_pods
 from incident_commander._facts.kube.revisions import pods_of_revision
 from incident_commander._facts.kube.rollouts import desired_pods
 from incident_commander._facts.workloads.config_state import has_started_since
-from incident_commander._facts.workloads.dependants import group_by_owner
 from incident_commander._facts.workloads.pod_history import (
     has_crashed_recently,
     has_only_crashed,
@@ -21,7 +20,6 @@ from incident_commander._facts.workloads.pod_history import (
 from incident_commander._fixes.planning.approval.writes import Write, read_template
 from incident_commander._fixes.planning.replacement.order import list_active_pods
 from incident_commander.api import kinds
-from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.causes import Cause
 from incident_commander.api.onset import MIN_HEALTHY_RUN
 from incident_commander.api.plan import ActionName
@@ -59,11 +57,7 @@ def measure_other_pods(write: Write, effect: Effect) -> OtherPods:
     if effect is Effect.REPLACES_POD:
         are_serving = _are_peers_ready(write)
     elif effect is Effect.RESTORES_ROUTE:
-        related = write.situation.related
-        backends = [pod for pod in list_pods(write.after or {}, related) if not pods.is_finished(pod)]
-        are_serving = (
-            any(map(pods.is_ready, backends)) and len(group_by_owner(backends, Dependency.BACKEND, related)) == 1
-        )
+        are_serving = any(map(pods.is_ready, list_pods(write.after or {}, write.situation.related)))
     else:
         are_serving = keeps_old_pods(write)
     return OtherPods.SERVING if are_serving else OtherPods.OTHER
