@@ -68,7 +68,7 @@ CASES: Mapping[str, Case | PresetCase] = {
     "guard/prevention": Case("predicted-leak", "prevention-off"),
     "guard/blast-radius": Case("config-shared-with-observed", "attended"),
     "guard/undone": Case("reapplied-release"),
-    "guard/target-lock": Case("deadlock-reported-during-verification"),
+    "guard/target-lock": Case("oom-reported-during-verification"),
     "guard/cooldown": Case("second-bad-release-within-cooldown"),
     "guard/attempts": Case("hang-that-survives-restarts"),
     "guard/concurrency": Case("bad-release-during-slow-drain", "attended"),

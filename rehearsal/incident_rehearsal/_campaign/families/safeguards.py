@@ -22,10 +22,14 @@ FAMILIES = (
         weight=0.3,
     ),
     Family(
-        "deadlock-reported-during-verification",
-        (_MISSING, Behave(fail_probes(), scope="running", at=210), OpenIncident(namespace=OPERATOR_NAMESPACE, at=270)),
-        mitigations=(*_ROLLBACK, ActionName.RESTART_ROLLOUT),
-        needs=("generated",),
+        "oom-reported-during-verification",
+        (
+            _MISSING,
+            Behave(of_limit={"memory_bytes": 1.1}, at=210),
+            OpenIncident(namespace=OPERATOR_NAMESPACE, at=240),
+        ),
+        mitigations=(*_ROLLBACK, ActionName.SET_RESOURCES),
+        needs=("generated", "memory-limit"),
         replicas=2,
         limits={"cooldownSeconds": 0},
         weight=0.3,
