@@ -466,6 +466,11 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 1024
+                      incompletePlan:
+                        description: >-
+                          The digest of a plan whose Helm rollback did not do what it showed. Its result refutes no cause.
+                        type: string
+                        maxLength: 256
             status:
               description: >-
                 Diagnosis, decisions and results. The executor writes execution; the coordinator writes all other fields.

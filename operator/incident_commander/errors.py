@@ -175,6 +175,10 @@ class Refusal(IncidentCommanderError):
         self.reason = reason
 
 
+class AccessDenied(IncidentCommanderError):
+    """A check before the first write found missing permissions. The message lists the verbs and objects."""
+
+
 class ForgeRefused(Refusal):
     """A git hosting service rejected a request, and would reject it again."""
 

@@ -273,3 +273,17 @@ async def test_secret_is_named_instead_of_the_release_that_loaded_it(data):
 async def test_release_with_its_own_fault_is_rolled_back_despite_an_edited_secret():
     status = await build_site_with_secret().run(edit_secret("2"), lambda s: s.release(command=["sevre"]), pause=60)
     assert list_writes(status) == [ROLLBACK], describe(status)
+
+
+async def test_a_rollback_that_did_not_do_what_it_showed_refutes_nothing():
+    shop = VendorShop()
+    await shop.fail_during_release()
+    shop.decide("Approve")
+    plan = (await shop.reach(Phase.VERIFYING)).plan
+    note = {"by": "kim", "at": format_time(shop.world.clock.now()), "text": "failed", "incompletePlan": plan.digest}
+    metadata = shop.incident.metadata
+    shop.world.edit(
+        kinds.INCIDENT, metadata.namespace, metadata.name, spec=shop.incident.spec.to_json() | {"notes": [note]}
+    )
+    status = await shop.reach(Phase.ESCALATED)
+    assert (status.cause, status.failed_reverts) == (Cause.HARMFUL_CHANGE, None), describe(status)

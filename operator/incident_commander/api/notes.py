@@ -18,6 +18,8 @@ class Note(Model):
     """Time of the note."""
     text: Annotated[str, Field(min_length=1, max_length=1024)]
     """The note, as plain text."""
+    incomplete_plan: ShortText | None = None
+    """The digest of a plan whose Helm rollback did not do what it showed. Its result refutes no cause."""
 
 
 class Closure(Model):

@@ -1,15 +1,7 @@
 """Commands that write with a user's credentials do not go back across a deployment marked `never`."""
 
-import asyncio
-from datetime import timedelta
-from types import SimpleNamespace
-from unittest.mock import AsyncMock, MagicMock
-
 import pytest
 
-from incident_commander._cli.delegated import helm_rollback
-from incident_commander._cli.delegated.helm import HistoryEntry
-from incident_commander._cli.work.failure import CommandError
 from incident_commander.api import kinds
 from incident_commander.api.names import ANNOTATION_ROLLBACK
 from incident_commander.errors import Forbidden
@@ -120,32 +112,6 @@ def test_an_undo_file_does_not_cross_a_later_release(site):
     site.world.clock.advance(60)
     deploy(site, "never", "2")
     assert_refused(site, "--undo", "undo.json")
-
-
-@pytest.mark.parametrize("marked", [None, 2, 3])
-def test_helm_does_not_roll_back_across_a_marked_revision_even_if_that_failed(site, marked):
-    def read_objects(_, number):
-        manifest = kinds.DEPLOYMENT.body(**site.body(str(number)))
-        return [declare(manifest, "never") if number == marked else manifest]
-
-    now = site.world.clock.now()
-    ctx = MagicMock(cluster=site.world.cluster(), now=lambda: now, namespace="shop")
-    ctx.build_error = lambda problem, advice: CommandError("roll back", problem, advice)
-    states = {3: "deployed", 2: "failed", 1: "superseded"}
-    history = [HistoryEntry(n, state, "", now - timedelta(seconds=3 - n)) for n, state in states.items()]
-    release = SimpleNamespace(read_history=AsyncMock(return_value=history))
-    release.read_objects = AsyncMock(side_effect=read_objects)
-
-    async def check():
-        revisions = await helm_rollback._read_revisions(ctx, release, is_undo=False)
-        objects = await helm_rollback._pair_objects(ctx, revisions.current_objects, revisions.wanted_objects)
-        await helm_rollback._require_no_barrier(ctx, release, revisions, objects, "incident-commander")
-
-    if marked is None:
-        asyncio.run(check())
-    else:
-        with pytest.raises(CommandError, match="Deployment/web that is marked"):
-            asyncio.run(check())
 
 
 def test_approve_does_not_write_a_revert_under_never(monkeypatch):

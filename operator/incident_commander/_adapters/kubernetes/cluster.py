@@ -16,7 +16,7 @@ from incident_commander._adapters.kubernetes.list_decoder import ListDecoder
 from incident_commander._adapters.kubernetes.recent import RecentLists
 from incident_commander._adapters.kubernetes.transport import Identity, RequestObserver, Transport, decode
 from incident_commander._core.ports import Object, PatchType, Propagation
-from incident_commander._core.ports.cluster import LOST_LOG, StrictPatch
+from incident_commander._core.ports.cluster import LOST_LOG, ForcedApply, StrictPatch
 from incident_commander._core.ports.log_tail import read_tail
 from incident_commander._facts.kube import fields as read
 from incident_commander._facts.kube.ownership import find_controller
@@ -277,6 +277,8 @@ class KubernetesCluster:
         query = _build_write_query(dry_run, field_manager)
         if isinstance(body, StrictPatch):
             query["fieldValidation"] = "Strict"
+        if isinstance(body, ForcedApply):
+            query["force"] = "true"
         if self._recent is not None:
             self._recent.writes(kind, namespace, name)
         content = await self._write(kind, "PATCH", path, query, body, patch_type.value)

@@ -4,7 +4,7 @@ import asyncio
 from contextlib import suppress
 from datetime import timedelta
 
-from incident_commander._cli.delegated.helm import RollbackFailed
+from incident_commander._cli.delegated.helm_rollback import RollbackFailed
 from incident_commander._cli.delegated.prepare import prepare_writes, require_certified
 from incident_commander._cli.render.text import styled
 from incident_commander._cli.work.decide import Verdict, decide, explain_refusals, print_request, record_decision
@@ -63,17 +63,18 @@ async def _approve_and_write(
         try:
             await write()
         except RollbackFailed as failure:
-            await _note_failure(ctx, incident, failure)
+            await _note_failure(ctx, incident, plan, failure)
             raise
     ctx.print_command("The operator now verifies the fix. To follow it", follow)
     ctx.print_command("To undo it", f"{ctx.program} undo {incident.metadata.name} {ctx.flag()}")
 
 
-async def _note_failure(ctx: CommandContext, incident: Incident, failure: RollbackFailed) -> None:
+async def _note_failure(ctx: CommandContext, incident: Incident, plan: Plan, failure: RollbackFailed) -> None:
     """Tell the Incident's readers, because the operator cannot see Helm's result. Helm's error may quote a Secret."""
     with suppress(CommandError, ClusterError):
         _, current = await ctx.incident(incident.metadata.name)
-        request = DecisionRequest(Action.NOTE, await ctx.username(), reason=f"helm rollback failed: {failure.advice}")
+        text = f"helm rollback did not do what it showed: {failure.advice}"
+        request = DecisionRequest(Action.NOTE, await ctx.username(), plan.digest, reason=text, carries_out=True)
         await record_decision(ctx, current, request)
 
 

@@ -3,7 +3,6 @@
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from functools import partial
 
-from incident_commander._cli.delegated.access import require_access
 from incident_commander._cli.render.text import styled
 from incident_commander._cli.revert import plan
 from incident_commander._cli.revert.barriers import IGNORE_FLAG, explain_barrier, list_reversals
@@ -17,6 +16,7 @@ from incident_commander._facts.kube import fields
 from incident_commander._fixes.actions.delegated.progress import Progress, assess_revert, find_reverting_change
 from incident_commander._fixes.actions.restore.compute import Restore
 from incident_commander._fixes.actions.write import Address
+from incident_commander._processes.user_requests.access import require_access
 from incident_commander.api.delegation import RecordedRevert
 
 
@@ -45,7 +45,7 @@ async def prepare_reverts(
         ctx.out.print(line, soft_wrap=True)
     for note in plan.list_leftovers(restores, history, is_undo=is_undo):
         ctx.out.print(styled(f"Warning: {note}.", "yellow"), soft_wrap=True)
-    await require_access(ctx, _list_requests(restores, follow_ups))
+    await require_access(ctx.cluster, _list_requests(restores, follow_ups))
     await dry_run_writes(ctx, restores, follow_ups, history)
     return partial(apply_writes, ctx, restores, follow_ups, history, None)
 

@@ -1,12 +1,12 @@
 """Undo an approver's writes with the user's own credentials, and tell the operator."""
 
-from incident_commander._cli.delegated.access import require_access
 from incident_commander._cli.delegated.prepare import prepare_writes, require_certified
 from incident_commander._cli.render.text import styled
 from incident_commander._cli.work.decide import explain_refusals, record_decision
 from incident_commander._cli.work.session import CommandContext
 from incident_commander._cli.work.undo import undo as request_undo
 from incident_commander._fixes.actions.write import Address
+from incident_commander._processes.user_requests.access import require_access
 from incident_commander._processes.user_requests.effects import warn_about_fault
 from incident_commander._processes.user_requests.errors import NotApplicable
 from incident_commander._processes.user_requests.rules import Action, DecisionRequest, get_undoable_attempt
@@ -48,7 +48,7 @@ async def _write_undo(
         advice = f"find the write with `{ctx.program} changes {ctx.flag()}`, and revert it"
         raise NotApplicable("the Incident no longer has the certified plan of that fix", advice, "")
     await require_certified(ctx, incident, plan, certificate.issued_at)
-    await require_access(ctx, [("patch", Address(kinds.INCIDENT, meta.namespace, meta.name))])
+    await require_access(ctx.cluster, [("patch", Address(kinds.INCIDENT, meta.namespace, meta.name))])
     applied = {step.name for step in attempt.steps if step.outcome is StepOutcome.APPLIED}
     steps = [step for step in plan.steps if step.name in applied]
     write = await prepare_writes(ctx, plan, steps, operator_namespace, is_undo=True)

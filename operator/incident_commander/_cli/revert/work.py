@@ -8,7 +8,7 @@ from pathlib import Path
 
 from incident_commander._cli.render.text import styled
 from incident_commander._cli.revert import plan, recovery
-from incident_commander._cli.revert.barriers import IGNORE_FLAG, Reversal, explain_barrier, list_reversals
+from incident_commander._cli.revert.barriers import IGNORE_FLAG, explain_barrier, list_reversals
 from incident_commander._cli.revert.preview import render_preview
 from incident_commander._cli.revert.undo_file import load_changes
 from incident_commander._cli.revert.writes import History, apply_writes, compute_writes, dry_run_writes, read_objects
@@ -26,6 +26,7 @@ from incident_commander._facts.redaction.outbound import redact
 from incident_commander._facts.snapshot.evidence import build_target_ref, reference
 from incident_commander._facts.workloads.dependants import find_dependants
 from incident_commander._fixes.actions.restore.compute import Restore
+from incident_commander._processes.user_requests.barriers import Reversal
 from incident_commander._reporting.views.change_advice import describe_revert_risks, parse_incidents
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef, format_time

@@ -68,6 +68,9 @@ def explain(
             return error
         case errors.NotFound():
             return CommandError(operation, message, _suggest_lookup(message, namespace, program), ExitCode.NOT_FOUND)
+        case errors.AccessDenied():
+            advice = "nothing was written; send this command to a user with that access"
+            return CommandError(operation, f"you may not {message}", advice, ExitCode.FORBIDDEN)
         case errors.Forbidden():
             return CommandError(
                 operation,

@@ -32,6 +32,7 @@ class PatchType(enum.StrEnum):
 
     JSON = "application/json-patch+json"
     MERGE = "application/merge-patch+json"
+    STRATEGIC = "application/strategic-merge-patch+json"
     APPLY = "application/apply-patch+yaml"
 
 
@@ -40,6 +41,10 @@ class StrictPatch(list[Any]):
 
     The admission policy ``patch-fields-only`` recognises PatchObject's requests by that option.
     """
+
+
+class ForcedApply(dict[str, Any]):
+    """A server-side apply that takes over the fields of other managers."""
 
 
 class Propagation(enum.StrEnum):

@@ -20,7 +20,7 @@ MAX_OWNER_DEPTH = 6
 
 ROLLOUT_HASH = "rollouts-pod-template-hash"
 """The label with which Argo Rollouts identifies the revision of a ReplicaSet or pod."""
-HELM_RELEASE = "meta.helm.sh/release-name"
+HELM_RELEASE, HELM_NAMESPACE = "meta.helm.sh/release-name", "meta.helm.sh/release-namespace"
 _HASH_LABELS = {"Deployment": "pod-template-hash", "Rollout": ROLLOUT_HASH}
 _INTERMEDIATE_KINDS = {"Deployment": kinds.REPLICA_SET, "Rollout": kinds.REPLICA_SET, "CronJob": kinds.JOB}
 

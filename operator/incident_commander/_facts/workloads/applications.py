@@ -6,13 +6,12 @@ from dataclasses import dataclass, field
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.ownership import get_helm_release
+from incident_commander._facts.kube.ownership import HELM_NAMESPACE, get_helm_release
 
 ARGO_TRACKING, ARGO_LABEL = "argocd.argoproj.io/tracking-id", "argocd.argoproj.io/instance"
 ARGO_MANAGERS = frozenset({"argocd-controller", "argocd-application-controller"})
 INSTANCE_LABEL = "app.kubernetes.io/instance"
 FLUX_KUSTOMIZE = "kustomize.toolkit.fluxcd.io"
-_HELM_NAMESPACE = "meta.helm.sh/release-namespace"
 _GROUPING_LABELS = ("applyset.kubernetes.io/part-of", INSTANCE_LABEL, "app.kubernetes.io/part-of")
 
 
@@ -65,7 +64,7 @@ def find_application(obj: Object, manager: str = "") -> Application | None:
         Tool.HELM: get_helm_release(obj),
         Tool.NONE: next(filter(None, map(labels.get, _GROUPING_LABELS)), ""),
     }
-    home = annotations.get(_HELM_NAMESPACE) or namespace
+    home = annotations.get(HELM_NAMESPACE) or namespace
     marked = [Application(tool, namespace, name, home) for tool, name in names.items() if name]
     return next((each for each in marked if each.is_deployed_by(manager)), next(iter(marked), None))
 

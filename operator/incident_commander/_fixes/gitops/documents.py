@@ -17,11 +17,19 @@ _MAX_NODES = 300_000
 
 
 class _Loader(yaml.CSafeLoader):
-    """Reads dates and a bare ``=`` as strings, like Kubernetes."""
+    """Reads dates, times of day and a bare ``=`` as strings, like Kubernetes."""
+
+    def construct_number(self, node: yaml.ScalarNode) -> str | float:
+        """Go has no numbers in base 60."""
+        if ":" in node.value:
+            return str(node.value)
+        return self.construct_yaml_int(node) if node.tag.endswith("int") else self.construct_yaml_float(node)
 
 
 for _tag in ("timestamp", "value"):
     _Loader.add_constructor(f"tag:yaml.org,2002:{_tag}", lambda _, node: str(node.value))
+for _tag in ("int", "float"):
+    _Loader.add_constructor(f"tag:yaml.org,2002:{_tag}", _Loader.construct_number)
 
 
 @dataclass(frozen=True, slots=True)

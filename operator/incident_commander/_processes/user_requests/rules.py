@@ -278,5 +278,7 @@ def _add_note(incident: Incident, request: DecisionRequest, now: datetime) -> Sp
     if len(notes) >= MAX_NOTES:
         raise NotApplicable(f"the Incident has the maximum of {MAX_NOTES} notes", "continue in the post-mortem", "")
     effect = "The note appears in the timeline and the report."
-    note = Note(by=request.user, at=now, text=text)
+    note = Note(
+        by=request.user, at=now, text=text, incomplete_plan=request.plan_digest if request.carries_out else None
+    )
     return SpecChange("notes", note, f"Recorded: a note by {request.user}.", effect)

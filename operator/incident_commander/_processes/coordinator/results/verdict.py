@@ -34,7 +34,8 @@ def record_revert_result(view: View, draft: Draft, verification: Verification, s
     tested = find_tested(status.hypotheses, plan, edits) or build_change_hypothesis(plan, edits)
     if result is FixResult.RECOVERED and tested is not None and RESTARTED_DATASTORE not in tested.facts:
         record_confirmed(draft, tested)
-    if result is not FixResult.UNCHANGED:
+    is_incomplete = any(note.incomplete_plan == plan.digest for note in view.incident.spec.notes or ())
+    if result is not FixResult.UNCHANGED or is_incomplete:
         return
     objects = [str(get_written_object(step)) for step in list_editing_steps(plan)]
     related = (h for h in status.hypotheses if h is tested or str(h.object) in objects)

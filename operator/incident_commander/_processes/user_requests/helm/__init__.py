@@ -1,0 +1,1 @@
+"""Check and run the ``helm rollback`` of a certified plan."""
