@@ -1,11 +1,13 @@
 """Change analysis with 30 s scrapes and no alert rule. web calls api."""
 
 from dataclasses import replace
+from unittest.mock import AsyncMock
 
 import pytest
 
 from incident_commander._core.ports import PatchType
 from incident_commander._processes.scanner.detection.changes import watch
+from incident_commander._processes.scanner.detection.queue_watch import QueueWatch
 from incident_commander.api import kinds
 from incident_commander.api.incident import AlertStatus, Outcome
 from incident_commander.api.policy import Mode
@@ -164,6 +166,7 @@ async def test_routine_operations_open_no_incident():
 async def test_many_changes_take_turns(monkeypatch, queries):  # noqa: F811
     monkeypatch.setattr(watch, "MAX_READS_PER_LOOK", 2)
     monkeypatch.setattr(watch, "MAX_ANALYSES_PER_LOOK", 1)
+    monkeypatch.setattr(QueueWatch, "reconcile", AsyncMock())  # It looks for a new workload's queues every minute.
     world, namespaces = World(1), [f"shop-{number}" for number in range(5)]
     system = RehearsedSystem(world, policies=[build_policy(Mode.OBSERVE, detection="Watch")])
     world.add_node("node")

@@ -123,14 +123,14 @@ async def test_a_second_edit_does_not_hide_that_pods_served_with_a_security_cont
     def program(_):
         return crash() if faults else Behaviour(failing=lambda: next(iter(faults), None))
 
-    app = await App(program, strategy="Recreate").wait()
+    app = await App(program, strategy="Recreate", rollback="").wait()
     app.edit(securityContext={"runAsUser": 1000})
     await app.wait(60)
     assert app.ready()
     faults.append(Exit(1, ("panic: nil map",)))
     await app.wait(15)
     app.edit(securityContext={"runAsUser": 1001})
-    await app.expect_request("RollbackRollout", "runAsUser")
+    await app.expect_request("RollbackRollout", "beyond the last deployment")
 
 
 @pytest.mark.parametrize(
