@@ -1,5 +1,6 @@
 """The detector's manifests."""
 
+from incident_commander._facts.metrics.queues.bindings import BINDING_KINDS
 from incident_commander._fixes.journal.watched import WRITERS, store_names
 from incident_commander.settings import Settings
 from tests.chart.test_console import read_env, render
@@ -49,3 +50,9 @@ def test_the_detector_signs_for_a_managed_prometheus_and_alertmanager():
 def test_the_detector_reads_only_the_journals_in_its_namespace():
     rules = render()["Role/incident-commander-detector"]["rules"]
     assert [(rule["verbs"], rule["resourceNames"]) for rule in rules] == [(["get"], [*store_names(w)]) for w in WRITERS]
+
+
+def test_the_detector_may_list_everything_that_names_a_workers_queue():
+    rules = render()["ClusterRole/incident-commander-detector"]["rules"]
+    listed = {resource for rule in rules if "list" in rule["verbs"] for resource in rule["resources"]}
+    assert {kind.plural for kind in BINDING_KINDS} <= listed

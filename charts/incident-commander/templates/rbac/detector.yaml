@@ -39,6 +39,10 @@ rules:
   - apiGroups: [argoproj.io]
     resources: [rollouts]
     verbs: [list, watch]
+  # An autoscaler's metrics name a worker's queues.
+  - apiGroups: [autoscaling]
+    resources: [horizontalpodautoscalers]
+    verbs: [list]
   # A Job is a change that the journals do not record.
   - apiGroups: [batch]
     resources: [jobs]
