@@ -206,3 +206,24 @@ async def test_a_checksum_that_a_config_maps_labels_explain_blames_no_secret():
 
     shop = await upgrade_configured("checksum/config", relabel)
     assert "Secret/web" not in repr(shop.pages)
+
+
+async def test_reloaders_variable_names_the_secret_and_is_no_release():
+    shop, secret = ChartShop(APPLY), dict(GOOD)
+
+    def edit(template, checksum=""):
+        container = template["spec"]["containers"][0]
+        container["envFrom"] = [{"secretRef": {"name": name}} for name in ("web", "db-login")]
+        container |= {"env": [{"name": "STAKATER_DB_LOGIN_SECRET", "value": checksum}]} if checksum else {}
+
+    for name in ("web", "db-login"):
+        shop.put_config(kinds.SECRET, name, GOOD)
+    shop.add("web", lambda _: CRASH if secret == BAD else {}, edit=edit)
+    shop.add_users("web")
+    await shop.settle()
+    secret |= BAD
+    shop.put_config(kinds.SECRET, "db-login", BAD)
+    shop.upgrade("web", lambda template: edit(template, "0c5d1a8a9f5e3b7c4d2e6f708192a3b4c5d6e7f8"))
+    assert await shop.run(600, lambda: shop.pages or shop.writes)
+    assert "Secret/db-login was edited" in shop.pages[0].message
+    assert [step.action for step in shop.status.plan.steps] == [ActionName.ESCALATE]

@@ -11,7 +11,7 @@ from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.presets import Preset, build_policy
 from incident_commander.errors import Invalid
 from incident_rehearsal._simulator.faults import Crash, Fault
-from tests.simulation.release_shop import BAD, CRASH, ERRORS, HELM, KUBECTL, ReleaseShop
+from tests.simulation.release_shop import BAD, CRASH, ERRORS, HELM, KUBECTL, RELEASE, ReleaseShop
 
 STRATEGY = {"strategy": {"rollingUpdate": {"maxUnavailable": "100%"}}}
 
@@ -332,3 +332,14 @@ async def test_a_proposer_may_roll_back_more_than_four_workloads():
     shop.approve()
     assert await shop.run(120, lambda: not any(map(shop.get_env, shop.names))), shop.status.message
     assert [attempt.fix_proposal.name for attempt in shop.writes] == ["all"]
+
+
+async def test_a_program_that_embeds_helm_joins_its_writes_as_helm_does():
+    shop = ReleaseShop(fail(), ("api",), manager="Terraform")
+    for name in shop.names:
+        shop.edit(kinds.DEPLOYMENT, name, {"metadata": RELEASE})
+    await shop.settle()
+    for name in shop.names:
+        shop.release(name, env=BAD)
+    plan = await decide(shop)
+    assert (sorted(list_targets(plan)), plan.approval_reason) == (["Deployment/api", "Deployment/web"], None)

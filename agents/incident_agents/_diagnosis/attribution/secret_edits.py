@@ -10,7 +10,13 @@ from incident_commander._facts.changes.helm_upgrade import MAX_UPGRADE_DURATION
 from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.kube.authors import last_edit
 from incident_commander._facts.kube.mounts import get_sources
-from incident_commander._facts.kube.revisions import CHART_VERSION_LABELS, list_changed_checksums, names_secret
+from incident_commander._facts.kube.revisions import (
+    CHART_VERSION_LABELS,
+    describe_checksum,
+    list_changed_checksums,
+    names_object,
+    names_secret,
+)
 from incident_commander._facts.kube.versions import list_versions
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
@@ -55,14 +61,16 @@ def _infer_secret(case: Case, rollout: ObjectEdit) -> ObjectEdit | None:
     names = [name for kind, name in sources if kind == kinds.SECRET]
     if key is None or not names:
         return None
-    name, *others = sorted(names, key=lambda name: (name not in key, not name.startswith(rollout.object.name), name))
+    name, *others = sorted(
+        names, key=lambda name: (not names_object(key, name), not name.startswith(rollout.object.name), name)
+    )
     alternatives = f", or Secret {' or '.join(others[:_MAX_OTHER_NAMES])} was" if others else ""
     return replace(
         rollout,
         kind=ChangeKind.SECRET,
         object=TargetRef(api_version="v1", kind=kinds.SECRET.kind, namespace=rollout.object.namespace, name=name),
         verb="edited",
-        detail=f"judging by annotation {key}{alternatives}",
+        detail=f"judging by {describe_checksum(key)}{alternatives}",
         revision=None,
         previous_revision=None,
         recorded=None,

@@ -9,11 +9,10 @@ from incident_commander._facts.changes.edited import ObjectChange
 from incident_commander._facts.kube import fields, mounts, pods
 from incident_commander._facts.kube.managed_fields import owned_paths
 from incident_commander._facts.kube.owners import list_pods
-from incident_commander._facts.kube.ownership import Objects
+from incident_commander._facts.kube.ownership import Objects, is_helm_manager, list_helm_managers
 from incident_commander._facts.kube.rollouts import desired_pods
 from incident_commander._facts.snapshot.evidence import reference
 from incident_commander._facts.workloads.topology import LONG_RUNNING_KINDS
-from incident_commander._fixes.actions.deployers.identify import HELM_MANAGERS
 from incident_commander._fixes.actions.deployers.leftovers import describe_leftovers, describe_recreation
 from incident_commander._fixes.actions.ownership import OwnershipKind, get_ownership
 from incident_commander._fixes.actions.restore.combine import combine_changes
@@ -109,7 +108,7 @@ def list_warnings(restore: Restore, changes: Sequence[ObjectChange]) -> Iterator
         yield "the operator made this change during an Incident, so reverting it can bring the failure back"
     if owner.reverts:
         yield f"{owner} manages it and may reverse this write; revert the change at its source too"
-    elif owner.kind is OwnershipKind.HELM and authors & HELM_MANAGERS:
+    elif owner.kind is OwnershipKind.HELM and any(is_helm_manager(a, list_helm_managers(subject)) for a in authors):
         yield f"{owner} still contains the change; correct the release too"
     elif owner.kind is OwnershipKind.HELM and "" in authors:  # A deletion or a removed field has no recorded author.
         yield f"if a helm upgrade made this change, correct {owner} too"

@@ -3,7 +3,7 @@
 Owners are matched by UID, or by kind and name if either side has no UID (synthetic bundles).
 """
 
-from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from incident_commander._core.ports import Object
@@ -11,6 +11,7 @@ from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.cache import cached_per_version
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
+from incident_commander.api.names import FIELD_MANAGER_EXECUTOR, FIELD_MANAGER_REVERT
 
 Objects = Mapping[str, Sequence[Object]]
 """Objects by ``Kind.resource``, as in ``Evidence.objects``."""
@@ -59,6 +60,23 @@ def owns(owner: Object, obj: Object) -> bool:
 def get_helm_release(obj: Object) -> str:
     """Return the name of the Helm release that installed the object, or an empty string."""
     return fields.text(obj, "metadata", "annotations", HELM_RELEASE)
+
+
+def list_helm_managers(obj: Object) -> frozenset[str]:
+    """Return the field managers that own Helm's annotation. A program that embeds Helm writes under its own name."""
+    return frozenset(
+        manager
+        for entry in fields.items(obj, "metadata", "managedFields")
+        if f"f:{HELM_RELEASE}" in fields.mapping(entry, "fieldsV1", "f:metadata", "f:annotations")
+        # Users set the annotation to let Helm adopt an object, and so does the re-creation of a deleted one.
+        and not (manager := fields.text(entry, "manager")).startswith("kubectl")
+        and manager not in (FIELD_MANAGER_EXECUTOR, FIELD_MANAGER_REVERT)
+    )
+
+
+def is_helm_manager(manager: str, embedders: Collection[str] = ()) -> bool:
+    """Return True if a field manager runs Helm. ``embedders`` are an object's ``list_helm_managers``."""
+    return "helm" in manager.lower() or manager in embedders
 
 
 def list_claims(pod: Object) -> list[str]:

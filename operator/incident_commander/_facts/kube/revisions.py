@@ -27,6 +27,8 @@ CHECKSUM_ANNOTATION = re.compile(
 )
 """Annotations that Helm charts, Kustomize and reloaders use to roll out ConfigMap or Secret changes."""
 
+_RELOADER_VARIABLE = re.compile(r"STAKATER_(\w+)_(SECRET|CONFIGMAP)")
+"""Reloader's default strategy puts an object's checksum into a variable that is named after it."""
 _NAMES_SECRET = re.compile(r"secret|credential|password", re.IGNORECASE)
 _NAMES_BUILD = re.compile(r"(?:^|[/._-])(?:git|commit|image|build)", re.IGNORECASE)
 
@@ -77,10 +79,22 @@ def normalise_template(template: dict[str, Any], *, content: bool = False) -> di
     meta = {key: value for key, value in fields.mapping(template, "metadata").items() if value is not None}
     annotations = {key: value for key, value in fields.mapping(meta, "annotations").items() if is_significant(key)}
     labels = {key: value for key, value in fields.mapping(meta, "labels").items() if key not in _HASHES}
+    spec = fields.mapping(template, "spec")
+    if not content and _read_checksum_variables(template):
+        spec = spec | {"containers": list(map(_drop_checksum_variables, spec["containers"]))}
+    return {"spec": spec, "metadata": {**meta, "annotations": annotations, "labels": labels}}
+
+
+def _read_checksum_variables(template: Object | None) -> dict[str, str]:
+    variables = (variable for c in fields.items(template, "spec", "containers") for variable in fields.items(c, "env"))
     return {
-        "spec": fields.mapping(template, "spec"),
-        "metadata": {**meta, "annotations": annotations, "labels": labels},
+        v["name"]: fields.text(v, "value") for v in variables if _RELOADER_VARIABLE.fullmatch(fields.text(v, "name"))
     }
+
+
+def _drop_checksum_variables(container: Object) -> Object:
+    env = [v for v in fields.items(container, "env") if not _RELOADER_VARIABLE.fullmatch(fields.text(v, "name"))]
+    return {key: value for key, value in (container | {"env": env}).items() if key != "env" or env}
 
 
 def has_same_template(first: Revision, other: Revision, *, content: bool = False) -> bool:
@@ -91,15 +105,29 @@ def has_same_template(first: Revision, other: Revision, *, content: bool = False
 
 
 def list_changed_checksums(old: Object | None, new: Object | None) -> list[str]:
-    """Return the annotations that show a changed ConfigMap or Secret between two pod templates."""
+    """Return the annotations and variables that show a changed ConfigMap or Secret between two pod templates."""
     before, after = (fields.strings(template, "metadata", "annotations") for template in (old, new))
     keys = (key for key in before | after if CHECKSUM_ANNOTATION.search(key) and not _NAMES_BUILD.search(key))
-    return [key for key in keys if before.get(key) != after.get(key)]
+    was, now = map(_read_checksum_variables, (old, new))
+    variables = [name for name in was | now if was.get(name) != now.get(name)]
+    return [*(key for key in keys if before.get(key) != after.get(key)), *variables]
 
 
-def names_secret(annotation: str) -> bool:
-    """Return True if a checksum annotation's key says that it covers a Secret."""
-    return bool(_NAMES_SECRET.search(annotation))
+def names_secret(checksum: str) -> bool:
+    """Return True if the name of a checksum's annotation or variable says that it covers a Secret."""
+    variable = _RELOADER_VARIABLE.fullmatch(checksum)
+    return variable[2] == "SECRET" if variable else bool(_NAMES_SECRET.search(checksum))
+
+
+def names_object(checksum: str, name: str) -> bool:
+    """Return True if the name of a checksum's annotation or variable contains an object's."""
+    variable = _RELOADER_VARIABLE.fullmatch(checksum)
+    return variable[1] == re.sub(r"[^A-Z0-9]+", "_", name.upper()) if variable else name in checksum
+
+
+def describe_checksum(checksum: str) -> str:
+    """Return a noun phrase, such as ``annotation checksum/config``."""
+    return f"{'variable' if _RELOADER_VARIABLE.fullmatch(checksum) else 'annotation'} {checksum}"
 
 
 def ends_with_restart(known: Sequence[Revision]) -> bool:

@@ -12,6 +12,7 @@ from incident_commander._core.consensus.canonical import compute_digest
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.cache import CachedObject, cached_per_version
+from incident_commander._facts.kube.ownership import is_helm_manager, list_helm_managers
 from incident_commander._facts.redaction.queue_settings import summarise_queue_settings
 from incident_commander._facts.text.addressing import (
     extract_address,
@@ -119,13 +120,17 @@ def applied_data(config_map: Object) -> dict[str, str]:
 
 
 def trim_managed_fields(kind: Kind, obj: Object) -> list[dict[str, Any]]:
-    """Reduce ``managedFields`` to managers and times, plus annotation and spec keys for a custom resource."""
+    """Reduce ``managedFields`` to managers and times, plus annotation and spec keys where they are needed.
+
+    Those are a custom resource's, and the keys that identify a program which embeds Helm.
+    """
     keys = ("manager", "operation", "time", "subresource")
     entries = fields.items(obj, "metadata", "managedFields")[:_MAX_EDITS]
     custom = kind not in _BUILT_IN_KINDS
+    embedders = {manager for manager in list_helm_managers(obj) if not is_helm_manager(manager)}
     return [
         {key: text[:253] for key in keys if (text := entry.get(key)) and isinstance(text, str)}
-        | (_summarise_owned_fields(entry) if custom else {})
+        | (_summarise_owned_fields(entry) if custom or fields.text(entry, "manager") in embedders else {})
         for entry in entries
     ]
 

@@ -6,7 +6,12 @@ from dataclasses import dataclass, field
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
-from incident_commander._facts.kube.ownership import HELM_NAMESPACE, get_helm_release
+from incident_commander._facts.kube.ownership import (
+    HELM_NAMESPACE,
+    get_helm_release,
+    is_helm_manager,
+    list_helm_managers,
+)
 
 ARGO_TRACKING, ARGO_LABEL = "argocd.argoproj.io/tracking-id", "argocd.argoproj.io/instance"
 ARGO_MANAGERS = frozenset({"argocd-controller", "argocd-application-controller"})
@@ -35,15 +40,16 @@ class Application:
     name: str
     release_namespace: str = field(default="", compare=False)
     """The namespace in which Helm stores the release."""
+    helm_managers: frozenset[str] = field(default=frozenset(), compare=False)
 
     def __str__(self) -> str:
         return f"{self.tool} {self.name}"
 
     def is_deployed_by(self, manager: str) -> bool:
-        """Return True if the field manager is the application's tool. Helm uses the name of its binary."""
+        """Return True if the field manager is the application's tool."""
         match self.tool:
             case Tool.HELM:
-                return "helm" in manager
+                return is_helm_manager(manager, self.helm_managers)
             case Tool.ARGO_CD:
                 return manager in ARGO_MANAGERS
         return self.tool is Tool.FLUX and manager == "kustomize-controller"
@@ -65,7 +71,7 @@ def find_application(obj: Object, manager: str = "") -> Application | None:
         Tool.NONE: next(filter(None, map(labels.get, _GROUPING_LABELS)), ""),
     }
     home = annotations.get(HELM_NAMESPACE) or namespace
-    marked = [Application(tool, namespace, name, home) for tool, name in names.items() if name]
+    marked = [Application(tool, namespace, name, home, list_helm_managers(obj)) for tool, name in names.items() if name]
     return next((each for each in marked if each.is_deployed_by(manager)), next(iter(marked), None))
 
 

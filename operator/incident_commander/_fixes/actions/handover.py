@@ -22,9 +22,9 @@ from incident_commander._facts.kube.managed_fields import (
     list_released_paths,
     owned_paths,
 )
+from incident_commander._facts.kube.ownership import is_helm_manager, list_helm_managers
 from incident_commander._fixes.actions.deployers.identify import (
     CLIENT_SIDE_KUBECTL,
-    HELM_MANAGERS,
     find_deployer,
     is_applier,
     list_configured_paths,
@@ -39,11 +39,6 @@ OPERATIONAL_KEYS = ("kubectl.kubernetes.io/restartedAt", *OWNERSHIP_PREFIXES)
 """Prefixes of labels and annotations with the same rule: pruning them would restart pods or end a GitOps pause."""
 
 _MANAGED_FIELDS = pointer("metadata", "managedFields")
-_CLIENT_SIDE_APPLIERS = HELM_MANAGERS | {CLIENT_SIDE_KUBECTL}
-"""These tools may switch to server-side apply, so fields are released for them too, but left unowned.
-
-kubectl conflicts with its own client-side entry on any field that differs from the last-applied annotation.
-"""
 _OWN, _FOREIGN, _RESTORES, _SECONDARY = "f:own", "f:foreign", "f:restores", "f:secondary"
 _OPEN_MAPS = frozenset({"f:annotations", "f:labels", "f:data", "f:resources", "f:limits", "f:requests"})
 """Maps whose members are independent of each other, unlike those of a probe."""
@@ -92,7 +87,7 @@ def handover_patch(current: Object, *, recreated: bool = False) -> JSONPatch:
     owners = [entry for entry in entries if is_applier(entry)]
     written = executor_paths(current)
     pending = any(PENDING in fields.mapping(owner, "fieldsV1") for owner in owners)
-    client_side = any(fields.text(entry, "manager") in _CLIENT_SIDE_APPLIERS for entry in entries)
+    client_side = _has_client_side_applier(current)
     if not pending and not (written and (owners or client_side or recreated)):
         return []
     retained = {path for entry in entries if not is_writer(entry) for path in owned_paths(entry)}
@@ -166,3 +161,13 @@ def _is_adopted(path: FieldPath, own: set[FieldPath], foreign: set[FieldPath], *
 
 def _list_prefixes(paths: set[FieldPath]) -> set[FieldPath]:
     return {path[:length] for path in paths for length in range(len(path) + 1)}
+
+
+def _has_client_side_applier(obj: Object) -> bool:
+    """Return True for Helm and kubectl apply, which may switch to server-side apply.
+
+    Fields are released for them too, but left unowned: kubectl conflicts with its own client-side entry on any field
+    that differs from the last-applied annotation.
+    """
+    managers = (fields.text(entry, "manager") for entry in fields.items(obj, "metadata", "managedFields"))
+    return any(name == CLIENT_SIDE_KUBECTL or is_helm_manager(name, list_helm_managers(obj)) for name in managers)

@@ -8,7 +8,6 @@ from incident_commander._facts.kube.managed_fields import FieldPath, owned_paths
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR, FIELD_MANAGER_REVERT
 
 CLIENT_SIDE_KUBECTL = "kubectl-client-side-apply"
-HELM_MANAGERS = frozenset({"helm", "helm-controller"})
 _DECLARE_NOTHING = frozenset(
     {"", FIELD_MANAGER_EXECUTOR, FIELD_MANAGER_REVERT, "kube-controller-manager", "kubectl-rollout"}
 )

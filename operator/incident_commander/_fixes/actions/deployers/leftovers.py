@@ -9,7 +9,7 @@ from incident_commander._core.ports import Object, Version
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.content import get_content
 from incident_commander._facts.kube.managed_fields import is_writer, owned_paths, released_paths
-from incident_commander._facts.kube.ownership import get_helm_release
+from incident_commander._facts.kube.ownership import get_helm_release, is_helm_manager, list_helm_managers
 from incident_commander._facts.kube.revisions import REVISION_ANNOTATION
 from incident_commander._facts.redaction.outbound import redact
 from incident_commander._facts.redaction.settings import mask_field
@@ -19,7 +19,6 @@ from incident_commander._fixes.actions.authorship import list_overwritten_author
 from incident_commander._fixes.actions.deployers.cleanup import Manifest, build_undo_patch, iter_leftovers
 from incident_commander._fixes.actions.deployers.identify import (
     CLIENT_SIDE_KUBECTL,
-    HELM_MANAGERS,
     find_deployer,
     find_previous_applier,
     is_applier,
@@ -40,7 +39,7 @@ MAX_LEFTOVERS_LENGTH = 8192
 """The bound of ``StepRecord.leftovers``."""
 _MAX_MESSAGE_LENGTH, _MAX_NOTE_LENGTH = 1024, 800
 _STORAGE = ("spec", "resources", "requests", "storage")
-_APPLY_MANAGERS = HELM_MANAGERS | {CLIENT_SIDE_KUBECTL, "kubectl", "kustomize-controller", "argocd-controller"}
+_APPLY_MANAGERS = {CLIENT_SIDE_KUBECTL, "kubectl", "kustomize-controller", "argocd-controller"}
 _MAY_CONFLICT = re.compile(
     r"/spec/(.*/)?(ports|volumeMounts|resources/.+|(s|updateS)trategy/.+|(volumes|postStart|preStop|valueFrom)/\w+"
     r"|env/value(From)?|\w+Probe/(exec|grpc|httpGet|tcpSocket))$"
@@ -90,7 +89,8 @@ def describe_leftovers(kind: Kind, before: Object, after: Object, reverted: Iter
 
 def describe_recreation(versions: Sequence[Version]) -> str:
     """Warn if a deployment tool loses its record of the fields of a re-created object. Empty otherwise."""
-    if find_previous_applier(versions) or _APPLY_MANAGERS.isdisjoint(list_authors(versions)):
+    is_applied = any(author in _APPLY_MANAGERS or is_helm_manager(author) for author in list_authors(versions))
+    if find_previous_applier(versions) or not is_applied:
         return ""
     return (
         f"The next deployment of {versions[0].kind.kind}/{versions[0].name} may keep fields that its manifest drops, "
@@ -129,7 +129,7 @@ def _reverts_other_client(obj: Object, deployer: Object, paths: Sequence[str]) -
 
 def _may_merge_client_side(obj: Object, deployer: Object) -> bool:
     """Return True for Helm 3 and kubectl apply. An entry without a time stands for an unknown version of Helm."""
-    if fields.text(deployer, "manager") in HELM_MANAGERS:
+    if is_helm_manager(fields.text(deployer, "manager"), list_helm_managers(obj)):
         return bool(get_helm_release(obj)) and not (is_applier(deployer) and fields.text(deployer, "time"))
     return bool(read_last_applied(obj)) and not is_applier(deployer)
 
@@ -138,7 +138,7 @@ def _describe_client_side(subject: str, kind: Kind, before: Object, after: Objec
     """Name the fields that Helm 3 or kubectl apply would keep, and the command that restores the earlier state."""
     is_builtin = kind != kinds.HTTP_ROUTE and ("." not in kind.group or kind.group.endswith(".k8s.io"))
     declared: Object | Manifest = read_last_applied(before)
-    if not declared or fields.text(deployer, "manager") in HELM_MANAGERS:
+    if not declared or is_helm_manager(fields.text(deployer, "manager"), list_helm_managers(before)):
         declared = Manifest.UNKNOWN if is_builtin else {}  # Helm 3 ignores the live state of a custom resource.
     old, new, root = get_content(kind, before), get_content(kind, after), f"/{kind.kind}"
     kept = list(iter_leftovers(old, new, declared, root))

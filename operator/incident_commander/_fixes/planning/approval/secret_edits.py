@@ -6,7 +6,12 @@ from typing import NamedTuple
 
 from incident_commander._facts.kube import fields, pods
 from incident_commander._facts.kube.mounts import get_sources
-from incident_commander._facts.kube.revisions import list_changed_checksums, names_secret, pods_of_revision
+from incident_commander._facts.kube.revisions import (
+    describe_checksum,
+    list_changed_checksums,
+    names_secret,
+    pods_of_revision,
+)
 from incident_commander._facts.workloads.pod_history import find_start, may_have_served
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.edits import MAX_EDIT_AGE
@@ -82,9 +87,8 @@ def explain_unrestored_secret(write: Write) -> str | None:
         {key for old, new in pairs for key in list_changed_checksums(read_template(old), read_template(new))}
     )
     if key := next((key for key in changed if names_secret(key)), None):
-        return (
-            f"annotation {key} changed, so {format_secrets(secrets)} may have too, and the revert does not restore it"
-        )
+        changed_too = f"{describe_checksum(key)} changed, so {format_secrets(secrets)} may have too"
+        return f"{changed_too}, and the revert does not restore it"
     return None
 
 

@@ -7,7 +7,7 @@ from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.authors import last_alteration
 from incident_commander._facts.kube.mounts import read_by
-from incident_commander._facts.kube.ownership import HELM_RELEASE, Objects
+from incident_commander._facts.kube.ownership import HELM_RELEASE, Objects, is_helm_manager, list_helm_managers
 from incident_commander.api import kinds
 from incident_commander.api.names import ANNOTATION_ROLLBACK
 
@@ -66,7 +66,7 @@ def trim_object(kind: kinds.Kind, obj: Object) -> Object:
         return {"metadata": _pick(metadata, "name", "resourceVersion"), "editedAt": edit and edit.at}
     if kind == kinds.JOB:
         return {"metadata": _pick(metadata, "name", "uid", "creationTimestamp", "ownerReferences")}
-    annotations = fields.strings(metadata, "annotations")
+    annotations, embedders = fields.strings(metadata, "annotations"), list_helm_managers(obj)
     sources = read_by(fields.mapping(spec, "template", "spec")) if kind in WORKLOAD_KINDS else {}
     return kind.body(
         metadata={
@@ -74,7 +74,7 @@ def trim_object(kind: kinds.Kind, obj: Object) -> Object:
             "annotations": {
                 key: text for key, text in annotations.items() if "/revision" in key or key in _ANNOTATIONS
             },
-            "managedFields": [_trim_manager(entry) for entry in fields.items(metadata, "managedFields")],
+            "managedFields": [_trim_manager(entry, embedders) for entry in fields.items(metadata, "managedFields")],
         },
         spec={**spec, "template": {"metadata": _trim_template(fields.mapping(spec, "template", "metadata"))}},
         status=status,
@@ -108,10 +108,10 @@ def _is_relevant_condition(condition: Object) -> bool:
     return condition.get("type") == "Ready" or condition.get("reason") == "Unschedulable"
 
 
-def _trim_manager(entry: Object) -> Object:
-    """Keep who wrote and when. Tools that embed Helm use their own name, but own Helm's annotation."""
-    name, owned = fields.text(entry, "manager"), fields.mapping(entry, "fieldsV1", "f:metadata", "f:annotations")
-    is_helm = HELM_MANAGER in name.lower() or f"f:{HELM_RELEASE}" in owned
+def _trim_manager(entry: Object, embedders: Collection[str]) -> Object:
+    """Keep who wrote and when."""
+    name = fields.text(entry, "manager")
+    is_helm = is_helm_manager(name, embedders)
     return {"manager": HELM_MANAGER if is_helm else name, **_pick(entry, "time", "subresource")}
 
 
