@@ -233,6 +233,7 @@
   resources:
     - configmaps
     - events
+    - horizontalpodautoscalers.autoscaling
     - httproutes.gateway.networking.k8s.io
     - ingresses.networking.k8s.io
     - jobs.batch
