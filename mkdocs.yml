@@ -32,6 +32,7 @@ nav:
       - benchmarks.md
   - Guides:
       - policies.md
+      - ci.md
       - runbooks.md
       - gitops.md
       - notifications.md

@@ -16,6 +16,13 @@ charts/incident-commander/README.md:
 docs/architecture.md:
   "incident-commander demo --seed 4686":
     runs: tests/unit/cli/test_demo.py
+docs/ci.md:
+  "kubectl create rolebinding deployer-reads-incidents -n shop --clusterrole=incident-viewer --serviceaccount=shop:deployer":
+    runs: tests/functional/cli/test_command_line.py
+    reason: the viewer's role is tested there with other bindings
+  "helm upgrade shop ./chart -n shop --set rollback=never":
+    runs: tests/functional/deployments/test_helm_rollback.py
+    reason: the annotation is tested there with another chart
 docs/console.md:
   "incident-commander console":
     runs: tests/unit/cli/test_console.py

@@ -15,7 +15,7 @@ from incident_commander._facts.releases.verdict import Analysis, Baseline, Reaso
 from incident_commander.api.meta import format_time
 
 _TIME = "%Y-%m-%d %H:%M:%S UTC"
-_STYLES = {Verdict.GOOD: "bold green", Verdict.REGRESSED: "bold red"}
+_STYLES = {Verdict.GOOD: "bold green", Verdict.REGRESSED: "bold red", Verdict.REVERTED: "bold red"}
 _ADVICE = {
     Reason.NO_METRICS: "run `incident-commander doctor` to check the request metrics",
     Reason.UNRELIABLE_METRICS: "correct this, then check the request metrics with `incident-commander doctor`",
@@ -82,6 +82,7 @@ def to_json(release: Release | None, analysis: Analysis) -> dict[str, object]:
         "verdict": analysis.verdict.value,
         "reason": analysis.reason.value,
         "message": analysis.message,
+        "incident": analysis.incident or None,
         "change": release and release.description,
         "replicaSet": (release and release.replica_set) or None,
         "startedAt": release and format_time(release.at),

@@ -31,13 +31,15 @@ class ExitCode(enum.IntEnum):
     WRONG_POLICY = 7
     """notify --dry-run: a NotificationPolicy is invalid, for example because of an unknown destination."""
     REGRESSED = 8
-    """release status: the release raised errors or latency. revert, propose: no recovery was verified."""
+    """release status: the deployment did harm or failed. revert, propose: no recovery was verified."""
     REFUSED = 9
     """propose: the operator refused the fix or its undo."""
     REJECTED = 10
     """propose: the fix was rejected, withdrawn or not approved in time."""
     UNDONE = 11
     """propose: the fix was applied and undone."""
+    REVERTED = 12
+    """release status: the operator reverted the deployment, or a part of it."""
 
 
 class CommandError(errors.IncidentCommanderError):

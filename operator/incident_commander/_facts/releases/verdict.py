@@ -17,6 +17,8 @@ class Verdict(enum.StrEnum):
     GOOD = "Good"
     REGRESSED = "Regressed"
     NOT_JUDGED = "NotJudged"
+    REVERTED = "Reverted"
+    """The operator has taken back a part of the deployment."""
 
 
 class Reason(enum.StrEnum):
@@ -41,6 +43,8 @@ class Reason(enum.StrEnum):
     DEPENDENCY_DEGRADED = "DependencyDegraded"
     INCONCLUSIVE = "Inconclusive"
     TIMEOUT = "Timeout"
+    INCIDENT = "Incident"
+    RECORDED = "RecordedByOperator"
 
 
 class Baseline(enum.StrEnum):
@@ -88,6 +92,8 @@ class Analysis:
     """Set on a finding: why it decides no verdict."""
     findings: tuple[Analysis, ...] = ()
     """The first degradation of each kind that the detector reports although it decides no verdict."""
+    incident: str = ""
+    """The name of the Incident that the verdict comes from."""
 
     @property
     def is_reportable(self) -> bool:

@@ -1,13 +1,13 @@
 """Follow a workload's latest change until it has a verdict."""
 
+from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from datetime import timedelta
 
-from incident_commander._core.ports import Metrics, Object
+from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.revisions import list_revisions, normalise_template
 from incident_commander._facts.kube.rollouts import is_generation_observed
-from incident_commander._facts.releases.gather import analyse_release
 from incident_commander._facts.releases.release import MAX_ANALYSIS, Release, list_releases, list_workload_changes
 from incident_commander._facts.releases.verdict import Analysis, Reason, Verdict
 from incident_commander._facts.snapshot.evidence import Evidence, build_target_ref
@@ -17,7 +17,7 @@ _MAX_RELOAD_DELAY = timedelta(minutes=2)
 
 
 async def poll_release(
-    metrics: Metrics, evidence: Evidence, workload: Object, followed: Release | None
+    analyse: Callable[[Release], Awaitable[Analysis]], evidence: Evidence, workload: Object, followed: Release | None
 ) -> tuple[Release | None, Analysis]:
     """Judge the latest release, or the rollout that the previous poll returned as ``followed``."""
     releases = list_releases(evidence, workload, MAX_ANALYSIS * (2 if followed else 1))
@@ -32,12 +32,11 @@ async def poll_release(
     else:
         message = "no rollout or ConfigMap edit replaced an earlier version in the last 30 minutes"
         return None, Analysis(Verdict.NOT_JUDGED, Reason.NO_RELEASE, message)
-    analysis = await analyse_release(metrics, evidence, release)
+    analysis = await analyse(release)
     health = assess_workload_health(build_target_ref(workload), evidence.objects, since=release.at)
-    if analysis.reason is Reason.ROLLOUT_INCOMPLETE and health.failed:
-        analysis = replace(analysis, verdict=Verdict.NOT_JUDGED, message="the rollout exceeded its progress deadline")
-    elif analysis.reason in (Reason.NO_METRICS, Reason.UNRELIABLE_METRICS) and health.failed:
-        analysis = replace(analysis, verdict=Verdict.NOT_JUDGED)
+    if health.failed and analysis.reason in (Reason.ROLLOUT_INCOMPLETE, Reason.NO_METRICS, Reason.UNRELIABLE_METRICS):
+        message = "the rollout exceeded its progress deadline"
+        analysis = replace(analysis, verdict=Verdict.REGRESSED, reason=Reason.ROLLOUT_INCOMPLETE, message=message)
     return release, analysis
 
 
