@@ -224,6 +224,8 @@ incidents:
 coordinator:
   # -- Number of replicas. Uses leader election; a standby takes over within 25 s of a node failure.
   replicas: 1
+  # -- Your longest helm --timeout. A fix waits this long for an upgrade whose state kube-state-metrics does not show.
+  helmTimeoutSeconds: 300
   # -- Resource requests and limits.
   resources:
     requests: {cpu: 100m, memory: 128Mi}
@@ -309,10 +311,6 @@ scanner:
 
 # The detector opens Incidents without waiting for an alert, except where a policy sets detection to Alerts.
 detector:
-  # -- How long to leave a Helm upgrade to roll back by itself. Set it to your longest --timeout.
-  helmTimeoutSeconds: 300
-  # -- Wait only for Helm upgrades that are still pending. This grants the detector list and watch on all Secrets.
-  readHelmReleases: false
   # -- Resource requests and limits.
   resources:
     requests: {cpu: 100m, memory: 192Mi}

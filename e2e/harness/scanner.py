@@ -60,10 +60,9 @@ async def prepare_scanner(
             await program.end()
 
 
-def render_detector_rbac(*, read_helm_releases: bool = False) -> list[Json]:
+def render_detector_rbac() -> list[Json]:
     """Render the chart's ServiceAccount and RBAC objects for the detector."""
-    setting = f"--set=detector.readHelmReleases={json.dumps(read_helm_releases)}"
-    text = template(setting, "--show-only=templates/rbac/detector.yaml")
+    text = template("--show-only=templates/rbac/detector.yaml")
     return list(filter(None, yaml.safe_load_all(text)))
 
 
@@ -74,14 +73,13 @@ async def run_detector(
     alertmanager: str,
     log: Path,
     *,
-    read_helm_releases: bool = False,
     prometheus: str = "",
 ) -> AsyncIterator[Program]:
     """Run a ready detector with the chart's RBAC while the block runs. The gateway must be a local process.
 
     A ``prometheus`` URL enables release and change analysis.
     """
-    await api.apply(render_detector_rbac(read_helm_releases=read_helm_releases))
+    await api.apply(render_detector_rbac())
     with tempfile.TemporaryDirectory() as directory:
         folder, address = Path(directory), f"127.0.0.1:{free_port()}"
         identities = await Identities.of_current_cluster(api, folder)
@@ -93,7 +91,6 @@ async def run_detector(
             "PROMETHEUS_URL": prometheus,
             "SCANNER_GATEWAY_URL": gateway,
             "SCANNER_TOKEN_FILE": folder / "token",
-            "DETECTOR_HELM_RELEASES": json.dumps(read_helm_releases),
         }
         environment = {PREFIX + name: str(value) for name, value in settings.items()}
         program = Program("detector", [str(PROGRAMS / "incident-commander"), "detector"], environment, log)

@@ -25,6 +25,8 @@ _REMOVED = {
     "CHANGES": "the change journal is always on",
     "DETECTOR_CHANGE_ANALYSIS": _DETECTION_STEP,
     "DETECTOR_ENABLED": _DETECTION_STEP,
+    "DETECTOR_HELM_RELEASES": "the coordinator reads a release's state from kube-state-metrics",
+    "DETECTOR_HELM_TIMEOUT_SECONDS": f"set {PREFIX}HELM_TIMEOUT_SECONDS for the coordinator",
     "DETECTOR_RELEASE_ANALYSIS": _DETECTION_STEP,
     "EXECUTOR_READ_ONLY": f"if it was true, set {PREFIX}PRESET=observe",
     "FIX_PROPOSALS": "to accept no proposed fix, bind no user to the ClusterRole incident-proposer",
@@ -214,10 +216,8 @@ class Settings:
     """SCANNER_TOKEN_FILE: File with the token of the scanner's or detector's ServiceAccount."""
     scanner_ca_file: Path | None = field(default=None, kw_only=True)
     """SCANNER_CA_FILE: The gateway's certificate or its CA (PEM). Defaults to the public CAs."""
-    detector_helm_timeout_seconds: int = field(default=300, kw_only=True)
-    """DETECTOR_HELM_TIMEOUT_SECONDS: How long the detector leaves a Helm upgrade to roll back by itself."""
-    detector_helm_releases: bool = field(default=False, kw_only=True)
-    """DETECTOR_HELM_RELEASES: ``true`` reads the status of Helm releases from the labels of their Secrets."""
+    helm_timeout_seconds: int = field(default=300, kw_only=True)
+    """HELM_TIMEOUT_SECONDS: How long a fix waits for a Helm upgrade whose state Prometheus does not show."""
     gitops_repositories: str | None = field(default=None, kw_only=True)
     """GITOPS_REPOSITORIES: JSON list of the repositories that the executor may use, each with its namespaces."""
     gitops_credentials_dir: Path | None = field(default=None, kw_only=True)
@@ -309,10 +309,7 @@ class Settings:
             gitops_max_pause_seconds=_parse_seconds(
                 "GITOPS_MAX_PAUSE_SECONDS", text("GITOPS_MAX_PAUSE_SECONDS") or "14400"
             ),
-            detector_helm_timeout_seconds=_parse_seconds(
-                "DETECTOR_HELM_TIMEOUT_SECONDS", text("DETECTOR_HELM_TIMEOUT_SECONDS") or "300"
-            ),
-            detector_helm_releases=one_of("DETECTOR_HELM_RELEASES", "false", "true") == "true",
+            helm_timeout_seconds=_parse_seconds("HELM_TIMEOUT_SECONDS", text("HELM_TIMEOUT_SECONDS") or "300"),
             notify_links=_build_console_link(text("CONSOLE_URL"))
             | _parse_pairs("NOTIFY_LINKS", text("NOTIFY_LINKS"), "Dashboard=https://grafana.example/d/1"),
             health_bind=Address.parse(text("HEALTH_BIND") or "0.0.0.0:8081", "HEALTH_BIND"),

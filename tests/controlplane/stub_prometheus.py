@@ -16,7 +16,7 @@ from typing import Self
 class StubPrometheus:
     """Answers ``up`` with 1 and ``ALERTS`` with what is in ``firing``: (alertname, namespace, deployment).
 
-    A range of ``ALERTS`` also has what fired before.
+    A range of ``ALERTS`` also has what fired before. A range query that contains a key of ``ranges`` gets its series.
     ``broken = True`` makes it answer 503, like a Prometheus that is starting.
     """
 
@@ -24,6 +24,7 @@ class StubPrometheus:
         self.firing: set[tuple[str, str, str]] = set()
         self.broken = False
         self.asked: list[str] = []
+        self.ranges: dict[str, list[dict[str, object]]] = {}
         self._fired: dict[tuple[str, str, str], float] = {}
         """Of each alert, when it was first and last seen to fire."""
         stub = self
@@ -91,7 +92,7 @@ class StubPrometheus:
 
     def history(self, query: str, end: float, step: float) -> list[dict[str, object]]:
         """The range vector for a query: the last point at which each alert fired, in whole steps before ``end``."""
-        found: list[dict[str, object]] = []
+        found = [series for key, matrix in list(self.ranges.items()) if key in query for series in matrix]
         for alert in _selected(query, self._fired):
             since = 0 if alert in self.firing else max(1, math.ceil((end - self._fired[alert]) / step))
             found.append({"metric": _labels(alert), "values": [[end - since * step, "1"]]})

@@ -203,6 +203,7 @@ class House:
         environment = {
             "INCIDENT_COMMANDER_KUBECONFIG": str(self.plane.kubeconfig_for(account)),
             "INCIDENT_COMMANDER_DISABLED_ACTIONS": "",
+            "INCIDENT_COMMANDER_HELM_TIMEOUT_SECONDS": "1",
             "INCIDENT_COMMANDER_PROMETHEUS_URL": self.prometheus_url,
             bind: f"127.0.0.1:{self.ports[name]}",
         }

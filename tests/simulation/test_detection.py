@@ -123,13 +123,6 @@ async def test_every_matching_policy_must_opt_in(match):
     assert await shop.inject(CRASHING, 90) == []
 
 
-async def test_helm_has_until_its_timeout_to_roll_back():
-    shop = Shop("helm")
-    assert await shop.inject(CRASHING, 320) == []
-    (incident,) = await shop.wait(50)
-    assert incident.status.phase is Phase.VERIFYING
-
-
 async def test_a_silence_defers_detection_and_later_pauses_paging():
     shop, silence = Shop(mode=Mode.OBSERVE), {"alertname": "KubePodCrashLooping", "namespace": "shop"}
     shop.world.alertmanager.silences = [silence]

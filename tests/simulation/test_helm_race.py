@@ -1,14 +1,14 @@
-"""A fix does not wait for Helm while no pod serves, so it can race with Helm's rollback."""
+"""No fix races a Helm command that is waiting, and none waits for one that has finished."""
 
 import pytest
 
+from incident_commander._adapters.destinations.content import build_content
 from incident_commander.api.incident import Outcome, Phase, StepOutcome
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_rehearsal._campaign.manifests import get_template
 from incident_rehearsal._campaign.steps import Behave, Edit, Release
 from incident_rehearsal._campaign.workload import crash, fail_probes
-from incident_rehearsal._simulator.detection import DETECTOR
 from incident_rehearsal._simulator.system import build_policy
 from tests.simulation.test_detection import Shop
 
@@ -36,42 +36,61 @@ def roll_back(shop):
     shop.web.restore_template(shop.web.original, "helm")
 
 
-async def test_a_total_outage_is_fixed_without_waiting_for_helm_or_paging():
-    shop = build_shop("recreate")
+@pytest.mark.parametrize("traits", [(), ("recreate",)], ids=["old pods serve", "total outage"])
+async def test_an_upgrade_that_nobody_waits_for_is_fixed_at_once_and_the_command_is_given(traits):
+    shop = build_shop(*traits)
     (incident,) = await shop.inject(CRASHING, 90)
     assert incident.status.phase is Phase.VERIFYING, incident.status.message
     (incident,) = await shop.wait(400)
     pager = shop.system.destinations["pager"]
     assert (incident.status.outcome, pager.pages_opened) == (Outcome.REMEDIATED, 0)
     assert pager.events == ["Acting", "Ended"]
-    assert pager.notices[-1].wanted.count("may now report success") == 1
+    assert "helm rollback store -n shop" in build_content(pager.notices[-1]).text()
+    assert "report success" not in repr(pager.notices)
 
 
-async def test_a_fix_long_after_the_upgrade_mentions_no_waiting_command():
-    shop = build_shop("recreate")
-    shop.system.engine.stop(DETECTOR)
-    await shop.inject(CRASHING, 1000)
-    shop.system.engine.start(DETECTOR)
-    (incident,) = await shop.wait(600)
-    assert "Helm release store still has the wrong values" in incident.status.message
-    assert "report success" not in shop.system.destinations["pager"].notices[-1].wanted
-
-
-@pytest.mark.parametrize("kind", ["Deployment", "StatefulSet"])
-async def test_helm_keeps_its_time_while_a_pod_serves(kind):
-    shop = build_shop(kind=kind)
-    await shop.inject(CRASHING, 320)
-    assert (shop.web.count_endpoints() > 0, list_writes(shop)) == (True, [])
+async def start_waiting_upgrade(*traits, seconds):
+    shop = build_shop(*traits)
     await shop.wait(60)
-    assert list_writes(shop)
+    shop.world.helm.wait("shop", "store")
+    (incident,) = await shop.inject(CRASHING, seconds)
+    assert (incident.status.phase, list_writes(shop)) == (Phase.PENDING, [])
+    assert [entry.reason for entry in incident.status.timeline].count(Reason.AWAITING_ROLLBACK) == 1
+    return shop
 
 
-async def test_the_wait_ends_when_the_last_pod_stops_serving():
-    shop = build_shop(kind="StatefulSet")
-    (incident,) = await shop.inject(CRASHING, 180)
-    assert incident.status.timeline[-1].reason == Reason.AWAITING_ROLLBACK
-    (incident,) = await shop.inject([Behave(fail_probes(), scope="running")], 110)
-    assert incident.status.phase is not Phase.PENDING, incident.status.message
+@pytest.mark.parametrize(("traits", "pages"), [((), 0), (("recreate",), 1)], ids=["old pods serve", "total outage"])
+async def test_a_waiting_command_is_not_raced_and_only_an_outage_pages_meanwhile(traits, pages):
+    shop = await start_waiting_upgrade(*traits, seconds=600)
+    assert shop.system.destinations["pager"].pages_opened == pages
+    shop.world.helm.finish("shop", "store", has_failed=True)
+    await shop.wait(90)
+    assert list_writes(shop) == [StepOutcome.APPLIED]
+
+
+async def test_helms_own_rollback_ends_the_wait_without_a_write():
+    shop = await start_waiting_upgrade(seconds=300)
+    shop.world.helm.finish("shop", "store", has_failed=True)
+    roll_back(shop)
+    (incident,) = await shop.wait(600)
+    assert (incident.status.outcome, list_writes(shop)) == (Outcome.SELF_HEALED, [])
+    assert shop.system.destinations["pager"].pages_opened == 0
+
+
+async def test_a_killed_command_is_not_awaited_for_ever():
+    shop = await start_waiting_upgrade(seconds=900)
+    await shop.wait(120)
+    assert list_writes(shop) == [StepOutcome.APPLIED]
+
+
+async def test_without_helms_records_its_timeout_is_awaited():
+    shop = build_shop("recreate")
+    del shop.world.prometheus.exporters["helm"]
+    await shop.wait(330)
+    await shop.inject(CRASHING, 320)
+    assert list_writes(shop) == []
+    await shop.wait(40)
+    assert list_writes(shop) == [StepOutcome.APPLIED]
 
 
 async def test_a_canary_controller_keeps_its_time_although_no_pod_serves():

@@ -4395,8 +4395,8 @@ spec:
                                   maxLength: 256
                                 helmMayBeWaiting:
                                   description: >-
-                                    True if Helm wrote those values at most 15 minutes earlier. A command that waits may then
-                                    report success.
+                                    Only in records of earlier releases: whether Helm had written those values in the previous
+                                    15 minutes.
                                   type: boolean
                                 leftovers:
                                   description: >-

@@ -5,6 +5,8 @@ changes.enabled: The change journal is always on, so more changes can be reverte
 detector.changeAnalysis: "It runs if prometheus.url is set. To turn it off, set detection: Alerts in each existing RemediationPolicy."
 detector.enabled: "The detector always runs. To turn it off, set detection: Alerts in each existing RemediationPolicy."
 detector.ignoreSilences: Silences apply if notifications.alertmanagerUrl or alertPolling.url is set.
+detector.helmTimeoutSeconds: "Set coordinator.helmTimeoutSeconds to the same number."
+detector.readHelmReleases: "A release's state now comes from kube-state-metrics, without access to Secrets."
 detector.releaseAnalysis: "It runs if prometheus.url is set. To turn it off, set detection: Alerts in each existing RemediationPolicy."
 executor.readOnly: "If it was true, you must set preset: observe, or the executor gets permission to write to workloads."
 fixProposals.enabled: Fixes can be proposed unless the preset is observe. To accept none, bind no user to the ClusterRole incident-proposer, and delete autoProposers from your RemediationPolicies.

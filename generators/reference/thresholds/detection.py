@@ -5,6 +5,7 @@ from incident_commander._adapters.prometheus import alert_polling, alertmanager_
 from incident_commander._facts.collect.release_growth import load
 from incident_commander._facts.forecasting import catalogue, comparison, history, revision_growth, runway
 from incident_commander._facts.intake import correlate, draft, polling, predictions
+from incident_commander._facts.metrics import helm_records
 from incident_commander._facts.metrics.requests import rejections
 from incident_commander._facts.metrics.requests.sources import RequestSignal
 from incident_commander._facts.metrics.service import statistics as service_statistics
@@ -66,10 +67,10 @@ def _describe_detector() -> Section:
             ("Short hold before an alert", symptoms.RETRY_HOLD),
             ("Long hold before an alert, for failures that often pass", symptoms.TRANSIENT_HOLD),
             ("Longest wait for a dependency that is starting or down", symptoms._MAX_DEPENDENCY_WAIT),
-            ("Lost capacity is left to Helm or a canary controller without an alert for", detector._ROLLBACK_HOLD),
-            ("Margin after Helm's timeout", rollbacks._ROLLBACK_DELAY),
-            ("Longest wait for a pending Helm release, unless Helm's timeout is longer", rollbacks._MAX_PENDING),
-            ("Margin after a canary's progress deadline", rollbacks._CANARY_INTERVAL + rollbacks._ROLLBACK_DELAY),
+            ("Lost capacity is left to a canary controller without an alert for", detector._ROLLBACK_HOLD),
+            ("Margin after Helm's timeout", helm_records.ROLLBACK_DELAY),
+            ("Longest wait for a pending Helm release, unless Helm's timeout is longer", helm_records.MAX_PENDING),
+            ("Margin after a canary's progress deadline", rollbacks._CANARY_INTERVAL + helm_records.ROLLBACK_DELAY),
             ("Flagger's assumed progress deadline", duration(rollbacks._DEFAULT_PROGRESS_DEADLINE_SECONDS)),
             ("A failure that healed by itself delays later alerts if it lasted at most", recurrences.MAX_LENGTH),
             ("Such a failure delays alerts for the next", recurrences._MAX_RECORD_AGE),

@@ -503,7 +503,7 @@ class StepRecord(Model):
     helm_release: ShortText | None = None
     """The Helm release whose values this step overrides. Its next upgrade may undo the step."""
     helm_may_be_waiting: bool | None = None
-    """True if Helm wrote those values at most 15 minutes earlier. A command that waits may then report success."""
+    """Only in records of earlier releases: whether Helm had written those values in the previous 15 minutes."""
     leftovers: Annotated[str, Field(max_length=8192)] | None = None
     """The fields of this step that the object's next deployment keeps, and the command that removes them."""
     job: PlannedJob | None = None

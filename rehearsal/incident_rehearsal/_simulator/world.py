@@ -28,6 +28,7 @@ from incident_rehearsal._simulator.controllers.rollouts import RolloutController
 from incident_rehearsal._simulator.controllers.scheduler import Scheduler
 from incident_rehearsal._simulator.controllers.stateful_sets import StatefulSetController
 from incident_rehearsal._simulator.faults import Faults
+from incident_rehearsal._simulator.helm import HelmRecords
 from incident_rehearsal._simulator.kubelet.kubelet import Kubelet
 from incident_rehearsal._simulator.objects import kube_time, name_of, namespace_of
 from incident_rehearsal._simulator.prometheus.alertmanager import Alertmanager
@@ -90,6 +91,8 @@ class World:
             interval_seconds=scrape_seconds or (SCRAPE_SECONDS if target_labels else 15.0),
             target_labels=target_labels,
         )
+        self.helm = HelmRecords(self.api.store)
+        self.prometheus.exporters["helm"] = self.helm.scrape
         self._latency = random.Random(f"latency/{seed}")
         for name in ("default", "kube-system", OPERATOR_NAMESPACE):
             self.add_namespace(name)

@@ -17,12 +17,11 @@ from tests.ports import free_port
 
 @pytest.fixture
 def detector(house: House, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
-    apply_manifests(house.plane, render_detector_rbac(read_helm_releases=True))
+    apply_manifests(house.plane, render_detector_rbac())
     request = house.plane.request("POST", kinds.SERVICE_ACCOUNT.path(OPERATOR_NAMESPACE, "detector") + "/token", {})
     (token := house.folder / "detector.token").write_text(request["status"]["token"])
     monkeypatch.setitem(house.settings, f"{PREFIX}SCANNER_GATEWAY_URL", f"http://127.0.0.1:{house.ports['gateway']}")
     monkeypatch.setitem(house.settings, f"{PREFIX}SCANNER_TOKEN_FILE", str(token))
-    monkeypatch.setitem(house.settings, f"{PREFIX}DETECTOR_HELM_RELEASES", "true")
     monkeypatch.setitem(house.ports, "detector", free_port())
     house.start("detector")
     yield

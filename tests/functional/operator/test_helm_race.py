@@ -1,116 +1,101 @@
-"""A revert races with a real Helm command that is waiting for the broken release."""
+"""No fix is planned while a real Helm command waits for the broken release, and none waits after it has ended."""
 
-import subprocess
-from collections.abc import Iterator
-from contextlib import contextmanager
-from pathlib import Path
+import threading
+import time
+from collections import defaultdict
 
 import pytest
 
-from incident_commander._core.ports import Object
+from incident_commander._facts.metrics.secret_versions import SCRAPE_LAG
 from incident_commander.api import kinds
 from tests.functional.deployments.tools import Deployer
-from tests.functional.house import COMMAND, House, writes_to
+from tests.functional.house import writes_to
 from tests.functional.operator.test_detection import detector  # noqa: F401
 
 pytestmark = [pytest.mark.usefixtures("detector"), pytest.mark.parametrize("tool", ["helm-3", "helm-4"])]
 ROLLBACK_FLAGS = {"helm-3": "--atomic", "helm-4": "--rollback-on-failure"}
-REQUESTS_PER_FIX = 2
-"""The patch, and the handover of its fields to Helm's field manager."""
+TIMEOUT = f"--timeout={SCRAPE_LAG.total_seconds() + 15:.0f}s"
+HOOK = kinds.CONFIG_MAP.body(metadata={"name": "announcement", "annotations": {"helm.sh/hook": "post-upgrade"}})
 
 
-def build_deployment(name: str, image: str) -> Object:
-    template = {"metadata": {"labels": {"app": name}}, "spec": {"containers": [{"name": "app", "image": image}]}}
-    spec = {"selector": {"matchLabels": {"app": name}}, "strategy": {"type": "Recreate"}, "template": template}
-    return kinds.DEPLOYMENT.body(metadata={"name": name}, spec=spec | {"replicas": 1})
+def build_deployment(image):
+    template = {"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [{"name": "app", "image": image}]}}
+    spec = {"selector": {"matchLabels": {"app": "web"}}, "strategy": {"type": "Recreate"}, "template": template}
+    return kinds.DEPLOYMENT.body(metadata={"name": "web"}, spec=spec | {"replicas": 1})
 
 
 class Release:
-    """A healthy release in a namespace of its own.
+    """A release in a namespace of its own, under a policy that asks."""
 
-    The fake Prometheus cannot show that the earlier revision served, so the revert needs an approval.
-    """
-
-    def __init__(self, house: House, tool: str, folder: Path) -> None:
+    def __init__(self, house, tool, folder):
         self.house, self.namespace = house, f"race-{abs(hash(folder)) % 10**8}"
         self.helm = Deployer(tool, house.plane, self.namespace, folder)
         house.namespace(self.namespace)
         house.policy(self.namespace, self.namespace, mode="Approve", detection="Watch")
-        with self.helm.start_upgrade([build_deployment("web", "app:1")], "--wait") as command:
-            assert command.wait(120) == 0
         self.since = house.plane.audit_position()
 
-    @contextmanager
-    def break_web(self, *flags: str, others: tuple[Object, ...] = ()) -> Iterator[subprocess.Popen[str]]:
-        """Upgrade to a missing image, and approve its revert while Helm is waiting."""
-        with self.helm.start_upgrade([build_deployment("web", "app:missing"), *others], *flags) as command:
-            self.await_phase("AwaitingApproval")
-            assert command.poll() is None
-            name = self.house.incident(self.namespace)["metadata"]["name"]
-            self.helm.run(COMMAND, "approve", name, "-n", self.namespace, "--yes")
-            yield command
+    def list(self, kind):
+        return [obj["metadata"] for obj in self.house.plane.request("GET", kind.path(self.namespace))["items"]]
 
-    def await_phase(self, *phases: str) -> Object:
-        def read_status() -> Object | None:
-            status = (self.house.incident(self.namespace) or {}).get("status", {})
-            return status if status.get("phase") in phases else None
+    def scrape(self, prometheus, stopped):
+        """Export the versions of the Secrets, as kube-state-metrics does."""
+        points = defaultdict(list)
+        while not stopped.wait(2):
+            at = time.time()
+            for secret in self.list(kinds.SECRET):
+                points[secret["name"]].append([at, secret["resourceVersion"]])
+            matrix = [{"metric": {"secret": name}, "values": list(values)} for name, values in points.items()]
+            prometheus.ranges[f'namespace="{self.namespace}",secret=~"sh[.]helm'] = matrix
 
-        return self.house.wait(f"{self.namespace} in {phases}", read_status, seconds=180)
+    def break_web(self, *flags):
+        return self.helm.start_upgrade([build_deployment("app:missing"), HOOK], *flags)
 
-    def read_result(self) -> tuple[str, float, list[str]]:
-        """Return the running image, the number of the operator's fixes, and the status of each Helm revision."""
-        web = self.house.plane.request("GET", kinds.DEPLOYMENT.path(self.namespace, "web"))
-        assert web["metadata"]["annotations"]["deployment.kubernetes.io/revision"] == "3"  # One return, by either.
-        records = self.house.plane.request("GET", kinds.SECRET.path(self.namespace))["items"]
-        writes = list(writes_to(self.house.plane, self.namespace, "deployments", self.since))
-        statuses = [record["metadata"]["labels"]["status"] for record in records]
-        return web["spec"]["template"]["spec"]["containers"][0]["image"], len(writes) / REQUESTS_PER_FIX, statuses
+    def read_status(self):
+        return (self.house.incident(self.namespace) or {}).get("status", {})
 
+    def await_phase(self, *phases):
+        self.house.wait(f"{self.namespace} in {phases}", lambda: self.read_status().get("phase") in phases, seconds=180)
+        return self.read_status()
 
-def has_escalated(status: Object) -> bool:
-    return any(entry.get("phase") == "Escalated" for entry in status["timeline"])
+    def has_waited(self):
+        return any(entry.get("reason") == "AwaitingRollback" for entry in self.read_status().get("timeline", ()))
 
 
-@pytest.mark.parametrize("rolls_back", [False, True])
-def test_a_waiting_command_reports_success_after_the_revert(
-    house: House, tool: str, rolls_back: bool, tmp_path: Path
-) -> None:
-    release = Release(house, tool, tmp_path)
-    with release.break_web(ROLLBACK_FLAGS[tool] if rolls_back else "--wait") as command:
-        output, _ = command.communicate(timeout=240)
-    assert (command.returncode, "STATUS: deployed" in output) == (0, True), output
-    status = release.await_phase("Resolved", "Escalated", "Closed")
-    assert (status["outcome"], has_escalated(status)) == ("Remediated", False), status["message"]
-    assert "waiting for Helm release shop may now report success" in status["message"]
-    assert release.read_result() == ("app:1", 1, ["superseded", "deployed"])
+@pytest.fixture
+def release(house, prometheus, tool, tmp_path):
+    release, stopped = Release(house, tool, tmp_path), threading.Event()
+    (scraper := threading.Thread(target=release.scrape, args=(prometheus, stopped))).start()
+    try:
+        with release.helm.start_upgrade([build_deployment("app:1")], "--wait") as command:
+            assert command.wait(120) == 0
+        time.sleep(12)  # Otherwise the installation and the upgrade are one change.
+        yield release
+    finally:
+        stopped.set()
+        scraper.join()
 
 
-def test_a_rollback_after_the_revert_changes_nothing(house: House, tool: str, tmp_path: Path) -> None:
-    release = Release(house, tool, tmp_path)
-    # The added workload never becomes ready, so Helm keeps waiting. Helm rolls back when it is interrupted.
-    with release.break_web(ROLLBACK_FLAGS[tool], others=(build_deployment("added", "app:missing"),)) as command:
-        release.await_phase("Verifying")
-        command.terminate()
+def test_an_upgrade_that_has_ended_is_not_awaited(release):
+    with release.break_web() as command:
+        assert command.wait(120) == 0
+    release.await_phase("AwaitingApproval")
+    assert not release.has_waited()
+
+
+def test_the_fix_is_planned_only_after_a_waiting_command_has_failed(release):
+    with release.break_web("--wait", TIMEOUT) as command:
+        assert command.wait(240) == 1
+    assert (release.has_waited(), release.read_status().get("plan")) == (True, None)
+    release.await_phase("AwaitingApproval")
+    assert HOOK["metadata"]["name"] not in {obj["name"] for obj in release.list(kinds.CONFIG_MAP)}
+
+
+def test_helms_own_rollback_gets_the_credit(release, tool):
+    with release.break_web(ROLLBACK_FLAGS[tool]) as command:
+        release.house.wait("the wait for Helm", release.has_waited, seconds=180)
+        command.terminate()  # Helm rolls back when it is interrupted.
         output, _ = command.communicate(timeout=120)
     assert (command.returncode, "has been rolled back" in output) == (1, True), output
     status = release.await_phase("Resolved", "Escalated", "Closed")
-    assert (status["outcome"], has_escalated(status)) == ("Remediated", False), status["message"]
-    # Helm's interrupted wait can store the first revision as deployed again, after its rollback has superseded it.
-    image, fixes, (_, *statuses) = release.read_result()
-    assert (image, fixes, statuses) == ("app:1", 1, ["failed", "deployed"])
-
-
-def test_a_rollback_between_the_vote_and_the_write_gets_the_credit(house: House, tool: str, tmp_path: Path) -> None:
-    release = Release(house, tool, tmp_path)
-    house.kill("executor")
-    try:
-        with release.break_web(ROLLBACK_FLAGS[tool]) as command:
-            release.await_phase("Executing")
-            command.terminate()
-            output, _ = command.communicate(timeout=120)
-    finally:
-        house.start("executor")
-    assert (command.returncode, "has been rolled back" in output) == (1, True), output
-    status = release.await_phase("Resolved", "Escalated", "Closed")
-    assert (status["outcome"], has_escalated(status)) == ("SelfHealed", False), status["message"]
-    assert release.read_result() == ("app:1", 0, ["superseded", "failed", "deployed"])
+    assert status["outcome"] == "SelfHealed", status["message"]
+    assert not list(writes_to(release.house.plane, release.namespace, "deployments", release.since))

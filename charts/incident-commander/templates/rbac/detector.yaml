@@ -25,12 +25,6 @@ rules:
   - apiGroups: [""]
     resources: [pods, services]
     verbs: [list, watch]
-  {{- if .Values.detector.readHelmReleases }}
-  # Helm labels a Secret with each release's status. Only metadata is requested, but RBAC cannot enforce that.
-  - apiGroups: [""]
-    resources: [secrets]
-    verbs: [list, watch]
-  {{- end }}
   # Workloads and their revisions.
   - apiGroups: [apps]
     resources: [controllerrevisions, daemonsets, deployments, replicasets, statefulsets]

@@ -12,7 +12,7 @@
 {{ include "incident-commander.deployment" (dict
   "root" . "component" "all-in-one" "settings" .Values.allInOne "args" (list "run" "--all" "--impersonate")
   "ports" (dict "http" 8080 "metrics" 8081) "port" 8081 "scheme" "HTTP"
-  "env" (append (concat $parts.env $told.env $git.env) (dict "name" "INCIDENT_COMMANDER_KEYS_DIR" "value" "/var/run/incident-commander/keys"))
+  "env" (append (concat $parts.env $told.env $git.env (list (dict "name" "INCIDENT_COMMANDER_HELM_TIMEOUT_SECONDS" "value" (.Values.coordinator.helmTimeoutSeconds | int | toString)))) (dict "name" "INCIDENT_COMMANDER_KEYS_DIR" "value" "/var/run/incident-commander/keys"))
   "volumes" (append (concat $parts.volumes $told.volumes $git.volumes) $keys)
   "annotations" $told.annotations
   "mounts" (append (concat $parts.mounts $told.mounts $git.mounts) (dict "name" "keys" "mountPath" "/var/run/incident-commander/keys" "readOnly" true))

@@ -1,9 +1,7 @@
 {{- $url := printf "%s://gateway.%s:%v" (include "incident-commander.gatewayScheme" . | lower) .Release.Namespace .Values.gateway.service.port }}
 {{- $env := list
   (dict "name" "INCIDENT_COMMANDER_SCANNER_GATEWAY_URL" "value" $url)
-  (dict "name" "INCIDENT_COMMANDER_SCANNER_TOKEN_FILE" "value" "/var/run/secrets/kubernetes.io/serviceaccount/token")
-  (dict "name" "INCIDENT_COMMANDER_DETECTOR_HELM_TIMEOUT_SECONDS" "value" (.Values.detector.helmTimeoutSeconds | int | toString))
-  (dict "name" "INCIDENT_COMMANDER_DETECTOR_HELM_RELEASES" "value" (toString .Values.detector.readHelmReleases)) }}
+  (dict "name" "INCIDENT_COMMANDER_SCANNER_TOKEN_FILE" "value" "/var/run/secrets/kubernetes.io/serviceaccount/token") }}
 {{- with include "incident-commander.detectorSilences" . }}
 {{- $env = append $env (dict "name" "INCIDENT_COMMANDER_ALERTMANAGER_URL" "value" .) }}
 {{- end }}

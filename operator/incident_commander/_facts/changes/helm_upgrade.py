@@ -1,5 +1,6 @@
 """Recognise a ConfigMap edit and a rollout that belong to one ``helm upgrade``."""
 
+import shlex
 from collections.abc import Sequence
 from datetime import timedelta
 
@@ -25,4 +26,4 @@ def find_upgraded_release(config_map: Object, workload: Object, known: Sequence[
 
 def format_rollback_command(release: str, namespace: str) -> str:
     """Return the command that restores the previous revision of a release."""
-    return f"helm rollback {release} -n {namespace}"
+    return f"helm rollback {shlex.quote(release)} -n {namespace}"

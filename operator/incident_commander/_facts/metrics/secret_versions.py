@@ -8,7 +8,7 @@ from incident_commander._core.ports import Metrics, Query
 from incident_commander.errors import MetricsUnavailable
 
 SECRET_VERSION_METRIC = "kube_secret_metadata_resource_version"
-_SCRAPE_LAG = timedelta(minutes=1)
+SCRAPE_LAG = timedelta(minutes=1)
 """A Secret that was written just before a pod started reaches Prometheus within this time."""
 
 
@@ -21,7 +21,7 @@ async def list_changed_secrets(
     """
     if metrics is None:
         return None
-    then = max(since, min(since + _SCRAPE_LAG, until))
+    then = max(since, min(since + SCRAPE_LAG, until))
     try:
         before, after = await asyncio.gather(*(_read_versions(metrics, namespace, names, at) for at in (then, now)))
     except MetricsUnavailable:

@@ -33,6 +33,7 @@ from incident_commander._processes.coordinator.approval.revote import is_revote_
 from incident_commander._processes.coordinator.failure.baseline import is_failure_followed
 from incident_commander._processes.coordinator.failure.tracking import add_symptoms
 from incident_commander._processes.coordinator.measurement import observe, observe_undo
+from incident_commander._processes.coordinator.paging.helm_wait import add_running_helm
 from incident_commander._processes.coordinator.phases.execution import current_attempt
 from incident_commander._processes.coordinator.phases.gitops import (
     RESUME_CHECKS,
@@ -91,6 +92,7 @@ async def gather_view(
     """Read the inputs that ``decide`` needs in the current phase. Raises ``ClusterError``."""
     view = await _gather_for_phase(context, incident, earlier)
     view = await add_symptoms(context.cluster, view, context.metrics if measures_requests else None)
+    view = await add_running_helm(context.cluster, context.metrics, view)
     if await _is_symptom_proposal_overdue(context.cluster, view):
         view = replace(view, has_symptom_runbook=True)
     if not is_forecast_followed(incident):

@@ -62,6 +62,7 @@ class CoordinatorSettings:
     investigation_seconds: int = 0
     """How long a triggered Incident with a healthy target waits for its investigation; 0 if there is none."""
     investigator_proposes: bool = False
+    helm_timeout: timedelta = timedelta(minutes=5)
 
 
 @dataclass(frozen=True, slots=True)
@@ -131,6 +132,8 @@ class View:
     """The harm that makes the Incident Critical."""
     readiness: Readiness = Readiness.UNREAD
     """Read only while the Incident waits for a component of the operator."""
+    running_helm_release: str = ""
+    """The release for which a Helm command may be waiting; read only before a plan."""
     overtaken_by: str = ""
     """The scanner's Incident for a limit that the container of this prediction reaches earlier."""
 

@@ -11,7 +11,7 @@ from incident_commander._facts.collect.service import read_state
 from incident_commander._facts.metrics.service.pods import measure_state
 from incident_commander._fixes.actions.catalogue import CATALOGUE
 from incident_commander._fixes.actions.deployers.leftovers import describe_step_leftovers
-from incident_commander._fixes.actions.helm_drift import find_outdated_release, may_helm_be_waiting
+from incident_commander._fixes.actions.helm_drift import find_outdated_release
 from incident_commander._fixes.guards.chain import AFTER_UNDO, CHAIN
 from incident_commander._fixes.guards.gather import read_breaker, read_runbook, read_target_context
 from incident_commander._fixes.guards.guard import Guard
@@ -127,10 +127,7 @@ class Clearance:
             for index, checked in enumerate(cleared):
                 release = find_outdated_release(checked.step, checked.target)
                 leftovers = describe_step_leftovers(checked.step, readings[index].context.situation) or None
-                is_waiting = may_helm_be_waiting(checked.step, checked.target, self._clock.now()) or None
-                attempt = record.with_step(
-                    attempt, index, helm_release=release, helm_may_be_waiting=is_waiting, leftovers=leftovers
-                )
+                attempt = record.with_step(attempt, index, helm_release=release, leftovers=leftovers)
             self._ledger.reserve(incident, attempt)
             return plan, attempt, cleared
 

@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import socket
+from datetime import timedelta
 from functools import partial
 from pathlib import Path
 
@@ -83,6 +84,7 @@ def add_coordinator(process: Process) -> None:
         settings=CoordinatorSettings(
             operator_namespace=process.settings.namespace,
             fix_proposals=process.settings.preset.can_write,
+            helm_timeout=timedelta(seconds=process.settings.helm_timeout_seconds),
             investigation_seconds=_compute_investigation_wait(process.settings),
             investigator_proposes=process.settings.investigator_proposes and process.settings.preset.can_write,
         ),

@@ -23,7 +23,6 @@ from incident_commander._processes.scanner.detection.changes.watch import Change
 from incident_commander._processes.scanner.detection.detector import Detector
 from incident_commander._processes.scanner.detection.queue_watch import QueueWatch
 from incident_commander._processes.scanner.detection.release_watch import ReleaseWatch, get_seconds_to_next_look
-from incident_commander._processes.scanner.detection.rollbacks import HELM_RECORDS
 from incident_commander._processes.scanner.detection.store import WATCHED_KINDS, ObjectStore
 from incident_commander.api import kinds
 from incident_commander.errors import ClusterError, ConfigurationError, MetricsUnavailable, NotDelivered, NotFound
@@ -52,11 +51,10 @@ class _DetectorService:
             silences = partial(fetch_silences, settings.alertmanager_url, settings.prometheus_sigv4_region)
         self._process, self._clock = process, process.clock
         self._cluster, self._store = process.cluster("detector"), ObjectStore()
-        timeout = timedelta(seconds=settings.detector_helm_timeout_seconds)
         self._detector = Detector(
-            self._store, self._cluster, self._clock, self._submit, silences, timeout, settings.cluster_labels
+            self._store, self._cluster, self._clock, self._submit, silences, settings.cluster_labels
         )
-        self._unlisted = {*WATCHED_KINDS, *([kinds.SECRET] if settings.detector_helm_releases else [])}
+        self._unlisted = {*WATCHED_KINDS}
         self._unlisted |= {kinds.CONFIG_MAP, kinds.JOB} if process.metrics else set()
         self._due: dict[str, datetime] = {}
         self._problems: dict[str, str] = {}
@@ -103,9 +101,8 @@ class _DetectorService:
 
     async def _follow(self, kind: kinds.Kind) -> None:
         listed: set[tuple[str, str]] = set()
-        labels = HELM_RECORDS if kind == kinds.SECRET else ""
-        metadata_only = kind in (kinds.SECRET, kinds.CONFIG_MAP, kinds.JOB)
-        async for event in self._cluster.follow(kind, labels=labels, metadata_only=metadata_only):
+        metadata_only = kind in (kinds.CONFIG_MAP, kinds.JOB)
+        async for event in self._cluster.follow(kind, metadata_only=metadata_only):
             for obj in event.objects:
                 namespace, name = fields.namespace(obj), fields.name(obj)
                 if event.type is WatchEventType.DELETED:

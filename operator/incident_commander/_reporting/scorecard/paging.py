@@ -1,13 +1,11 @@
 """Whether an outage paged, and whether it would have under the preset ``auto``. Pure."""
 
 import enum
-from collections.abc import Sequence
 from itertools import takewhile
 
 from incident_commander._reporting.history.timeline import last_serial
 from incident_commander._reporting.reports.verdicts import is_manual
 from incident_commander.api.autonomy import AutonomyDecision
-from incident_commander.api.detection import AWAITED_TOOL_LABEL, HELM_TOOL
 from incident_commander.api.incident import Incident, Outcome, Phase, TimelineEntry
 from incident_commander.api.reasons import Reason
 
@@ -34,8 +32,7 @@ def classify_paging(incident: Incident, *, if_declared: bool = False) -> Paging 
     timeline, plan = incident.status.timeline, incident.status.plan
     entries = list(takewhile(lambda entry: entry.reason not in (Reason.REJECTED, Reason.UNDO_REQUESTED), timeline))
     requests = [entry for entry in entries if _is_request(entry)]
-    others = [entry for entry in entries if _is_other_page(entry)]
-    if others and not (requests and _follow_wait_for_helm(incident, others, requests[0])):
+    if any(map(_is_other_page, entries)):
         return Paging.PAGED
     if not timeline or last_serial(timeline) > len(timeline):
         return None  # A dropped entry may have paged.
@@ -43,12 +40,12 @@ def classify_paging(incident: Incident, *, if_declared: bool = False) -> Paging 
         return Paging.NOT_PAGED
     if plan is None or plan.autonomy is None or len(requests) > 1:
         return None  # Only the last plan is stored.
-    if plan.autonomy.decision is AutonomyDecision.REPORT and not others:
+    if plan.autonomy.decision is AutonomyDecision.REPORT:
         return Paging.NO_OUTAGE  # The harm was mild, so its request was an ordinary notification.
     is_applied = plan.autonomy.under_auto is AutonomyDecision.APPLY or (if_declared and plan.lacks_only_declaration)
     if not is_applied or plan.proposal_only or plan.delivery:
         return Paging.PAGED
-    return Paging.PAGED if others and plan.autonomy.harm != "Down" else Paging.AVOIDABLE
+    return Paging.AVOIDABLE
 
 
 def _is_request(entry: TimelineEntry) -> bool:
@@ -59,9 +56,3 @@ def _is_other_page(entry: TimelineEntry) -> bool:
     """Return True for a page that is neither a request for a decision nor that request's expiry."""
     is_escalation = entry.phase is Phase.ESCALATED and entry.outcome not in (Outcome.EXPIRED, Outcome.RECOMMENDED)
     return is_escalation or entry.phase is Phase.AWAITING_MERGE or entry.reason in _PAGING_REASONS
-
-
-def _follow_wait_for_helm(incident: Incident, pages: Sequence[TimelineEntry], request: TimelineEntry) -> bool:
-    """Return True if only the wait for Helm made the plan overdue. The preset skips it if no pod serves."""
-    has_waited = any(alert.labels.get(AWAITED_TOOL_LABEL) == HELM_TOOL for alert in incident.spec.alerts)
-    return has_waited and all(page.reason == Reason.FIX_OVERDUE and page.at <= request.at for page in pages)

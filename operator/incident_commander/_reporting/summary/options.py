@@ -5,7 +5,6 @@ from collections.abc import Iterator
 from incident_commander._core.tables.next_step.facts import Facts, Stage
 from incident_commander._core.tables.next_step.table import NextStep
 from incident_commander._facts.text.phrases import join_sentences
-from incident_commander._fixes.actions.helm_drift import describe_waiting_commands
 from incident_commander._fixes.planning.fix_proposals.draft import build_draft_command
 from incident_commander._reporting.history.attempts import has_undoable_change
 from incident_commander._reporting.summary.advice import (
@@ -56,7 +55,6 @@ def iter_options(step: NextStep, facts: Facts, subject: Subject) -> Iterator[str
         yield suggest_confirmation(subject)
         yield get_specifics(subject)
     if facts.stage is not Stage.CLOSED:
-        yield from describe_waiting_commands(incident)
         tasks = list_tasks(incident)
         is_shown = step is NextStep.FOLLOW_UP
         yield from (task for task in tasks if not (is_shown and task in (tasks[0], describe_unreverted(incident))))

@@ -6,8 +6,8 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from incident_commander._processes.scanner.detection.endpoints import Serving, find_endpoint_loss
-from incident_commander._processes.scanner.detection.rollbacks import is_canary_running, is_helm_upgrading
-from incident_commander._processes.scanner.detection.store import HELM_RELEASE, ObjectStore
+from incident_commander._processes.scanner.detection.rollbacks import is_canary_running
+from incident_commander._processes.scanner.detection.store import ObjectStore
 from incident_commander._processes.scanner.detection.symptoms import list_symptoms
 from incident_commander._processes.scanner.detection.workloads import list_workloads
 from incident_commander.api import kinds
@@ -61,19 +61,6 @@ def waiting(reason, message=""):
 def test_release_symptoms(store, expected):
     (symptom,) = evaluate(list_symptoms, store) or [None]
     assert (symptom and (symptom.name, symptom.hold.seconds)) == expected
-
-
-@pytest.mark.parametrize(("status", "wait"), [("", 330), ("pending-upgrade", 930), ("failed", 30), ("deployed", 0)])
-def test_the_wait_for_helm_depends_on_the_latest_release_and_is_bounded(status, wait):
-    store = ObjectStore()
-    entry = {"manager": "pulumi", "time": AT, "fieldsV1": {"f:metadata": {"f:annotations": {f"f:{HELM_RELEASE}": {}}}}}
-    put(store, kinds.DEPLOYMENT, "web", metadata={"annotations": {HELM_RELEASE: "web"}, "managedFields": [entry]})
-    for version, state in {"9": "deployed", "10": status}.items() if status else ():
-        put(store, kinds.SECRET, version, metadata={"labels": {"name": "web", "version": version, "status": state}})
-    objects = store.read("shop")
-    (web,) = objects[kinds.DEPLOYMENT.resource]
-    times = (START + timedelta(seconds=seconds) for seconds in range(0, 1200, 10))
-    assert 10 * sum(is_helm_upgrading(web, objects, timedelta(minutes=5), now) for now in times) == wait
 
 
 def test_only_a_canary_that_can_abort_is_awaited_and_only_until_its_deadline():

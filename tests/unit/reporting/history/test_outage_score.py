@@ -14,7 +14,6 @@ from incident_commander._reporting.scorecard.score import Score, ScoredFix, Unde
 from incident_commander._reporting.views.outage_score import count_outages
 from incident_commander._reporting.views.scorecard import build_scorecard
 from incident_commander.api.autonomy import Autonomy
-from incident_commander.api.detection import AWAITED_TOOL_LABEL
 from incident_commander.api.incident import Alert, Phase, TimelineEntry
 from tests.unit.cli.stage import PLAN, incident
 from tests.unit.core.consensus.council import NOW
@@ -28,12 +27,12 @@ OVERDUE = {"reason": "FixOverdue", "phase": "Pending"}
 UNDO = {"reason": "UndoRequested", "phase": "RollingBack"}
 
 
-def classify(entries, answer="Apply", *, decision="Ask", harm="Down", tool="", first_serial=1, **plan):
+def classify(entries, answer="Apply", *, decision="Ask", harm="Down", first_serial=1, **plan):
     facts = dict.fromkeys(("rule", "reason", "link", "way_back", "intent", "disruption", "author"), "x")
     autonomy = answer and Autonomy(decision=decision, with_safe_fixes=answer, harm=harm, **facts)
     timeline = [TimelineEntry(at=NOW, actor="x", serial=n, **entry) for n, entry in enumerate(entries, first_serial)]
     stored = incident(Phase.CLOSED, of=PLAN.model_copy(update={"autonomy": autonomy, **plan}), timeline=timeline)
-    alert = Alert(fingerprint="1", status="resolved", labels={AWAITED_TOOL_LABEL: tool}, starts_at=NOW)
+    alert = Alert(fingerprint="1", status="resolved", labels={}, starts_at=NOW)
     return classify_paging(stored.model_copy(update={"spec": stored.spec.model_copy(update={"alerts": [alert]})}))
 
 
@@ -55,9 +54,7 @@ def classify(entries, answer="Apply", *, decision="Ask", harm="Down", tool="", f
         ([ASKED, OVERDUE], {"answer": "Report", "decision": "Report"}, Paging.PAGED),
         ([ASKED, ASKED, FIXED], {}, None),
         ([RECOMMENDED], {"proposal_only": True}, Paging.PAGED),
-        ([OVERDUE, RECOMMENDED], {"tool": "Helm"}, Paging.AVOIDABLE),
-        ([OVERDUE, RECOMMENDED], {"tool": "Helm", "harm": "Serious"}, Paging.PAGED),
-        ([OVERDUE, RECOMMENDED], {"tool": "the canary controller"}, Paging.PAGED),
+        ([OVERDUE, RECOMMENDED], {}, Paging.PAGED),
     ],
 )
 def test_a_page_is_avoidable_only_if_the_preset_would_have_applied_its_one_plan(entries, options, expected):

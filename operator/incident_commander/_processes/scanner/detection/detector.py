@@ -36,14 +36,13 @@ from incident_commander._processes.scanner.detection.recurrences import Recurren
 from incident_commander._processes.scanner.detection.rollbacks import (
     has_lost_capacity,
     is_canary_running,
-    is_helm_upgrading,
 )
 from incident_commander._processes.scanner.detection.starts import StartRecord, find_stalled_start, record_starts
 from incident_commander._processes.scanner.detection.store import NAMESPACED_KINDS, ObjectStore, trim_object
 from incident_commander._processes.scanner.detection.symptoms import Symptom, list_symptoms
 from incident_commander._processes.scanner.detection.workloads import Workload, list_workloads
 from incident_commander.api import kinds
-from incident_commander.api.detection import AWAITED_TOOL_LABEL, HELM_TOOL, SOURCE_LABELS
+from incident_commander.api.detection import AWAITED_TOOL_LABEL, SOURCE_LABELS
 from incident_commander.api.incident import Alert
 
 _RECHECK = timedelta(seconds=10)
@@ -88,7 +87,6 @@ class Detector:
     submit: Callable[[Object], Awaitable[object]]
     """Delivers an Alertmanager webhook body."""
     silences: Silences | None = None
-    helm_timeout: timedelta = timedelta(minutes=5)
     cluster_labels: Mapping[str, str] = field(default_factory=dict)
     _namespaces: dict[str, _Namespace] = field(default_factory=dict, init=False)
 
@@ -171,14 +169,11 @@ class Detector:
         silent = (w for w in failing if _identify(w.object) not in reported)
         candidates += [find_stalled_start(w, workloads, state.starts) for w in silent if not w.serving]
         outages = {_identify(workload.object) for workload in failing if has_lost_capacity(workload, workloads)}
-        down = {*map(_identify, [*(w.object for w in failing if not w.serving), *(services[uid] for uid in lost)])}
         outages |= {_identify(services[uid]) for uid in lost}
         symptoms: dict[_Key, Symptom] = {}
         for symptom in filter(None, reversed(candidates)):  # The most urgent duplicate wins.
             target = _identify(symptom.target)
-            is_upgrading = is_helm_upgrading(symptom.target, objects, self.helm_timeout, self.clock.now())
-            awaits_helm = is_upgrading and target not in down
-            tool = "the canary controller" if target in canaries else HELM_TOOL if awaits_helm else ""
+            tool = "the canary controller" if target in canaries else ""
             if is_detection_enabled(symptom.target, policies) and (not tool or target in outages):
                 key = _Key(target, symptom.name, symptom.revision, tool)
                 symptoms[key] = replace(symptom, hold=_ROLLBACK_HOLD) if tool else symptom

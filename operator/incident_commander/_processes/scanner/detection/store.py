@@ -7,16 +7,14 @@ from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.authors import last_alteration
 from incident_commander._facts.kube.mounts import read_by
-from incident_commander._facts.kube.ownership import HELM_RELEASE, Objects, is_helm_manager, list_helm_managers
+from incident_commander._facts.kube.ownership import Objects
 from incident_commander.api import kinds
 from incident_commander.api.names import ANNOTATION_ROLLBACK
 
 WORKLOAD_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.ROLLOUT)
 NAMESPACED_KINDS = (*WORKLOAD_KINDS, kinds.REPLICA_SET, kinds.CONTROLLER_REVISION, kinds.POD, kinds.SERVICE)
 WATCHED_KINDS = (*NAMESPACED_KINDS, kinds.REMEDIATION_POLICY)
-HELM_MANAGER = "helm"
 _METADATA = ("name", "namespace", "uid", "labels", "ownerReferences", "creationTimestamp", "deletionTimestamp")
-_ANNOTATIONS = (HELM_RELEASE, ANNOTATION_ROLLBACK)
 _CONTAINER_STATUS = ("name", "ready", "started", "restartCount", "state", "lastState")
 
 
@@ -66,15 +64,15 @@ def trim_object(kind: kinds.Kind, obj: Object) -> Object:
         return {"metadata": _pick(metadata, "name", "resourceVersion"), "editedAt": edit and edit.at}
     if kind == kinds.JOB:
         return {"metadata": _pick(metadata, "name", "uid", "creationTimestamp", "ownerReferences")}
-    annotations, embedders = fields.strings(metadata, "annotations"), list_helm_managers(obj)
+    annotations = fields.strings(metadata, "annotations")
     sources = read_by(fields.mapping(spec, "template", "spec")) if kind in WORKLOAD_KINDS else {}
     return kind.body(
         metadata={
             **_pick(metadata, *_METADATA, "generation"),
             "annotations": {
-                key: text for key, text in annotations.items() if "/revision" in key or key in _ANNOTATIONS
+                key: text for key, text in annotations.items() if "/revision" in key or key == ANNOTATION_ROLLBACK
             },
-            "managedFields": [_trim_manager(entry, embedders) for entry in fields.items(metadata, "managedFields")],
+            "managedFields": [_pick(entry, "time", "subresource") for entry in fields.items(metadata, "managedFields")],
         },
         spec={**spec, "template": {"metadata": _trim_template(fields.mapping(spec, "template", "metadata"))}},
         status=status,
@@ -106,13 +104,6 @@ def _trim_status(status: Object) -> Object:
 
 def _is_relevant_condition(condition: Object) -> bool:
     return condition.get("type") == "Ready" or condition.get("reason") == "Unschedulable"
-
-
-def _trim_manager(entry: Object, embedders: Collection[str]) -> Object:
-    """Keep who wrote and when."""
-    name = fields.text(entry, "manager")
-    is_helm = is_helm_manager(name, embedders)
-    return {"manager": HELM_MANAGER if is_helm else name, **_pick(entry, "time", "subresource")}
 
 
 def _pick(source: Mapping[str, Any], *keys: str) -> Object:
