@@ -34,6 +34,10 @@
   verbs: [get, list]
   resources: *evidence
   why: the target, what belongs to it and what its guards ask for; every kind that an action of the catalogue may be about
+- identities: [executor]
+  verbs: [get, list, patch]
+  resources: ["*.argoproj.io", "*.fluxcd.io"]
+  why: the cluster has neither Argo CD nor Flux; e2e/gitops pauses both
 - identities: [agent-diagnosis]
   verbs: [get]
   resources:

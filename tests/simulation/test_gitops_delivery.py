@@ -2,7 +2,7 @@
 
 import asyncio
 from dataclasses import replace
-from unittest.mock import AsyncMock
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 import yaml
@@ -19,7 +19,7 @@ from incident_commander._processes.executor.gitops.requests import Requests
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.errors import ForgeRefused, Invalid, Refusal
-from incident_rehearsal._simulator.gitops import URL
+from incident_rehearsal._simulator.gitops import URL, SimulatedGitOps
 from tests.simulation.test_gitops import ARGO, FLUX, NO_SYNC, Shop
 from tests.unit.cli.stage import Stage, words
 
@@ -172,14 +172,43 @@ def test_pause_of_a_pinned_application_ends_once_argo_cd_finds_no_difference():
     shop.assert_converged(requests=0)
 
 
-@pytest.mark.parametrize("revision", ["main", "v1.2.3"])
-def test_repository_that_is_not_allowed_grants_no_mitigation(revision):
-    shop = build_shop()
-    shop.edit_reconciler({"spec": {"source": {"repoURL": f"{URL}-other", "targetRevision": revision}}})
+def build_shop_without_token(monkeypatch, **options):
+    monkeypatch.setattr(SimulatedGitOps, "connect", Mock(side_effect=Refusal("RepositoryNotAllowed", "not listed")))
+    return build_shop(**options)
+
+
+@pytest.mark.parametrize("tool", [ARGO, FLUX])
+def test_without_a_token_the_cluster_is_patched_and_the_next_commit_deploys(tool, monkeypatch):
+    shop = build_shop_without_token(monkeypatch, tool=tool).reach(Phase.RESOLVED)
+    shop.run(600)
+    assert (shop.paused, shop.web.is_healthy(), shop.pager.pages_opened) == (True, True, 0)
+    assert "until the next commit, which redeploys the fault" in shop.facts["Paused"]
+    shop.release("web")
+    shop.run(120)
+    shop.assert_converged(requests=0)
+    assert "2.13.5" in str(shop.web.read()["spec"])
+
+
+@pytest.mark.parametrize("tool", [ARGO, FLUX])
+def test_without_a_token_a_commit_to_a_shared_branch_does_not_bring_an_outage_back(tool, monkeypatch):
+    shop = build_shop_without_token(monkeypatch, tool=tool, family="grown-working-set")
+    reconciler = shop.world.api.store.get(shop.git.kind, shop.git.namespace, "shop")
+    shop.world.api.create(
+        shop.git.kind, shop.git.namespace, {"metadata": {"name": "other"}, "spec": reconciler["spec"]}
+    )
+    shop.reach(Phase.RESOLVED).git.push({"README.md": "Hello"}, "Add a README")
+    shop.run(180)
+    assert (shop.paused, shop.web.is_healthy()) == (True, True)
+    assert "kubectl incident pauses" in shop.facts["Paused"]
+
+
+def test_a_running_sync_is_not_raced_and_the_page_says_how_to_end_it(monkeypatch):
+    shop = build_shop_without_token(monkeypatch)
+    shop.during(Phase.DIAGNOSING, lambda: shop.edit_reconciler({"operation": {"sync": {"revision": "main"}}}))
     status = shop.reach(Phase.CLOSED).incident.status
     assert (status.outcome, status.execution.attempts, shop.paused) == (Outcome.RECOMMENDED, [], False)
     page = words(Stage.of(shop.incident).run("show", shop.incident.metadata.name).out)
-    assert page.count("no pull request could be prepared") == 1
+    assert "argocd app terminate-op argocd/shop" in page
 
 
 def test_failed_read_does_not_close_the_request(monkeypatch):
@@ -250,14 +279,14 @@ def test_helm_release_resumes_only_with_the_fixed_values(is_checked, crashes, mo
 
 @pytest.mark.parametrize(
     ("settings", "timeout", "phase"),
-    [({}, 1500, Phase.VERIFYING), (DRIFT, 400, Phase.VERIFYING), (DRIFT, 1500, Phase.AWAITING_MERGE)],
+    [({}, 1500, Phase.AWAITING_MERGE), ({}, 400, Phase.VERIFYING), (DRIFT, 400, Phase.VERIFYING)],
 )
-def test_patch_waits_for_a_helm_upgrade_that_could_overwrite_it(settings, timeout, phase):
+def test_patch_waits_for_a_helm_upgrade_that_flux_is_running(settings, timeout, phase):
     shop = build_shop(tool=FLUX)
     shop.git.convert_to_helm(shop.web.read(), **settings).timeout_seconds = timeout
     shop.run(900, lambda: shop.git.requests)
     shop.run(20)
-    assert shop.attempt.has_drift is not bool(settings)
+    assert not shop.attempt.has_drift
     shop.reach(phase).git.merge(1)
     shop.reach(Phase.RESOLVED).assert_converged()
 

@@ -12,3 +12,13 @@
 {{- define "incident-commander.detectorSilences" -}}
 {{- .Values.notifications.alertmanagerUrl | default ((.Values.alertPolling).url | default "" | nospace | splitList "," | first) -}}
 {{- end }}
+
+{{/* Non-empty if the Helm runner is installed. The preset observe writes nothing. */}}
+{{- define "incident-commander.hasHelmRunner" -}}
+{{ if and (.Values.helmRunner).enabled (ne .Values.preset "observe") }}true{{ end }}
+{{- end }}
+
+{{/* Non-empty if the executor reads and may patch GitOps reconcilers. */}}
+{{- define "incident-commander.hasGitOps" -}}
+{{ if or (.Values.gitOps).repositories (and (.Values.gitOps).pause (ne .Values.preset "observe")) }}true{{ end }}
+{{- end }}

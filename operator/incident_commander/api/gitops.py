@@ -74,6 +74,8 @@ class PlannedChange(Model):
     """Why the cluster is not patched although the policy allows it."""
     edit_problem: Text | None = None
     """Why there is no pull request, so that a user must commit the fix. The digest and diff are then empty."""
+    ends_at_next_revision: bool | None = None
+    """True if the repository cannot be read, and any new revision ends the pause, whether or not it has a fix."""
     reverts: SourceCommit | None = None
     """The commit whose change is reverted."""
     other_changes: Annotated[list[Text], Field(max_length=32)] | None = None

@@ -196,12 +196,7 @@ class ConsensusPolicy(Model):
 
 
 class GitOps(enum.StrEnum):
-    """How to treat a target that a GitOps controller would revert. Propose only recommends the plan. PullRequest opens
-    a pull request. Mitigate first pauses reconciliation and patches the cluster. Patch applies the plan anyway.
-    Replacing pods and aborting a Rollout cause no drift, so they run directly with every value.
-
-    Ordered from most to least restrictive.
-    """
+    """How to treat a target that a GitOps controller would revert. Ordered from most to least restrictive."""
 
     PROPOSE = "Propose"
     PULL_REQUEST = "PullRequest"
@@ -281,7 +276,13 @@ class RemediationPolicySpec(Model):
     verification: VerificationPolicy = VerificationPolicy()
     approval: ApprovalPolicy = ApprovalPolicy()
     consensus: ConsensusPolicy = ConsensusPolicy()
-    git_ops: GitOps = GitOps.PROPOSE
+    git_ops: GitOps = Field(default_factory=lambda: GitOps.PROPOSE)  # The API server must store no default.
+    """How to fix a target that Argo CD or Flux would revert. The default is Mitigate in mode Auto, or else Propose.
+
+    Propose only recommends the plan. PullRequest opens a pull request. Mitigate pauses reconciliation, patches the
+    cluster, and opens a pull request if the repository is configured. Patch applies the plan anyway. Replacing pods and
+    aborting a Rollout cause no drift, so they run directly with every value.
+    """
     network_policies: NetworkPolicies = NetworkPolicies.UNKNOWN
     detection: Detection = Detection.WATCH
     release_grace_seconds: Annotated[int, Field(ge=0, le=900)] = 180
@@ -297,10 +298,13 @@ class RemediationPolicySpec(Model):
     @model_validator(mode="before")
     @classmethod
     def _complete(cls, spec: Any) -> Any:
-        """Add the mode's default actions, and lower the mode of a policy whose removed settings allowed less."""
+        """Add the mode's defaults, and lower the mode of a policy whose removed settings allowed less."""
         if not isinstance(spec, dict):
             return spec
-        completed = {"actions": list_default_actions(spec.get("mode", Mode.OBSERVE)), **spec}
+        mode = spec.get("mode", Mode.OBSERVE)
+        completed = {"actions": list_default_actions(mode), **spec}
+        if mode == Mode.AUTO and spec.keys().isdisjoint(("gitOps", "git_ops")):
+            completed["gitOps"] = GitOps.MITIGATE
         return completed | {"mode": Mode.APPROVE} if is_auto_withheld(spec) else completed
 
 

@@ -1,4 +1,4 @@
-{{- if (.Values.gitOps).repositories }}
+{{- if include "incident-commander.hasGitOps" . }}
 # Permission to patch an Application or a Kustomization is permission to deploy anything. This policy limits the executor to
 # requesting a refresh, keeping its own records, pausing if gitOps.pause is set, and ending its own pause.
 apiVersion: admissionregistration.k8s.io/v1

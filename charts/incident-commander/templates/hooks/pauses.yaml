@@ -1,4 +1,4 @@
-{{- if (.Values.gitOps).repositories }}
+{{- if include "incident-commander.hasGitOps" . }}
 # Stops an uninstall while reconciliation is paused: nothing would end the pause later, and ending it now would redeploy the
 # fault. The Job's log lists the pauses.
 apiVersion: batch/v1

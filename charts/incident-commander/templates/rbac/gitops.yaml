@@ -1,5 +1,5 @@
-{{- if (.Values.gitOps).repositories }}
-# Git write-back. The admission policy executor-gitops-pause-only restricts every patch.
+{{- if include "incident-commander.hasGitOps" . }}
+# Pauses and git write-back. The admission policy executor-gitops-pause-only restricts every patch.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -7,10 +7,12 @@ metadata:
   labels:
     {{- include "incident-commander.labels" . | nindent 4 }}
 rules:
+  {{- if .Values.gitOps.repositories }}
   # Publish dry-run results for doctor. The admission policy executor-gitops-events-only allows no other Event.
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
+  {{- end }}
   # Find a workload's source, record the last healthy revision, refresh, pause and resume.
   - apiGroups: [argoproj.io]
     resources: [applications]
@@ -19,10 +21,12 @@ rules:
   - apiGroups: [argoproj.io]
     resources: [applicationsets]
     verbs: [get]
+  {{- if .Values.gitOps.repositories }}
   # Find the workloads for the dry run.
   - apiGroups: [argoproj.io]
     resources: [rollouts]
     verbs: [list]
+  {{- end }}
   # As for Applications.
   - apiGroups: [helm.toolkit.fluxcd.io]
     resources: [helmreleases]
@@ -39,10 +43,12 @@ rules:
   - apiGroups: [source.toolkit.fluxcd.io]
     resources: [externalartifacts, helmcharts]
     verbs: [list]
+  {{- if .Values.gitOps.repositories }}
   # Find the URL of a chart, to render it.
   - apiGroups: [source.toolkit.fluxcd.io]
     resources: [helmrepositories, ocirepositories]
     verbs: [get]
+  {{- end }}
   # Read the repository's URL and revision, and refresh it.
   - apiGroups: [source.toolkit.fluxcd.io]
     resources: [gitrepositories]

@@ -41,6 +41,8 @@ class Hold(Model):
     """The IDs of the fields that the fix changes in git."""
     is_unedited: bool | None = None
     """True if the fix has no pull request."""
+    ends_at_next_revision: bool | None = None
+    """As in the plan's repository change."""
 
 
 _HOLDS = TypeAdapter(list[Hold])
@@ -120,10 +122,16 @@ def explain_obstacle(reconciler: Object, parent: Object | None, objects: Sequenc
     if any(is_skipped(obj) and reference(obj) not in _list_held(reconciler) for obj in objects):
         return "a user has taken over an earlier pause of the object"
     if fields.mapping(reconciler, "operation"):
-        return "a sync is in progress and would overwrite the fix"
+        return describe_running_sync(reconciler)
     if parent is not None and not pauses_objects(reconciler) and not _keeps_pause(parent, reconciler):
         return f"{reference(parent)} manages it and would undo the pause; {_advise_on_parent(parent, reconciler)}"
     return ""
+
+
+def describe_running_sync(application: Object) -> str:
+    """Name the command that ends a sync. A patch would let one that waits for health go on to its hooks."""
+    command = f"argocd app terminate-op {fields.namespace(application)}/{fields.name(application)}"
+    return f"a sync is in progress; if it waits for the failing pods, it blocks new commits until you run `{command}`"
 
 
 def _locate_switch(child: Object) -> str:

@@ -24,25 +24,15 @@ def _read_activity(reconciler: Object) -> str:
     return fields.text(condition, "message") or "Reconciling" if is_running else ""
 
 
-def explain_running_write(reconciler: Object, objects: Sequence[Object]) -> str:
-    """Describe a Flux reconciliation that could overwrite a patch, if any. A pause does not interrupt it."""
+def explain_running_write(reconciler: Object) -> str:
+    """Describe a Flux reconciliation that a patch must not race, if any. A pause does not interrupt it.
+
+    It could overwrite the patch. An upgrade that only waits would see ready pods, and run the failed release's hooks.
+    """
     activity = _read_activity(reconciler)
     if not activity or activity.startswith(_HEALTH_CHECK):
         return ""
-    if activity.startswith("Running 'upgrade'") and _is_only_waiting(reconciler, objects):
-        return ""
-    return f"{reference(reconciler)} is reconciling and could overwrite the patch ({activity[:200]})"
-
-
-def _is_only_waiting(release: Object, objects: Sequence[Object]) -> bool:
-    """Return True if a Helm upgrade has written the objects, and no rollback or drift correction can follow it."""
-    remediation = fields.mapping(release, "spec", "upgrade", "remediation")
-    if remediation.get("retries") or remediation.get("remediateLastFailure"):
-        return False
-    started_at = fields.moment(fields.condition(release, "Reconciling"), "lastTransitionTime")
-    if started_at is None or fields.text(release, "spec", "driftDetection", "mode") == "enabled":
-        return False
-    return all((at := _find_last_write(obj, "helm-controller")) and at >= started_at for obj in objects)
+    return f"{reference(reconciler)} is still reconciling ({activity[:200]})"
 
 
 def _find_last_write(obj: Object, manager: str) -> datetime | None:

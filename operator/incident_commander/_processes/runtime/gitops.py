@@ -1,5 +1,6 @@
 """Add git write-back to the executor's process."""
 
+from contextlib import suppress
 from datetime import timedelta
 
 from incident_commander._adapters.telemetry.gauges import PauseGauge, RepositoryGauge
@@ -10,7 +11,7 @@ from incident_commander._processes.executor.reconciler import Executor
 from incident_commander._processes.runtime.lease import LeaseHold
 from incident_commander._processes.runtime.predicates import git_interest, preparation_interest, source_interest
 from incident_commander._processes.runtime.process import Process
-from incident_commander.errors import ConfigurationError
+from incident_commander.errors import ConfigurationError, Forbidden
 from incident_commander.settings import PREFIX, Settings
 lazy from incident_commander._adapters.forges import HttpForges
 lazy from incident_commander._adapters.renderer.client import HttpRenderer
@@ -23,14 +24,14 @@ _SWEEP_SECONDS = 30.0
 def build_gitops_settings(process: Process) -> GitOpsSettings:
     """Build the clients of the configured repositories. Raises ``ConfigurationError``."""
     settings = process.settings
+    max_pause = timedelta(seconds=settings.gitops_max_pause_seconds)
     if settings.gitops_repositories is None:
-        return GitOpsSettings()
+        return GitOpsSettings(argo_namespace=settings.gitops_argo_namespace, max_pause=max_pause)
     if settings.gitops_credentials_dir is None:
         raise ConfigurationError(f"{PREFIX}GITOPS_REPOSITORIES is set; also set {PREFIX}GITOPS_CREDENTIALS_DIR")
     repositories = tuple(parse_repositories(settings.gitops_repositories))
     forges = HttpForges(repositories, settings.gitops_credentials_dir, process.clock)
     process.close_on_exit(forges.close)
-    max_pause = timedelta(seconds=settings.gitops_max_pause_seconds)
     return GitOpsSettings(
         forges,
         settings.gitops_argo_namespace,
@@ -52,7 +53,7 @@ def _build_renderer(settings: Settings) -> Renderer | None:
 
 
 def add_gitops(process: Process, executor: Executor, lease: LeaseHold) -> None:
-    """Add the work queues. Without repositories, they only report that none is configured."""
+    """Add the work queues. Pauses need no repository."""
     is_configured = process.settings.gitops_repositories is not None
     interest = source_interest if is_configured else preparation_interest
     probe = ReadinessProbe(executor.git, RepositoryGauge(process.registry, lease.is_held).show)
@@ -61,11 +62,13 @@ def add_gitops(process: Process, executor: Executor, lease: LeaseHold) -> None:
     gauge = PauseGauge(process.registry, lease.is_held)
 
     async def sweep() -> float:
-        for state, count in (await executor.delivery.pauses.sweep()).items():
-            gauge.show(state, count)
+        with suppress(Forbidden):  # The chart grants no access if pausing is turned off.
+            for state, count in (await executor.delivery.pauses.sweep()).items():
+                gauge.show(state, count)
         return _SWEEP_SECONDS
 
-    if is_configured:
+    if is_configured or process.settings.preset.can_write:
         process.repeat("executor-pauses", sweep, lease)
+    if is_configured:
         process.repeat("executor-revisions", executor.sources.healthy.record, lease)
         process.repeat("executor-checks", probe.step, lease)

@@ -49,7 +49,9 @@ def describe_active_pause(incident: Incident) -> str:
     if pause is None:
         return ""
     step = pause.problem or pause.waiting or describe_git_task(incident) or "waiting for the GitOps tool"
-    return f"{pause.reconciler} is paused until it has the fix from git: {step}."
+    change = get_change(incident, incident.status.execution.attempts[-1])
+    until = _describe_end(change) if change and change.ends_at_next_revision else "it has the fix from git"
+    return f"{pause.reconciler} is paused until {until}: {step}."
 
 
 def describe_git_follow_up(incident: Incident) -> str:
@@ -62,7 +64,7 @@ def describe_delivery(change: PlannedChange, delivery: Delivery | None = None) -
     """State what approving the plan does to the repository, the reconciler and the cluster."""
     sentences = [] if change.edit_problem else [f"Opens a pull request against {change.branch} of {change.repository}"]
     if change.pauses:
-        sentences.append(f"Pauses {change.pauses} until git has the fix, and patches the cluster")
+        sentences.append(f"Pauses {change.pauses} until {_describe_end(change)}, and patches the cluster")
     elif delivery is Delivery.MITIGATE:
         sentences.append("Patches the cluster")
     if change.edit_problem:
@@ -78,6 +80,12 @@ def describe_delivery(change: PlannedChange, delivery: Delivery | None = None) -
         sentences.append(f"Other affected environments: {', '.join(change.environments)}")
     sentences += [f"Caution: {warning}" for warning in change.warnings]
     return " ".join(f"{sentence.rstrip('.')}." for sentence in sentences)
+
+
+def _describe_end(change: PlannedChange) -> str:
+    if change.ends_at_next_revision:
+        return "the next commit, which redeploys the fault unless it has the fix"
+    return "git has the fix"
 
 
 def _filter_url(url: str) -> str:

@@ -54,7 +54,17 @@ class GitContext:
 
     def connect(self, namespace: str | None, url: str) -> Forge:
         """Return a repository that the administrator has allowed for the namespace."""
-        return self._require_forges().connect(namespace or "", url)
+        if self.settings.forges is None:
+            raise Refusal("RepositoryNotAllowed", "no repository is configured; set the chart's gitOps.repositories")
+        return self.settings.forges.connect(namespace or "", url)
+
+    def is_listed(self, namespace: str | None, url: str) -> bool:
+        """Return True if the executor has credentials for the namespace's use of a repository."""
+        try:
+            self.connect(namespace, url)
+        except Refusal:
+            return False
+        return True
 
     async def fetch(self, ref: TargetRef) -> Object | None:
         """Read an object, or return None if it does not exist."""
@@ -75,10 +85,10 @@ class GitContext:
 
     async def resolve(self, ref: TargetRef) -> tuple[Object, Source]:
         """Read an object and find its source."""
-        forges = self._require_forges()
         if (obj := await self.fetch(ref)) is None:
             raise Refusal(Reason.TARGET_DELETED, f"{ref} no longer exists")
-        remote = await find_remote_source(forges, self.settings.repositories, obj)
+        forges = self.settings.forges
+        remote = await find_remote_source(forges, self.settings.repositories, obj) if forges else None
         return obj, remote or await resolve_source(self.cluster, obj, self.settings.argo_namespace)
 
     async def translate(self, namespace: str | None, plan: Plan, healthy: str) -> tuple[Source, RepositoryChange]:
@@ -105,11 +115,6 @@ class GitContext:
                 else {"reconcile.fluxcd.io/requestedAt": format_time(self.clock.now())}
             )
             await self.patch(build_target_ref(obj), {"metadata": {"annotations": annotations}})
-
-    def _require_forges(self) -> Forges:
-        if self.settings.forges is None:
-            raise Refusal("RepositoryNotAllowed", "no repository is configured; set the chart's gitOps.repositories")
-        return self.settings.forges
 
 
 def _locate(ref: TargetRef) -> Address:

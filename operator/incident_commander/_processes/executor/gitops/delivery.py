@@ -6,7 +6,6 @@ The request and the patch are independent: the failure of one never prevents the
 from contextlib import suppress
 from datetime import timedelta
 
-from incident_commander._core.ports import Object
 from incident_commander._fixes.actions.json_patch import already_applied
 from incident_commander._fixes.gitops.change import RepositoryChange
 from incident_commander._fixes.gitops.faults import identify_faults
@@ -131,7 +130,7 @@ class GitDelivery:
             faults: list[str] = []
             if await self.pauses.find(attempt.pause.reconciler, attempt.id) is None:
                 # Helm may roll back by itself, and ending a pause would then retry the faulty upgrade.
-                if running := self._await_reconciliation(attempt, source, objects):
+                if running := self._await_reconciliation(attempt, source):
                     return running
                 with suppress(ForgeUnavailable, Refusal):
                     if change is None and attempt.pull_request:
@@ -147,10 +146,10 @@ class GitDelivery:
             raise Refusal(Reason.PLAN_STALE, obstacle)
         if missing := await explain_missing_references(git, source, plan):
             raise Refusal(Reason.PLAN_STALE, missing)
-        return self._await_reconciliation(attempt, source, objects)
+        return self._await_reconciliation(attempt, source)
 
-    def _await_reconciliation(self, attempt: Attempt, source: Source, objects: list[Object]) -> str:
-        running = explain_running_write(source.reconciler, objects)
+    def _await_reconciliation(self, attempt: Attempt, source: Source) -> str:
+        running = explain_running_write(source.reconciler)
         if running and self._git.clock.now() - attempt.started_at > _MAX_PATCH_DELAY:
             raise Refusal("ReconciliationRunning", running)
         return running

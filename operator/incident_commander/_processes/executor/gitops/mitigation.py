@@ -45,14 +45,13 @@ async def limit_repository_read(spent_seconds: float = 0.0) -> AsyncIterator[Non
 
 
 async def locate_plan(git: GitContext, namespace: str | None, plan: Plan) -> Source:
-    """Return the one source of the plan's objects. Raises ``Refusal`` unless it is allowed for the namespace."""
+    """Return the one source of the plan's objects. Raises ``Refusal`` unless they are all in the namespace."""
     steps = list_git_steps(plan)
     if {step.target.namespace for step in steps} != {namespace}:
         raise Refusal("RepositoryNotAllowed", f"the plan's objects are not all in namespace {namespace}")
     sources = [await locate_object(git, step.target) for step in steps]
     if len(names := sorted({reference(source.reconciler) for source in sources})) > 1:
         raise Refusal("SourceAmbiguous", f"the plan changes objects of {' and '.join(names)}")
-    git.connect(namespace, sources[0].url)
     return sources[0]
 
 
@@ -64,12 +63,10 @@ async def locate_object(git: GitContext, ref: TargetRef) -> Source:
         if refusal.reason not in ("SourcePinned", "SourceAmbiguous"):
             raise
         reconciler = await find_reconciler(git.cluster, await git.fetch(ref) or {}, git.settings.argo_namespace)
-        urls, revision = await _read_repositories(git, reconciler) if reconciler else ([], "")
-        if reconciler is None or not urls:
+        if reconciler is None:
             raise
-    for url in urls:
-        git.connect(ref.namespace, url)
-    url = re.sub(r"(?<=://)[^/]*@", "", urls[0])
+    urls, revision = await _read_repositories(git, reconciler)
+    url = re.sub(r"(?<=://)[^/]*@", "", urls[0]) if urls else ""
     return Source(reconciler, url, "", "", revision, revision, refresh=(reconciler,), is_pinned=True)
 
 

@@ -15,6 +15,7 @@ from incident_commander._fixes.gitops import pause
 from incident_commander._fixes.gitops.culprit import has_changed, has_fix, retains_fault
 from incident_commander._fixes.gitops.faults import RENDERED
 from incident_commander._fixes.gitops.flux_sources import HELM_CHART
+from incident_commander._fixes.gitops.parents import find_parent
 from incident_commander._fixes.gitops.pause import Hold
 from incident_commander._fixes.gitops.plans import list_git_steps
 from incident_commander._fixes.gitops.progress import (
@@ -24,7 +25,7 @@ from incident_commander._fixes.gitops.progress import (
     is_patch_in_sync,
 )
 from incident_commander._fixes.gitops.reconcilers import iter_reconcilers
-from incident_commander._fixes.gitops.source import APPLICATION_SET, Source, find_reconciler, join_path
+from incident_commander._fixes.gitops.source import Source, join_path
 from incident_commander._fixes.planning.replacement.gate import StateChange, explain_unsafe_change
 from incident_commander._processes.executor.gather import read_incident
 from incident_commander._processes.executor.gitops.context import GitContext
@@ -68,13 +69,14 @@ async def explain_pause_obstacle(git: GitContext, source: Source, targets: list[
     if not source.refresh:
         return f"{reference(reconciler)} is not paused: it is in another cluster"
     if pause.has_manual_sync(reconciler):
-        return f"a sync of {reference(reconciler)} is in progress" if fields.mapping(reconciler, "operation") else ""
+        is_syncing = fields.mapping(reconciler, "operation")
+        return f"{reference(reconciler)}: {pause.describe_running_sync(reconciler)}" if is_syncing else ""
     now = git.clock.now()
     hold = Hold(incident="", attempt="", since=now, revision="", settings="", objects=targets, workload=targets[0])
     patch = pause.build_holds_patch(reconciler, [hold])
     del patch["metadata"]["resourceVersion"]
     try:
-        parent = None if pause.pauses_objects(reconciler) else await _find_parent(git, reconciler)
+        parent = await find_parent(git.cluster, reconciler, git.settings.argo_namespace)
         objects = [await git.fetch(target) or {} for target in targets]
         if not (obstacle := pause.explain_obstacle(reconciler, parent, objects)):
             result = await git.patch(build_target_ref(reconciler), patch, dry_run=True)
@@ -83,21 +85,6 @@ async def explain_pause_obstacle(git: GitContext, source: Source, targets: list[
     except (Refusal, Forbidden, Invalid) as error:
         obstacle = str(error)
     return obstacle and f"{reference(reconciler)} is not paused: {obstacle}"
-
-
-async def _find_parent(git: GitContext, reconciler: Object) -> Object | None:
-    """Return the object that manages the reconciler. Raises ``Refusal`` if there is one that cannot be read."""
-    owner = get_ownership(reconciler)
-    if not owner.reverts:
-        return None
-    if owner.controller == APPLICATION_SET.kind:
-        metadata = {"namespace": fields.namespace(reconciler), "name": owner.name}
-        parent = await git.fetch(build_target_ref(APPLICATION_SET.body(metadata=metadata)))
-    else:
-        parent = await find_reconciler(git.cluster, reconciler, git.settings.argo_namespace)
-    if parent is None:
-        raise Refusal(Reason.PLAN_STALE, f"{owner} manages it and may undo the pause")
-    return parent
 
 
 def _build_hold(git: GitContext, source: Source, plan: Plan, incident: str, attempt: str) -> Hold:
@@ -111,7 +98,21 @@ def _build_hold(git: GitContext, source: Source, plan: Plan, incident: str, atte
         workload=plan.object,
         cause=plan.cause,
         is_unedited=True if plan.repository_change and plan.repository_change.edit_problem else None,
+        ends_at_next_revision=plan.repository_change.ends_at_next_revision if plan.repository_change else None,
     )
+
+
+def _review_unread(source: Source, hold: Hold) -> Review:
+    """Judge a source whose content the executor cannot read. An unknown revision may be the one that failed."""
+    has_new_settings = pause.digest_settings(source.reconciler) != hold.settings
+    if not has_new_settings and (not hold.revision or source.fetched in ("", hold.revision)):
+        return Review()
+    is_applying = pause.pauses_objects(source.reconciler) and source.revision != source.fetched
+    if is_applying or not has_current_inputs(source):
+        return Review(problem=describe_failure(source), is_behind=True, waiting=describe_health_check(source))
+    if has_new_settings or hold.ends_at_next_revision:
+        return Review(ends=True, revision=source.fetched or hold.revision)
+    return Review(problem=f"revision {source.fetched[:7]} may be for another application; {_RESUME_ADVICE}")
 
 
 class Pauses:
@@ -171,7 +172,7 @@ class Pauses:
         self._failing_since.pop(attempt, None)
         if pause.pauses_objects(reconciler):  # It has already skipped the objects at this revision.
             with suppress(Refusal):
-                await git.refresh((await git.resolve(hold.objects[0]))[1])
+                await git.refresh(await locate_object(git, hold.objects[0]))
 
     async def review(self, reconciler: Object, hold: Hold, merge_commit: str = "") -> Review:
         """Decide whether a hold must end. Time alone never ends one, because that would redeploy the fault."""
@@ -198,6 +199,8 @@ class Pauses:
         is_new = source.fetched not in ("", hold.revision)
         if hold.is_unedited and is_new and is_patch_in_sync(source.reconciler, objects):
             review = Review(ends=True, revision=source.fetched)
+        elif not self._git.is_listed(hold.workload.namespace, source.url):
+            return _review_unread(source, hold)
         elif source.is_pinned and source.parent is None:
             return Review(problem=f"its source has changed and cannot be checked; {_RESUME_ADVICE}" if is_new else "")
         else:
@@ -219,6 +222,8 @@ class Pauses:
             failure = describe_failure(source)
             return Review(problem=failure and f"{waiting}: {failure}", is_behind=True, waiting=waiting)
         release = source.reconciler
+        if not self._git.is_listed(hold.workload.namespace, source.url):
+            return None
         if source.chart_path is None or not source.is_pinned or pause.digest_settings(release) != hold.settings:
             return None
         # The fix may be in a chart that Flux packages again only for a new version.

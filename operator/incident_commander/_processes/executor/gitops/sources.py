@@ -5,7 +5,9 @@ from datetime import timedelta
 
 import structlog
 
+from incident_commander._core.consensus.autonomy.record import format_name
 from incident_commander._core.ports import PatchType
+from incident_commander._core.tables.autonomy.facts import Harm
 from incident_commander._facts.kube.mounts import get_sources
 from incident_commander._facts.redaction.outbound import redact
 from incident_commander._facts.snapshot.evidence import build_target_ref, reference
@@ -145,7 +147,7 @@ class SourceReader:
         return mitigation or Preparation(plan_digest=plan.digest, problem=problem)
 
     async def _prepare_unedited(self, incident: Incident, plan: Plan, problem: str) -> Preparation | None:
-        """Prepare a mitigation whose fix a user must commit. Return None if the policy or repository forbids it."""
+        """Prepare a mitigation whose fix a user must commit. Return None if the policy or the source forbids it."""
         if plan.delivery is not Delivery.MITIGATE or plan.is_proposed_fix:  # That needs a proven edit.
             return None
         with suppress(Refusal, Forbidden, ForgeUnavailable):
@@ -153,6 +155,8 @@ class SourceReader:
             change = PlannedChange(
                 repository=source.url, branch=source.branch, digest="", diff="", edit_problem=problem[:1024]
             )
+            if not self._git.is_listed(incident.metadata.namespace, source.url) and _may_resume_unread(plan, source):
+                change = change.model_copy(update={"ends_at_next_revision": True})
             prepared = await self._choose_delivery(plan, source, change)
             if prepared.change is None or not prepared.change.patch_problem:
                 return prepared
@@ -193,3 +197,9 @@ class SourceReader:
                 subresource="status",
                 field_manager=FIELD_MANAGER_EXECUTOR,
             )
+
+
+def _may_resume_unread(plan: Plan, source: Source) -> bool:
+    """Return False if most commits are for other applications, and each would bring an outage back."""
+    is_harmless = plan.autonomy is not None and plan.autonomy.harm == format_name(Harm.BLOCKED)
+    return is_harmless or not (source.shared_paths or (source.parent and source.parent.shared_paths))
