@@ -15,7 +15,7 @@ RUN python -m venv /tools \
     && /tools/bin/python -m pip install --quiet --no-deps --require-hashes --requirement requirements/image.txt \
     && python -m venv --without-pip /app \
     && /tools/bin/python -m pip --python /app/bin/python install --quiet --no-compile --no-deps --require-hashes --requirement requirements/base.txt
-# Helm and Kustomize, 83 MB, which only the GitOps renderer runs. RENDER_TOOLS=false omits them.
+# Helm and Kustomize, 83 MB, which only the GitOps renderer and the Helm runner run. RENDER_TOOLS=false omits them.
 ARG RENDER_TOOLS=true
 COPY release/render_tools.py release/
 RUN [ "${RENDER_TOOLS}" = false ] || /tools/bin/python -m release.render_tools install /app

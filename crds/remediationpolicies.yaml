@@ -400,12 +400,9 @@ spec:
                       x-kubernetes-preserve-unknown-fields: true
                 gitOps:
                   description: >-
-                    How to treat a target that a GitOps controller would revert. Propose only recommends the plan. PullRequest
-                    opens a pull request. Mitigate first pauses reconciliation and patches the cluster. Patch applies the
-                    plan anyway. Replacing pods and aborting a Rollout cause no drift, so they run directly with every value.
+                    How to fix a target that Argo CD or Flux would revert. The default is Mitigate in mode Auto, or else Propose.
                   type: string
                   enum: [Propose, PullRequest, Mitigate, Patch]
-                  default: Propose
                 networkPolicies:
                   description: >-
                     Whether the network plugin enforces NetworkPolicies, which cannot be detected through the API.

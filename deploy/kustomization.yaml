@@ -10,6 +10,7 @@ resources:
   - admission/decisions-of-people.yaml
   - admission/ended-incidents-only.yaml
   - admission/executor-fields-only.yaml
+  - admission/executor-gitops-pause-only.yaml
   - admission/executor-not-here.yaml
   - admission/executor-pod-labels-only.yaml
   - admission/executor-replicasets-to-zero.yaml
@@ -31,6 +32,7 @@ resources:
   - rbac/executor.yaml
   - rbac/fix-proposals.yaml
   - rbac/gateway.yaml
+  - rbac/gitops.yaml
   - rbac/log-readers.yaml
   - rbac/people.yaml
   - rbac/revert-objects.yaml

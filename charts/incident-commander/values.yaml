@@ -309,6 +309,15 @@ scanner:
   # -- ServiceAccount annotations.
   serviceAccountAnnotations: {}
 
+# The Helm runner rolls back Helm upgrades as the ServiceAccounts that teams have lent it. It has no permissions on workloads or Secrets.
+helmRunner:
+  # -- Run the Helm runner. It does nothing until a team runs `incident-commander lend`.
+  enabled: false
+  # -- Resource requests and limits, including those of Helm itself.
+  resources:
+    requests: {cpu: 20m, memory: 128Mi}
+    limits: {memory: 512Mi}
+
 # The detector opens Incidents without waiting for an alert, except where a policy sets detection to Alerts.
 detector:
   # -- Resource requests and limits.
@@ -353,8 +362,8 @@ gitOps:
   repositories: []
   # -- Namespace of Argo CD's control plane.
   argoNamespace: argocd
-  # -- Allow the executor to pause reconciliation, which policies with gitOps: Mitigate need.
-  pause: false
+  # -- Allow the executor to pause reconciliation, which policies with gitOps: Mitigate need. That is the default in mode Auto, and needs no repository.
+  pause: true
   # -- Seconds after which a pause pages on-call. The pause stays in effect.
   maxPauseSeconds: 14400
   renderer:

@@ -53,7 +53,7 @@ spec:
         'spec.author must be ' + request.userInfo.username + ', the requesting user: you cannot propose a fix for another user'
     - expression: >-
         request.operation != 'CREATE' || !object.spec.author.matches(
-        '^system:serviceaccount:incident-commander:(agent-.*|all-in-one|console|coordinator|detector|executor|gateway|investigator|renderer|scanner|setup)$')
+        '^system:serviceaccount:incident-commander:(agent-.*|all-in-one|console|coordinator|detector|executor|gateway|helm-runner|investigator|renderer|scanner|setup)$')
       reason: Forbidden
       message: the operator's own ServiceAccounts may not propose fixes
     # A preview and a status name the Incident and the affected workloads, which only the Incident's readers may learn.

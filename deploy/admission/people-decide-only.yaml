@@ -22,7 +22,8 @@ spec:
     - name: is-not-of-the-operator
       expression: >-
         !(request.userInfo.username in ['system:serviceaccount:incident-commander:coordinator',
-        'system:serviceaccount:incident-commander:executor', 'system:serviceaccount:incident-commander:gateway'] ||
+        'system:serviceaccount:incident-commander:executor', 'system:serviceaccount:incident-commander:gateway',
+        'system:serviceaccount:incident-commander:helm-runner'] ||
         request.userInfo.username.startsWith('system:serviceaccount:incident-commander:agent-'))
     - name: may-not-update-incidents
       expression: >-

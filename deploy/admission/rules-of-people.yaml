@@ -21,6 +21,7 @@ spec:
       expression: >-
         request.userInfo.username in ['system:serviceaccount:incident-commander:coordinator',
         'system:serviceaccount:incident-commander:executor', 'system:serviceaccount:incident-commander:gateway',
+        'system:serviceaccount:incident-commander:helm-runner',
         'system:serviceaccount:incident-commander:console'] ||
         request.userInfo.username.startsWith('system:serviceaccount:incident-commander:agent-')
   validations:

@@ -179,6 +179,15 @@ class AccessDenied(IncidentCommanderError):
     """A check before the first write found missing permissions. The message lists the verbs and objects."""
 
 
+class HelmFailed(IncidentCommanderError):
+    """Helm is missing or has failed. The message is redacted."""
+
+    @property
+    def is_forbidden(self) -> bool:
+        """Whether the API server denied a request."""
+        return "is forbidden" in str(self)
+
+
 class ForgeRefused(Refusal):
     """A git hosting service rejected a request, and would reject it again."""
 

@@ -6,7 +6,7 @@ from datetime import datetime
 
 from incident_agents._diagnosis.advice import add_advice
 from incident_agents._diagnosis.analysers import ALL
-from incident_agents._diagnosis.attribution.deployments import add_deployment
+from incident_agents._diagnosis.attribution.deployments import add_deployment, add_lent_rollback
 from incident_agents._diagnosis.attribution.stage import (
     add_symptom,
     attribute,
@@ -96,7 +96,7 @@ def run_diagnosis(evidence: Evidence, incident: Incident | None, now: datetime) 
     offers = [offer] if offer else []
     top = [*add_cause_chains(case, ranked)[: _MAX_HYPOTHESES - len(fallback) - len(offers)], *offers]
     top = sorted((add_symptom(case, add_advice(case, finding)) for finding in top), key=lambda f: -f.confidence)
-    top = [add_deployment(case, finding) for finding in top]
+    top = [add_lent_rollback(case, add_deployment(case, finding)) for finding in top]
     hypotheses: list[tuple[Hypothesis, Finding | None]] = [(_explain(case, finding, top), finding) for finding in top]
     hypotheses += [(hypothesis, None) for hypothesis in fallback]
     hypotheses.sort(key=lambda pair: (verdict is Verdict.HEALTHY and pair[1] is not None, -pair[0].confidence))

@@ -1014,8 +1014,7 @@ spec:
                                     maxLength: 4096
                               delegation:
                                 description: >-
-                                  What kubectl incident approve writes with the approver's credentials. Exactly one field
-                                  is set.
+                                  A write with other credentials than the executor's. Either revert or helmRelease is set.
                                 type: object
                                 x-kubernetes-map-type: atomic
                                 properties:
@@ -1077,6 +1076,12 @@ spec:
                                         items: {type: string, maxLength: 256}
                                   helmRelease:
                                     description: The release in the target's namespace whose last upgrade is rolled back.
+                                    type: string
+                                    maxLength: 256
+                                  account:
+                                    description: >-
+                                      The lent ServiceAccount as which the Helm runner does that. Without one, kubectl incident
+                                      approve writes.
                                     type: string
                                     maxLength: 256
                         verification:
@@ -1438,6 +1443,11 @@ spec:
                                 then empty.
                               type: string
                               maxLength: 1024
+                            endsAtNextRevision:
+                              description: >-
+                                True if the repository cannot be read, and any new revision ends the pause, whether or not
+                                it has a fix.
+                              type: boolean
                             reverts:
                               description: The commit whose change is reverted.
                               type: object
@@ -2567,7 +2577,7 @@ spec:
                                 maxLength: 4096
                           delegation:
                             description: >-
-                              What kubectl incident approve writes with the approver's credentials. Exactly one field is set.
+                              A write with other credentials than the executor's. Either revert or helmRelease is set.
                             type: object
                             x-kubernetes-map-type: atomic
                             properties:
@@ -2628,6 +2638,12 @@ spec:
                                     items: {type: string, maxLength: 256}
                               helmRelease:
                                 description: The release in the target's namespace whose last upgrade is rolled back.
+                                type: string
+                                maxLength: 256
+                              account:
+                                description: >-
+                                  The lent ServiceAccount as which the Helm runner does that. Without one, kubectl incident
+                                  approve writes.
                                 type: string
                                 maxLength: 256
                     verification:
@@ -2977,6 +2993,11 @@ spec:
                             empty.
                           type: string
                           maxLength: 1024
+                        endsAtNextRevision:
+                          description: >-
+                            True if the repository cannot be read, and any new revision ends the pause, whether or not it
+                            has a fix.
+                          type: boolean
                         reverts:
                           description: The commit whose change is reverted.
                           type: object
@@ -3582,8 +3603,7 @@ spec:
                                     maxLength: 4096
                               delegation:
                                 description: >-
-                                  What kubectl incident approve writes with the approver's credentials. Exactly one field
-                                  is set.
+                                  A write with other credentials than the executor's. Either revert or helmRelease is set.
                                 type: object
                                 x-kubernetes-map-type: atomic
                                 properties:
@@ -3645,6 +3665,12 @@ spec:
                                         items: {type: string, maxLength: 256}
                                   helmRelease:
                                     description: The release in the target's namespace whose last upgrade is rolled back.
+                                    type: string
+                                    maxLength: 256
+                                  account:
+                                    description: >-
+                                      The lent ServiceAccount as which the Helm runner does that. Without one, kubectl incident
+                                      approve writes.
                                     type: string
                                     maxLength: 256
                         verification:
@@ -3998,6 +4024,11 @@ spec:
                                 then empty.
                               type: string
                               maxLength: 1024
+                            endsAtNextRevision:
+                              description: >-
+                                True if the repository cannot be read, and any new revision ends the pause, whether or not
+                                it has a fix.
+                              type: boolean
                             reverts:
                               description: The commit whose change is reverted.
                               type: object
@@ -4507,8 +4538,7 @@ spec:
                                         maxLength: 2048
                                 delegation:
                                   description: >-
-                                    What kubectl incident approve writes with the approver's credentials. Exactly one field
-                                    is set.
+                                    A write with other credentials than the executor's. Either revert or helmRelease is set.
                                   type: object
                                   x-kubernetes-map-type: atomic
                                   properties:
@@ -4571,6 +4601,12 @@ spec:
                                     helmRelease:
                                       description: >-
                                         The release in the target's namespace whose last upgrade is rolled back.
+                                      type: string
+                                      maxLength: 256
+                                    account:
+                                      description: >-
+                                        The lent ServiceAccount as which the Helm runner does that. Without one, kubectl incident
+                                        approve writes.
                                       type: string
                                       maxLength: 256
                           fingerprints:
@@ -4991,6 +5027,11 @@ spec:
                                 then empty.
                               type: string
                               maxLength: 1024
+                            endsAtNextRevision:
+                              description: >-
+                                True if the repository cannot be read, and any new revision ends the pause, whether or not
+                                it has a fix.
+                              type: boolean
                             reverts:
                               description: The commit whose change is reverted.
                               type: object

@@ -73,7 +73,7 @@ plus their own.
 {{- $own := index $values.agents (trimPrefix "agent-" .component) -}}
 {{- $annotations = mergeOverwrite (deepCopy $values.agents.serviceAccountAnnotations) $own.serviceAccountAnnotations -}}
 {{- else -}}
-{{- $annotations = (index $values .component).serviceAccountAnnotations -}}
+{{- $annotations = (index $values .component | default dict).serviceAccountAnnotations -}}
 {{- end -}}
 apiVersion: v1
 kind: ServiceAccount
@@ -116,6 +116,7 @@ automountServiceAccountToken: false
 {{- define "incident-commander.isOperator" -}}
 request.userInfo.username in ['system:serviceaccount:{{ .Release.Namespace }}:coordinator',
 'system:serviceaccount:{{ .Release.Namespace }}:executor', 'system:serviceaccount:{{ .Release.Namespace }}:gateway',
+'system:serviceaccount:{{ .Release.Namespace }}:helm-runner',
 'system:serviceaccount:{{ .Release.Namespace }}:console'{{ if (.Values.mcp).enabled }}, 'system:serviceaccount:{{ .Release.Namespace }}:mcp'{{ end }}] ||
 request.userInfo.username.startsWith('system:serviceaccount:{{ .Release.Namespace }}:agent-')
 {{- end }}

@@ -208,7 +208,7 @@ securityContext:
 
 {{/* The components that get neither Prometheus' settings and credentials nor egress to it. */}}
 {{- define "incident-commander.withoutPrometheus" -}}
-[executor, gateway, {{ if (.Values.gitOps).repositories }}renderer, {{ end }}setup]
+[executor, gateway, {{ if include "incident-commander.hasHelmRunner" . }}helm-runner, {{ end }}{{ if (.Values.gitOps).repositories }}renderer, {{ end }}setup]
 {{- end }}
 
 {{/* Map of env, volumes and mounts for components that query Prometheus; empty for others. Arguments: {root, component}. */}}

@@ -11,37 +11,28 @@ from typing import Any
 
 from incident_commander._core.ports import Object
 from incident_commander._facts.redaction.outbound import redact
-from incident_commander.errors import IncidentCommanderError
+from incident_commander.errors import HelmFailed
 
 _MAX_ERROR_LENGTH = 500
 
 
-class HelmFailed(IncidentCommanderError):
-    """Helm is missing or has failed. The message is redacted."""
-
-    @property
-    def is_forbidden(self) -> bool:
-        """Whether the API server denied a request."""
-        return "is forbidden" in str(self)
-
-
-class Helm:
-    """One release. ``flags`` select the cluster and the user. Every method raises ``HelmFailed``."""
+class HelmProgram:
+    """``ports.helm.Helm``. ``flags`` select the cluster and the user."""
 
     def __init__(self, namespace: str, release: str, flags: Mapping[str, str | None]) -> None:
         self.namespace, self.release = namespace, release
         self._flags = [f"--{flag}={value}" for flag, value in {**flags, "namespace": namespace}.items() if value]
 
     async def list_revisions(self) -> list[int]:
-        """Return the numbers of the revisions, newest first."""
+        """See the port."""
         return sorted((entry["revision"] for entry in await self._read("history")), reverse=True)
 
     async def read_record(self, revision: int = 0) -> Object:
-        """Return a revision as Helm has decoded it, by default the last one. It contains the values of Secrets."""
+        """See the port."""
         return dict(await self._read("status", f"--revision={revision}"))
 
     async def roll_back(self, revision: int, *, is_server_side: bool) -> None:
-        """Run ``helm rollback``, which waits for hooks but not for pods, and continues if this process ends.
+        """See the port. Helm continues if this process ends.
 
         Server-side apply would stop halfway at a field that another client has edited, unless it is forced.
         """

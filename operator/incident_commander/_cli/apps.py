@@ -17,6 +17,7 @@ from incident_commander._cli.commands import (
     forecast,
     incidents,
     investigate,
+    lend,
     memory,
     notify,
     policy,
@@ -56,6 +57,7 @@ Exit codes:
 _USER_COMMANDS = (
     doctor.app,
     policy.app,
+    lend.app,
     diagnose.app,
     investigate.app,
     check_model.app,

@@ -16,7 +16,7 @@ SECTIONS = {
         *("diagnose", "changes", "timeline", "similar", "forecast"),
         *("investigate", "ask", "bundle", "mcp"),
     ),
-    "Releases and GitOps": ("release", "proposal", "pauses"),
+    "Releases and GitOps": ("release", "lend", "proposal", "pauses"),
     "Review and audit": ("report", "feedback", "scorecard", "verify", "audit", "memory"),
     "Set up and test": (
         *("demo", "docs", "doctor", "policy", "check-model", "rehearse", "rules", "runbook"),
@@ -26,6 +26,7 @@ SECTIONS = {
         "run",
         "coordinator",
         "executor",
+        "helm-runner",
         "gateway",
         "agent",
         "scanner",

@@ -1,5 +1,6 @@
-"""The write of a step that the approver carries out, because the executor has no permission for it."""
+"""The write of a step that the approver or a lent account carries out, because the executor may not."""
 
+import enum
 from typing import Annotated
 
 from pydantic import Field
@@ -9,6 +10,10 @@ from incident_commander.api.meta import Model, ShortText, TargetRef
 
 MAX_CHANGE_IDS = 10
 NOT_CARRIED_OUT = "NotCarriedOut"
+NEEDS_APPROVAL = "RollbackNeedsApproval"
+UNSAFE_ROLLBACK = "UnsafeRollback"
+HELM_RUNNER = "helm-runner"
+ACCOUNT_NAME = r"[a-z0-9]([-a-z0-9.]{0,198}[a-z0-9])?"
 
 
 class RecordedRevert(Model):
@@ -37,13 +42,37 @@ class RecordedRevert(Model):
 
 
 class Delegation(Model):
-    """What ``kubectl incident approve`` writes with the approver's credentials. Exactly one field is set."""
+    """A write with other credentials than the executor's. Either ``revert`` or ``helmRelease`` is set."""
 
     revert: RecordedRevert | None = None
     helm_release: ShortText | None = None
     """The release in the target's namespace whose last upgrade is rolled back."""
+    account: ShortText | None = None
+    """The lent ServiceAccount as which the Helm runner does that. Without one, ``kubectl incident approve`` writes."""
 
     @property
     def description(self) -> str:
         """A noun phrase for the change that is taken back."""
         return self.revert.description if self.revert else f"the last upgrade of Helm release {self.helm_release}"
+
+
+class RollbackState(enum.StrEnum):
+    """How far the Helm runner has got."""
+
+    STARTED = "Started"
+    DONE = "Done"
+    REFUSED = "Refused"
+    """Nothing was written."""
+    INCOMPLETE = "Incomplete"
+
+
+class RollbackReport(Model):
+    """The Helm runner's annotation on an Incident. It is written before Helm starts, so that no attempt runs twice."""
+
+    attempt: str
+    state: RollbackState
+    revision: int = 0
+    """The revision that the rollback adds to the release's history."""
+    to_revision: int = 0
+    reason: str = ""
+    message: str = ""

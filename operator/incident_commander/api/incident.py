@@ -13,7 +13,7 @@ from pydantic import Field
 
 from incident_commander.api.attention import Attention, FinalCheck
 from incident_commander.api.conditions import ConditionType, find_condition
-from incident_commander.api.delegation import Delegation
+from incident_commander.api.delegation import Delegation, RollbackReport
 from incident_commander.api.effect import FixEffect, ServiceMeasure, WorkloadState
 from incident_commander.api.explanation import Explanation
 from incident_commander.api.failure import CurrentFailure
@@ -38,7 +38,7 @@ from incident_commander.api.meta import (
     Text,
     Timestamp,
 )
-from incident_commander.api.names import API_VERSION, LABEL_RESTORED
+from incident_commander.api.names import ANNOTATION_HELM_ROLLBACK, API_VERSION, LABEL_RESTORED
 from incident_commander.api.notes import MAX_NOTES, Closure, Note
 from incident_commander.api.paging import PageState, Problem, RelatedIncident
 from incident_commander.api.pattern import MemorySearch
@@ -596,6 +596,11 @@ class Attempt(Model):
         return any(step.verb is Verb.DELEGATE for step in self.steps)
 
     @property
+    def lent_rollback(self) -> Delegation | None:
+        """The write, if the Helm runner makes it with a team's account."""
+        return next((s.delegation for s in self.steps[:1] if s.delegation and s.delegation.account), None)
+
+    @property
     def is_mitigation(self) -> bool:
         """Whether the attempt patches the cluster ahead of git."""
         return self.delivery is Delivery.MITIGATE or self.pause is not None
@@ -1104,6 +1109,14 @@ class Incident(Model):
             if attempt.outcome not in (StepOutcome.UNDONE, StepOutcome.REFUSED, StepOutcome.NO_OP):
                 break
         return attempts
+
+    def find_rollback_report(self, attempt: Attempt) -> RollbackReport | None:
+        """Return the Helm runner's report on the attempt, if it has made one."""
+        try:
+            report = RollbackReport.model_validate_json(self.metadata.annotations.get(ANNOTATION_HELM_ROLLBACK, ""))
+        except ValueError:
+            return None
+        return report if report.attempt == attempt.id else None
 
     def undo_asked(self, attempt: Attempt) -> bool:
         """Return True if an authorised user requested an undo of the attempt.

@@ -447,8 +447,13 @@ class Plan(Model):
 
     @property
     def is_delegated(self) -> bool:
-        """Whether the approver makes the writes."""
+        """Whether the approver or a lent account makes the writes."""
         return any(step.verb is Verb.DELEGATE for step in self.steps)
+
+    @property
+    def is_written_by_approver(self) -> bool:
+        """Whether only ``kubectl incident approve`` can make the writes."""
+        return any(step.delegation and not step.delegation.account for step in self.steps)
 
     @property
     def signed_autonomy(self) -> Autonomy | None:

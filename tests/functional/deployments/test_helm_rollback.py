@@ -9,7 +9,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from incident_commander._adapters.helm import Helm
+from incident_commander._adapters.helm import HelmProgram
 from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander._cli.delegated.helm_diff import render_rollback
 from incident_commander._facts.collect.situation import read_situation
@@ -89,7 +89,7 @@ class Release:
         step = action.plan(
             situation, {"toRevision": str(to_revision)}, bounds=Bounds(), issued_at=now, step_name="helm"
         )
-        helm = Helm(self.namespace, "shop", {"kubeconfig": str(self.deployer.plane.kubeconfig)})
+        helm = HelmProgram(self.namespace, "shop", {"kubeconfig": str(self.deployer.plane.kubeconfig)})
         plan = SimpleNamespace(issued_at=now, steps=[step])
         return await prepare_rollback(client or self.cluster, helm, plan, [step], is_undo=False)
 
@@ -282,13 +282,13 @@ async def test_server_side_apply_needs_permission_for_an_unchanged_object(releas
 
 async def test_an_object_that_differs_from_the_preview_afterwards_is_reported(release, monkeypatch):
     release.fail()
-    run_helm = Helm.roll_back
+    run_helm = HelmProgram.roll_back
 
     async def run_helm_and_a_controller(*arguments, **options):
         await run_helm(*arguments, **options)
         release.edit(kinds.SECRET, "web", {"stringData": {"IMAGE_TAG": "crash"}})
 
-    monkeypatch.setattr(Helm, "roll_back", run_helm_and_a_controller)
+    monkeypatch.setattr(HelmProgram, "roll_back", run_helm_and_a_controller)
     with pytest.raises(RollbackIncomplete, match=r"did not do what it showed: Secret/.* differs in data.IMAGE_TAG"):
         await release.roll_back()
 

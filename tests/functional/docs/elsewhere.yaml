@@ -217,6 +217,8 @@ docs/reports.md:
   "kubectl exec -n incident-commander deploy/coordinator -- incident-commander audit verify --with-cluster":
     runs: tests/unit/cli/test_audit.py
 docs/rollbacks.md:
+  "incident-commander lend deployer -n shop | kubectl apply -f -":
+    runs: tests/functional/operator/test_helm_runner.py
   "kubectl annotate -n shop deployment/catalogue incidentcommander.io/rollback=safe":
     runs: tests/simulation/test_declarations.py
   "kubectl annotate -n shop deployment/payments incidentcommander.io/rollback=ask --overwrite":

@@ -25,10 +25,19 @@ from incident_commander._facts.changes.workload_changes import Change
 from incident_commander._facts.kube.mounts import get_sources
 from incident_commander._facts.kube.ownership import selects_template
 from incident_commander._facts.workloads.config_state import has_started_since
+from incident_commander._facts.workloads.deploy_account import find_deploy_account
 from incident_commander._fixes.actions.restore.combine import has_autoscaler
 from incident_commander._fixes.actions.restore.rollout_settings import ROLLOUT_SETTINGS
 from incident_commander._fixes.actions.restore.span import Span
-from incident_commander._fixes.planning.change_steps import Reversal, decode_reversals, encode_list, encode_reversals
+from incident_commander._fixes.planning.change_steps import (
+    DEPLOY_ACCOUNT,
+    HELM_ROLLBACKS,
+    LENT_ROLLBACKS,
+    Reversal,
+    decode_reversals,
+    encode_list,
+    encode_reversals,
+)
 from incident_commander._fixes.planning.deployments import (
     DEPLOYED_PARTS,
     NEEDED_BY_ACTION,
@@ -39,7 +48,7 @@ from incident_commander._fixes.planning.deployments import (
 )
 from incident_commander._fixes.planning.replacement.downgrades import merge_migration_facts, omit_lost_log
 from incident_commander.api import kinds
-from incident_commander.api.plan import ActionName
+from incident_commander.api.plan import MAX_STEPS, ActionName
 from incident_commander.api.statement import Hypothesis
 
 _MAX_PARTS = 64
@@ -71,6 +80,34 @@ def add_deployment(case: Case, finding: Finding) -> Finding:
     }
     own = merge_migration_facts(finding.facts, _find_shared_migration(case, deployment, reverted))
     return replace(finding, facts=own | facts)
+
+
+def add_lent_rollback(case: Case, finding: Finding) -> Finding:
+    """Add the facts of a whole rollback, if the deployment is one Helm upgrade whose team has lent its account."""
+    suspected = _list_suspected(finding)
+    if finding.object and HELM_ROLLBACKS in finding.facts:
+        suspected.add(finding.object.short_ref)
+    deployments = reversed(_list_deployments(case)) if suspected and case.incident else ()
+    deployment = next((d for d in deployments if suspected & {edit.object.short_ref for edit in d.edits}), None)
+    if deployment is None or suspected - {edit.object.short_ref for edit in deployment.edits}:
+        return finding
+    releases = [edit for edit in deployment.edits if edit.previous_revision and edit.is_current]
+    namespace = case.find(kinds.NAMESPACE, "", case.evidence.namespace or "")
+    workloads = (case.by_ref.get(str(edit.object)) for edit in releases)
+    accounts = {find_deploy_account(workload.object, namespace) if workload else None for workload in workloads}
+    names = {edit.helm_release for edit in deployment.edits if edit.kind is not ChangeKind.JOB}
+    if len(accounts) != 1 or len(names) != 1 or not (account := accounts.pop()) or not names.pop():
+        return finding
+    action = ActionName.ROLLBACK_HELM_RELEASE
+    writes = {
+        str(e.object): Reversal(action, e.object, str(old.number)) for e in releases if (old := e.previous_revision)
+    }
+    facts = {  # The number of facts is limited, so the account comes last.
+        **_find_sibling_migrations(case, [edit for edit in releases if edit.object.short_ref not in suspected]),
+        **encode_reversals([*writes.values()], {action: LENT_ROLLBACKS}),
+        DEPLOY_ACCOUNT: account,
+    }
+    return replace(finding, facts={**finding.facts, **facts}) if len(writes) <= MAX_STEPS else finding
 
 
 def _list_suspected(finding: Finding) -> set[str]:

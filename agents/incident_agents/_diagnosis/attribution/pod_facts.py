@@ -166,6 +166,9 @@ def has_served_before(breakdown: Breakdown, change: Change) -> bool:
     """Return True if the workload is known to have worked just before the change."""
     workload = breakdown.workload
     ran_until_change = any(change.at - run.end <= MIN_HEALTHY_RUN for run in _list_healthy_runs(breakdown))
+    # A crash is detected before Prometheus has seen the healthy run end.
+    replaced = (edit.previous_revision for edit in change.edits if str(edit.object) == workload.ref)
+    ran_until_change |= any(workload.history.has_served(revision) for revision in replaced if revision)
     return ran_until_change or any((fields.created(pod) or change.at) < change.at for pod in workload.ready)
 
 

@@ -2,7 +2,7 @@
 
 from incident_agents._diagnosis.ranking import CONFIDENCE_THRESHOLD, TIE_MARGIN
 from incident_agents._voters.agent import Ballot
-from incident_commander._fixes.planning.change_steps import CHANGE_FACTS, decode_reversals, find_offer
+from incident_commander._fixes.planning.change_steps import CHANGE_FACTS, LENT_ROLLBACKS, decode_reversals, find_offer
 from incident_commander._fixes.planning.deployments import list_needed
 from incident_commander._fixes.planning.provenance import same_object
 from incident_commander.api.causes import Cause
@@ -88,7 +88,8 @@ def _is_step_related(step: Step, hypothesis: Hypothesis) -> bool:
     if is_about(hypothesis, target) or target.short_ref == hypothesis.facts.get("controller"):
         return True
     reverted = (part for action in CHANGE_FACTS for part in decode_reversals(hypothesis, action))
-    if any(same_object(part.target, target) for part in (*reverted, *list_needed(hypothesis))):
+    lent = decode_reversals(hypothesis, step.action, LENT_ROLLBACKS) if step.delegation else ()
+    if any(same_object(part.target, target) for part in (*reverted, *lent, *list_needed(hypothesis))):
         return True
     fact_by_kind = {"Pod": "pod", "Node": "node", "HorizontalPodAutoscaler": "hpa", "Job": "job", "CronJob": "cronJob"}
     fact_by_kind |= {"ConfigMap": "changedConfigMap", "Deployment": "movableDeployment"}

@@ -4,8 +4,8 @@ metadata:
   name: rollback-helm-release
 spec:
   description: >-
-    Rolls back a harmful Helm upgrade that changed something the executor cannot restore, such as a Secret.
-    `kubectl incident approve` runs the approver's own Helm.
+    Rolls back a harmful Helm upgrade with the account that the team has lent. Without one, it applies if the upgrade
+    changed something that the executor cannot restore, such as a Secret, and runs the approver's own Helm.
   match:
     causes: [HarmfulChange]
     minConfidence: 50

@@ -1,5 +1,5 @@
 # An agent may change only its own statement and vote annotations on an Incident. The agent's name is its ServiceAccount
-# name without the "agent-" prefix.
+# name without the "agent-" prefix. The Helm runner may likewise change only its report.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -16,12 +16,15 @@ spec:
         resources: [incidents]
   matchConditions:
     - name: is-an-agent
-      expression: request.userInfo.username.startsWith('system:serviceaccount:{{ .Release.Namespace }}:agent-')
+      expression: >-
+        request.userInfo.username.startsWith('system:serviceaccount:{{ .Release.Namespace }}:agent-') ||
+        request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:helm-runner'
   variables:
     - name: agent
       expression: request.userInfo.username.replace('system:serviceaccount:{{ .Release.Namespace }}:agent-', '')
     - name: own
       expression: >-
+        request.userInfo.username.endsWith(':helm-runner') ? ['incidentcommander.io/helm-rollback'] :
         ['incidentcommander.io/' + variables.agent + '-statement', 'incidentcommander.io/' + variables.agent + '-vote']
     # Evaluated lazily and only for updates, where both object and oldObject exist.
     - name: before
@@ -49,7 +52,7 @@ spec:
       reason: Forbidden
       message: an agent may write its own two annotations only, NAME-statement and NAME-vote
       messageExpression: >-
-        'agent ' + variables.agent + ' may write its own two annotations only, ' + variables.own[0] + ' and ' + variables.own[1]
+        'agent ' + variables.agent + ' may write its own two annotations only, ' + variables.own.join(' and ')
     # Annotations share a 256 KiB limit per object, so one agent must not use up the space that the others need.
     - expression: >-
         request.operation != 'UPDATE' ||

@@ -21,7 +21,8 @@ spec:
     - name: is-not-of-the-operator
       expression: >-
         !(request.userInfo.username in ['system:serviceaccount:{{ .Release.Namespace }}:coordinator',
-        'system:serviceaccount:{{ .Release.Namespace }}:executor', 'system:serviceaccount:{{ .Release.Namespace }}:gateway'] ||
+        'system:serviceaccount:{{ .Release.Namespace }}:executor', 'system:serviceaccount:{{ .Release.Namespace }}:gateway',
+        'system:serviceaccount:{{ .Release.Namespace }}:helm-runner'] ||
         request.userInfo.username.startsWith('system:serviceaccount:{{ .Release.Namespace }}:agent-'))
     - name: may-not-update-incidents
       expression: >-

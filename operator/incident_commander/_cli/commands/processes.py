@@ -26,6 +26,7 @@ lazy from incident_commander._processes.runtime.components import (
     add_one_agent,
 )
 lazy from incident_commander._processes.runtime.detecting import add_detector
+lazy from incident_commander._processes.runtime.helm_rollbacks import add_helm_runner
 lazy from incident_commander._processes.runtime.investigator import add_investigator
 lazy from incident_commander._processes.runtime.log_setup import configure
 lazy from incident_commander._processes.runtime.process import Process
@@ -81,6 +82,14 @@ def coordinator() -> Parts:
 def executor() -> Parts:
     """Run the executor, which applies certified plans."""
     return Parts(add_executor)
+
+
+def helm_runner() -> Parts:
+    """Run the Helm runner, which uses lent accounts.
+
+    It needs helm on PATH.
+    """
+    return Parts(add_helm_runner, service="helm-runner")
 
 
 def gateway() -> Parts:
@@ -212,6 +221,7 @@ app = group()
 app.command()(_as_process_command(run))
 app.command()(_as_process_command(coordinator, "gateway_bind", "no_token"))
 app.command()(_as_process_command(executor, "prometheus_url", "gateway_bind", "no_token"))
+app.command()(_as_process_command(helm_runner, "prometheus_url", "gateway_bind", "no_token"))
 app.command()(_as_process_command(gateway, "prometheus_url", "health_bind"))
 app.command()(_as_process_command(scanner, "gateway_bind", "no_token"))
 app.command()(_as_process_command(detector, "gateway_bind", "no_token"))

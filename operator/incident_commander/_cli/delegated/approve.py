@@ -26,7 +26,7 @@ async def approve(
 ) -> None:
     """Approve the pending plan, and make its writes if they are the approver's."""
     _, incident = await ctx.incident(name)
-    if incident.status.plan is None or not incident.status.plan.is_delegated:
+    if incident.status.plan is None or not incident.status.plan.is_written_by_approver:
         await decide(ctx, name, Verdict.APPROVE, operator_namespace, digest=digest, reason=reason, yes=yes)
         return
     ctx.set_operation(f"approve the plan of Incident {incident.key}")

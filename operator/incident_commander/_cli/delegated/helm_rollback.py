@@ -3,16 +3,17 @@
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager
 
-from incident_commander._adapters.helm import Helm, HelmFailed
+from incident_commander._adapters.helm import HelmProgram
 from incident_commander._cli.delegated.helm_diff import render_rollback
 from incident_commander._cli.render.text import styled
 from incident_commander._cli.revert.barriers import explain_barrier
 from incident_commander._cli.revert.writes import read_objects
 from incident_commander._cli.work.failure import CommandError, ExitCode
 from incident_commander._cli.work.session import CommandContext
+from incident_commander._core.ports.helm import Helm
 from incident_commander._processes.user_requests.helm import rollback as helm_rollback
 from incident_commander.api.plan import Plan, Step
-from incident_commander.errors import Refusal
+from incident_commander.errors import HelmFailed, Refusal
 
 
 class RollbackFailed(CommandError):
@@ -27,7 +28,7 @@ async def prepare_rollback(
     if len(names) != 1 or any(step.target.namespace != ctx.namespace for step in steps):
         raise ctx.build_error("the plan does not name one Helm release in this namespace", "do not approve it")
     flags = {"kubeconfig": ctx.options.kubeconfig, "kube-context": ctx.options.context}
-    helm = Helm(ctx.namespace, names.pop() or "", flags)
+    helm = HelmProgram(ctx.namespace, names.pop() or "", flags)
     with _explain_errors(ctx, helm):
         rollback = await helm_rollback.prepare_rollback(ctx.cluster, helm, plan, steps, is_undo=is_undo)
         if rollback is None:

@@ -66,7 +66,9 @@ class PreviewPrinter:
         self._print_table()
         self._print_blockers()
         self._print_declarations()
-        self._print_secrets()
+        self._print_notes("Secrets", lambda workload: workload.secrets)
+        self._print_notes("Helm releases", lambda workload: workload.helm)
+        self._print_notes("Pauses", lambda workload: workload.git_ops)
         self._print_alerts()
         self._print_request_metrics()
         self._print_queues()
@@ -133,12 +135,12 @@ class PreviewPrinter:
             for problem in problems:
                 self._print_line(f"→ {problem}", 4, "yellow")
 
-    def _print_secrets(self) -> None:
+    def _print_notes(self, heading: str, get_note: Callable[[WorkloadPreview], str]) -> None:
         groups = defaultdict(list)
-        for workload in (workload for workload in self._preview.workloads if workload.secrets):
-            groups[workload.secrets].append(self._get_name(workload))
+        for workload in filter(get_note, self._preview.workloads):
+            groups[get_note(workload)].append(self._get_name(workload))
         if groups:
-            self._print_heading("Secrets")
+            self._print_heading(heading)
         for problem, names in groups.items():
             self._print_line(f"{self._join_workloads(names)}: {problem}", 2)
 

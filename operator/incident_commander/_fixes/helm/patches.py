@@ -52,7 +52,7 @@ def _diff(current: Object, wanted: Object, live: Object, path: str | None) -> Ob
             if members := _diff(was if isinstance(was, dict) else {}, value, now, below):
                 patch[key] = members
         elif below and (merge_key := find_merge_key(below)) and _are_items(merge_key, was or [], value, now):
-            patch |= _diff_items(was or [], value, now, below, merge_key)
+            patch |= _diff_items(was or [], value, now or [], below, merge_key)
         elif value != now:
             patch[key] = value
     if patch and path and path.endswith(_UNIONS):

@@ -35,7 +35,9 @@ DELEGATED_FACTS: Mapping[ActionName, str] = {
 }
 """The writes of an approver. Each list is a whole way back, as those of ``FACT_BY_ACTION`` are together."""
 CHANGE_FACTS: Mapping[ActionName, str] = {**FACT_BY_ACTION, **DELEGATED_FACTS}
-OWN_PARAMETERS = ("toRevision", VERSIONS, RETRY, CHANGE)
+DEPLOY_ACCOUNT, LENT_ROLLBACKS = "deployAccount", "lentRollbacks"
+"""The account that the team has lent for the suspected Helm upgrade, and all of that upgrade's rollouts."""
+OWN_PARAMETERS = ("toRevision", "account", VERSIONS, RETRY, CHANGE)
 """The parameters that differ between the objects of one Runbook step."""
 _MAX_FACT_LENGTH = 256
 
@@ -153,8 +155,9 @@ def fits_change(steps: Iterable[RunbookStep], hypothesis: Hypothesis) -> bool:
 
 def expand_step(step: RunbookStep, hypothesis: Hypothesis) -> Iterable[tuple[RunbookStep, TargetRef]]:
     """Yield a copy of the step for each object of the change that its action reverts."""
-    for index, reversal in enumerate(decode_reversals(hypothesis, step.action)):
-        parameters = reversal.parameters | step.parameters
+    account = hypothesis.facts.get(DEPLOY_ACCOUNT) if step.action is ActionName.ROLLBACK_HELM_RELEASE else None
+    for index, reversal in enumerate(decode_reversals(hypothesis, step.action, LENT_ROLLBACKS if account else "")):
+        parameters = reversal.parameters | ({"account": account} if account else {}) | step.parameters
         yield number_step(step, index).model_copy(update={"parameters": parameters}), reversal.target
 
 

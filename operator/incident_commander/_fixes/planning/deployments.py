@@ -24,7 +24,7 @@ from incident_commander._fixes.planning.replacement.downgrades import (
 )
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import MAX_UNREVERTED, ActionName, Plan, Step
-from incident_commander.api.runbook import RunbookStep
+from incident_commander.api.runbook import Runbook, RunbookStep
 from incident_commander.api.statement import Hypothesis
 
 DEPLOYED_PARTS, UNRELATED_OBJECTS, ROLLOUT_EDITS = "deployedParts", "unrelatedObjects", "rolloutEdits"
@@ -123,10 +123,11 @@ def omit_unrelated(hypothesis: Hypothesis) -> Hypothesis:
     return hypothesis.model_copy(update={"facts": facts})
 
 
-def add_doubts(hypothesis: Hypothesis, widening: Widening) -> Hypothesis:
+def add_doubts(hypothesis: Hypothesis, widening: Widening, runbook: Runbook) -> Hypothesis:
     """Return the hypothesis with the evidence against the added writes, under the names that approval rules read."""
     facts = dict(hypothesis.facts)
-    if any(is_workload(write.target) for write in widening.writes):
+    is_whole = any(step.action is ActionName.ROLLBACK_HELM_RELEASE for step in runbook.spec.steps)
+    if is_whole or any(is_workload(write.target) for write in widening.writes):
         facts = merge_migration_facts(facts, {own: facts[name] for own, name in SIBLING_FACTS.items() if name in facts})
     if {write.target.short_ref for write in widening.writes}.intersection(decode_list(hypothesis, NEEDED_UNUSUAL_EDIT)):
         facts[UNUSUAL_EDIT] = "true"

@@ -15,7 +15,9 @@ from incident_commander._fixes.actions.differences import list_unmasked_lines, p
 from incident_commander._fixes.actions.withholding import digest_text
 from incident_commander._fixes.planning.change_steps import (
     CHANGE_FACTS,
+    DEPLOY_ACCOUNT,
     LAST_WORKING_STATE,
+    LENT_ROLLBACKS,
     REVERT_EFFECTS,
 )
 from incident_commander.api.causes import Cause
@@ -28,7 +30,15 @@ from incident_commander.errors import Refusal
 
 CHANGE_CAUSES = (Cause.HARMFUL_CHANGE, Cause.CRASH_AFTER_ROLLOUT, Cause.CONFIGURATION_CHANGED, Cause.REPLICAS_CHANGED)
 """The causes that claim no more than that a change is at fault. Others name a defect, which may outlast a revert."""
-_REVERT_FACTS = ("revertCommand", "servedRevision", REVERT_EFFECTS, LAST_WORKING_STATE, *CHANGE_FACTS.values())
+_REVERT_FACTS = (
+    "revertCommand",
+    "servedRevision",
+    REVERT_EFFECTS,
+    LAST_WORKING_STATE,
+    DEPLOY_ACCOUNT,
+    LENT_ROLLBACKS,
+    *CHANGE_FACTS.values(),
+)
 _DIGEST_LENGTH = 12
 
 

@@ -21,7 +21,13 @@ from incident_commander._fixes.planning.approval.revisions import list_replaced_
 from incident_commander._fixes.planning.approval.writes import list_writes
 from incident_commander._fixes.planning.autonomy.crossing import require_no_barrier
 from incident_commander._fixes.planning.autonomy.decision import decide_autonomy
-from incident_commander._fixes.planning.change_steps import expand_step, find_offer, fits_change
+from incident_commander._fixes.planning.change_steps import (
+    LENT_ROLLBACKS,
+    decode_reversals,
+    expand_step,
+    find_offer,
+    fits_change,
+)
 from incident_commander._fixes.planning.custom_fixes import require_offered
 from incident_commander._fixes.planning.custom_resources import require_field_offered, resolve_resource
 from incident_commander._fixes.planning.data import require_data_kept
@@ -54,6 +60,7 @@ from incident_commander._fixes.planning.stuck_pods import list_stuck_pods
 from incident_commander._fixes.planning.symptoms import build_verification, needs_symptom
 from incident_commander._fixes.planning.tried import require_first_increase
 from incident_commander._fixes.planning.verifiable import require_backends_kept, require_verifiable
+from incident_commander._fixes.planning.whole_release import find_whole_rollback
 from incident_commander._fixes.planning.widening import widen_plan
 from incident_commander.api.incident import Incident
 from incident_commander.api.kinds import INCIDENT
@@ -139,6 +146,7 @@ def list_targets(
         refs = [
             find_object(incident, hypothesis),
             *(ref for _, ref in _resolve_steps(incident, hypothesis, runbook)),
+            *(r.target for r in decode_reversals(hypothesis, ActionName.ROLLBACK_HELM_RELEASE, LENT_ROLLBACKS)),
         ]
         by_key |= {str(ref): ref for ref in refs if ref is not None}
     return list(by_key.values())
@@ -221,11 +229,19 @@ def derive_candidates(
             plan, widenings[plan.runbook] = widen_plan(plan, hypothesis, derive_wider)
             ranked[index] = hypothesis, runbook, plan
     chosen: list[Plan] = []
+
+    def derive_checked(hypothesis: Hypothesis, runbook: Runbook) -> Plan:
+        derive_with = partial(derive, incident, hypothesis, runbook, situations, policy, now)
+        return _derive_wider(derive_with, check, restrict, NO_WIDENING)
+
     for hypothesis, runbook, plan in insert_offer(plans, offered, hypotheses):
-        if not (plan.only_asks and any(other.only_asks for other in chosen)):
+        if not any(other.runbook == plan.runbook or (plan.only_asks and other.only_asks) for other in chosen):
             widening = widenings.get(plan.runbook, NO_WIDENING)
             derive_with = partial(derive, incident, hypothesis, runbook, situations, policy, now, widening=widening)
-            chosen.append(_add_replacements(plan, derive_with, situations, check, restrict))
+            patch = _add_replacements(plan, derive_with, situations, check, restrict)
+            untried = () if chosen else (other for other in runbooks if other.metadata.name not in tried)
+            whole = find_whole_rollback(patch, hypothesis, untried, partial(derive_checked, hypothesis))
+            chosen += [whole, patch] if whole else [patch]
     return Candidates(tuple(chosen[:MAX_PLANS]), tuple(declined))
 
 
@@ -410,7 +426,7 @@ def derive(
     Raises ``Refusal`` if a precondition fails, a fact or an object is missing, an action refuses, or the confidence is
     too low for the plan's risk.
     """
-    hypothesis = add_doubts(hypothesis, widening)
+    hypothesis = add_doubts(hypothesis, widening, runbook)
     subject = find_object(incident, hypothesis)
     if subject is None and not runbook.spec.match.causes:
         raise Refusal("NoTarget", "the alert identifies no workload; set the Runbook's spec.defaultTarget")

@@ -48,7 +48,8 @@ def require_provenance(incident: Incident, plan: Plan, runbook: Runbook | None) 
     if runbook is None:
         raise _build_refusal(plan, "the Runbook does not exist")
     match, incident = runbook.spec.match, apply_default_target(incident, runbook)
-    if plan.cause not in match.causes and (match.causes or not plan.is_symptom_only):
+    is_substitute = plan.is_delegated and not plan.is_written_by_approver  # It replaces any Runbook's revert.
+    if plan.cause not in match.causes and not is_substitute and (match.causes or not plan.is_symptom_only):
         raise _build_refusal(plan, f"the Runbook does not cover cause {plan.cause}")
     if match.kinds and plan.object.kind not in match.kinds:
         raise _build_refusal(plan, f"the Runbook does not cover kind {plan.object.kind}")

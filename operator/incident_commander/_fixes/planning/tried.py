@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 
 from incident_commander._fixes.actions.catalogue import CATALOGUE
+from incident_commander.api.delegation import NEEDS_APPROVAL
 from incident_commander.api.fix_proposal import FixProposalStatus, FixVerdict
 from incident_commander.api.incident import Attempt, PastRound, RoundDecision, StepOutcome
 from incident_commander.api.plan import ActionName, Step
@@ -18,7 +19,14 @@ One expired round may only mean that agents were restarting. A second suggests t
 
 
 OUT_OF_DATE = frozenset(
-    {Reason.PLAN_STALE, Reason.CHANGED_SINCE, Reason.RUNBOOK_DIFFERS, Reason.CLAIMED, Reason.NOT_APPROVED}
+    {
+        Reason.PLAN_STALE,
+        Reason.CHANGED_SINCE,
+        Reason.RUNBOOK_DIFFERS,
+        Reason.CLAIMED,
+        Reason.NOT_APPROVED,
+        NEEDS_APPROVAL,
+    }
 )
 """Executor refusals after which the same Runbook may be planned again."""
 

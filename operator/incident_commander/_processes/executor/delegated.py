@@ -1,4 +1,4 @@
-"""Follow an attempt that the approver carries out. The executor clears and records it, but writes only the Incident."""
+"""Follow an attempt that the approver or the Helm runner carries out. The executor only clears and records it."""
 
 from collections.abc import Sequence
 from datetime import datetime, timedelta
@@ -7,7 +7,7 @@ from incident_commander._core.ports import ChangeHistory, Cluster
 from incident_commander._core.ports.freshness import require_fresh_reads
 from incident_commander._fixes.actions.delegated.progress import Progress, read_progress
 from incident_commander._processes.executor import journal, record
-from incident_commander.api.delegation import NOT_CARRIED_OUT
+from incident_commander.api.delegation import HELM_RUNNER, NOT_CARRIED_OUT, RollbackState
 from incident_commander.api.incident import Attempt, Incident, Phase, StepOutcome
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.reasons import Reason
@@ -17,6 +17,13 @@ WRITE_TIMEOUT = timedelta(minutes=8)
 """How long an interrupted ``kubectl incident approve`` can be run again. Below the execution timeout."""
 AWAITING_WRITE = "AwaitingApproversWrite"
 _POLL_SECONDS = 2.0
+RUNNER_TIMEOUT = timedelta(seconds=90)
+"""How long the Helm runner may take to start or refuse a rollback."""
+_OUTCOMES = {
+    RollbackState.DONE: StepOutcome.APPLIED,
+    RollbackState.REFUSED: StepOutcome.REFUSED,
+    RollbackState.INCOMPLETE: StepOutcome.FAILED,
+}
 _UNDO_MARGIN = timedelta(seconds=10)
 """An undo that has not arrived is reported this long before the coordinator would blame the executor."""
 
@@ -27,14 +34,42 @@ async def follow_delegated(
     """Record the writes or undos that have arrived, and return the delay of the next poll in seconds, if any."""
     with require_fresh_reads():
         progress = [await read_progress(cluster, history, step) for step in attempt.steps]
-    decide = _record_writes if attempt.outcome is StepOutcome.INTENDED else _record_undo
-    updated, is_waiting = decide(incident, attempt, progress, now)
+    if attempt.outcome is not StepOutcome.INTENDED:
+        updated, is_waiting = _record_undo(incident, attempt, progress, now)
+    elif attempt.lent_rollback:
+        updated, is_waiting = _record_report(incident, attempt, now)
+    else:
+        updated, is_waiting = _record_writes(incident, attempt, progress, now)
     if updated != attempt:
         try:
             await journal.store(cluster, incident, record.with_attempt(incident.status.execution, updated))
         except Conflict:
             return 0.2
     return _POLL_SECONDS if is_waiting else None
+
+
+def _record_report(incident: Incident, attempt: Attempt, now: datetime) -> tuple[Attempt, bool]:
+    """Copy the runner's result. It starts only if the Incident is unchanged, so it cannot start after a timeout."""
+    report, waited = incident.find_rollback_report(attempt), now - attempt.started_at
+    if report and report.state in _OUTCOMES:
+        outcome, reason, message = _OUTCOMES[report.state], report.reason, report.message
+    elif report and waited >= WRITE_TIMEOUT:
+        outcome, reason, message = (
+            StepOutcome.FAILED,
+            "",
+            "helm rollback has started, but has not ended; check its hooks",
+        )
+    elif report is None and (waited >= RUNNER_TIMEOUT or incident.status.phase is not Phase.EXECUTING):
+        outcome, reason = StepOutcome.REFUSED, NOT_CARRIED_OUT
+        message = (
+            f"the Helm release was not rolled back; check that Deployment {HELM_RUNNER} of the operator is running"
+        )
+    else:
+        return attempt, True
+    values = {"outcome": outcome, "reason": (reason or outcome.value)[:256], "finished_at": now}
+    for index in range(len(attempt.steps)):
+        attempt = record.with_step(attempt, index, **values)
+    return record.finish(attempt, outcome, reason or outcome.value, message, now), False
 
 
 def _record_writes(
@@ -87,7 +122,7 @@ def _record_undo(
             attempt = record.with_step(attempt, index, finished_at=now, **values)
         return record.finish(attempt, StepOutcome.UNDONE, Reason.UNDONE.value, message, now), False
     if not is_asked:
-        message = f"only a user can undo the approver's write; to revert it, run {incident.undo_command}"
+        message = f"only a user can undo this write; to revert it, run {incident.undo_command}"
         return attempt.model_copy(update={"reason": Reason.NOT_TAKEN_BACK.value, "message": message}), False
     if now + _UNDO_MARGIN < (incident.status.deadline or now):
         return attempt, True

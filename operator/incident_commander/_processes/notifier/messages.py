@@ -380,7 +380,9 @@ def _truncate_middle(text: str) -> str:
 def _list_decisions(incident: Incident, act_by: datetime | None) -> Iterator[str]:
     """Yield the decisions to offer as buttons or commands."""
     plan = incident.status.plan
-    needs_command = plan is not None and plan.is_delegated  # A button cannot write with the user's credentials.
+    needs_command = (
+        plan is not None and plan.is_written_by_approver
+    )  # A button cannot write with the user's credentials.
     if act_by is not None:
         yield from ("Reject",) if needs_command else ("Approve", "Reject")
     if incident.spec.undo is None and has_undoable_change(incident) and not needs_command:

@@ -177,7 +177,7 @@ def _decide_plan(incident: Incident, request: DecisionRequest, now: datetime) ->
     plan = get_pending_plan(incident, request.plan_digest, now)
     approval = Approval(plan_digest=plan.digest, decision=request.action, approver=request.user, reason=request.reason)
     approved = request.action is Action.APPROVE
-    if approved and plan.is_delegated and not request.carries_out:
+    if approved and plan.is_written_by_approver and not request.carries_out:
         raise PlanRefused(_NEEDS_COMMAND.format("fix"), "run the command, which shows the difference first", "approve")
     permissions = list_required_permissions(plan, request.user) if approved else []
     # A merge patch would keep an earlier approval's list.

@@ -208,7 +208,7 @@ def describe_operator_change(incident: Incident, target: str, *, with_fields: bo
     if not (steps := _list_written_steps(incident)):
         return ""
     outcomes = {step.effective_outcome for step in steps}
-    actor = "the approver" if steps[0].delegation else "the operator"
+    actor = "the approver" if steps[0].delegation and not steps[0].delegation.account else "the operator"
     if outcomes & {StepOutcome.INTENDED, StepOutcome.FAILED}:
         return f"{actor} {'tried' if StepOutcome.FAILED in outcomes else 'began'} to {_describe_steps(steps, target)}"
     change = f"{actor} {_describe_steps(steps, target, is_past=True, with_fields=with_fields)}"

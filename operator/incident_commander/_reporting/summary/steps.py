@@ -135,7 +135,7 @@ def _describe_plan_limits(subject: Subject) -> list[str]:
     return [
         other and f"the stored decision by {other} is for another plan, and is ignored",
         describe_remaining_edit(subject),
-        "that command shows the difference and writes it with your credentials" if plan.is_delegated else "",
+        "that command shows the difference and writes it with your credentials" if plan.is_written_by_approver else "",
         f"this fix is {MANUAL_UNDO_NOTE}" if plan.has_manual_undo else "",
         _describe_delivery(subject),
     ]

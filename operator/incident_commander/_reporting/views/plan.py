@@ -126,6 +126,11 @@ def explain_missing_diff(step: Step | StepRecord) -> str:
     if step.delegation is None:
         return ""
     release, namespace = step.delegation.helm_release, step.target.namespace
+    if account := step.delegation.account:
+        return (
+            f"Helm restores every object of release {release}, as ServiceAccount {account}. The Incident does not "
+            f"store their content; `helm history {release} -n {namespace}` lists the revisions."
+        )
     history = f"helm history {release}" if release else "kubectl incident changes"
     scope = get_written_object(step).namespace or namespace
     return (

@@ -21,9 +21,11 @@ from incident_commander._cli.checks.preview.dependencies import (
     read_dependency_evidence,
     summarise_dependencies,
 )
+from incident_commander._cli.checks.preview.deploy_accounts import describe_account
 from incident_commander._cli.checks.preview.outages import OUTAGES
 from incident_commander._cli.checks.preview.prediction import Observations, Prediction, Response, predict
 from incident_commander._cli.checks.preview.queues import QueueCoverage, read_queue_coverage
+from incident_commander._cli.checks.preview.reconcilers import explain_unpausable
 from incident_commander._cli.checks.preview.request_metrics import RequestCoverage, read_request_coverage
 from incident_commander._cli.checks.preview.secret_history import (
     CachedMetrics,
@@ -38,11 +40,13 @@ from incident_commander._facts.intake.subjects.index import ClusterIndex
 from incident_commander._facts.intake.subjects.summaries import Key
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.namespace_groups import read_group_namespaces
+from incident_commander._facts.kube.ownership import get_helm_release
 from incident_commander._facts.kube.rollouts import desired_pods
 from incident_commander._facts.metrics.queues.discovery import read_queue_objects
 from incident_commander._facts.metrics.requests.discovery import read_objects
 from incident_commander._facts.metrics.symptoms.tenancy import ADDRESSED_KINDS
 from incident_commander._facts.snapshot.evidence import build_target_ref, reference
+from incident_commander._facts.workloads.deploy_account import find_deploy_account
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.guards.blockers import describe_blocker
 from incident_commander._fixes.guards.breaker import parse_breaker
@@ -83,6 +87,10 @@ class WorkloadPreview:
     declaration: DeclarationSummary | None = None
     secrets: str = ""
     """Why its Secrets keep fixes from being automatic, if they do."""
+    helm: str = ""
+    """How its Helm release is rolled back, if it names a lent account."""
+    git_ops: str = ""
+    """Why its reconciler cannot be paused, if it has one."""
 
 
 @dataclass(slots=True)
@@ -132,6 +140,8 @@ async def preview_namespace(
     deployments = facts.list_objects(kinds.DEPLOYMENT)
     may_detect = isinstance(deployments, Unread) or "detector" in map(fields.name, deployments)
     workloads = [situation.target for situation in situations.values()]
+    accounts = {key: find_deploy_account(s.target, s.namespace) for key, s in situations.items()}
+    helm = {name: await describe_account(live, facts, namespace, name) for name in {*accounts.values()} if name}
     for key, situation in situations.items():
         alerts = sorted(coverage.rules[key]) if coverage and (coverage.rules[key] or not coverage.unevaluated) else None
         is_missed = alerts == [] and not (may_detect and is_detection_enabled(situation.target, rulebook.policies))
@@ -157,6 +167,8 @@ async def preview_namespace(
                     dependencies=dependencies.get(reference(situation.target), ()),
                     declaration=summarise_declaration(situation),
                     secrets=secrets.get(key, ""),
+                    git_ops=await explain_unpausable(live, facts, situation.target),
+                    helm=helm.get(accounts[key] or "", "") if get_helm_release(situation.target) else "",
                 )
             )
     return preview

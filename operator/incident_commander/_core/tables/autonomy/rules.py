@@ -22,7 +22,9 @@ class Permission(Enum):
         Consent.REQUIRED,
     )
     APPROVER_WRITES = Objection(
-        "The executor has no permission for the write, so the approver makes it with their own credentials.",
+        "The executor has no permission for the write, so the approver makes it with their own credentials. With a "
+        "lent account, the Helm runner has found a veto in the release, or a write that the plan's proof or "
+        "declaration does not cover.",
         Consent.REQUIRED,
     )
     PROPOSED_FIX = Objection(

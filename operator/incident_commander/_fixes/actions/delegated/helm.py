@@ -1,4 +1,4 @@
-"""RollbackHelmRelease: the approver rolls back a Helm upgrade that changed something the executor cannot restore."""
+"""RollbackHelmRelease: Helm rolls back a whole upgrade, as the team's lent account or as the approver."""
 
 from dataclasses import replace
 
@@ -23,19 +23,19 @@ _TEMPLATE = pointer("spec", "template")
 
 
 class RollbackHelmRelease(Action):
-    """The approver runs `helm rollback` for an upgrade that changed a Secret, or anything else that cannot be restored.
+    """Run `helm rollback`, which restores every object of an upgrade, including its Secrets.
 
-    `kubectl incident approve` finds the revision in Helm's history, compares the two, and runs the approver's own
-    Helm. There is one step for each workload that the upgrade rolled out. Its operations are the pod template that the
-    rollback must bring back, which the operator observes but never writes. It always needs approval, and only
-    `kubectl incident undo` undoes it.
+    The Helm runner does that if the team has lent its account. Otherwise `kubectl incident approve` runs the approver's
+    own Helm, so the plan always needs approval. There is one step for each workload that the upgrade rolled out. Its
+    operations are the pod template that the rollback must bring back, which the executor observes but never writes.
+    Only `kubectl incident undo` undoes it.
 
-    Use it in a step with ``actOn: Change``. The planner adds ``toRevision``, the workload's earlier revision.
-    In a proposed fix, it defaults to the previous one.
+    Use it in a step with ``actOn: Change``. The planner adds the lent ``account``, and ``toRevision``, the workload's
+    earlier revision. In a proposed fix, that defaults to the previous one.
     """
 
     name = ActionName.ROLLBACK_HELM_RELEASE
-    takes = Parameters(optional=("toRevision",), parsers={"toRevision": parse_count})
+    takes = Parameters(optional=("toRevision", "account"), parsers={"toRevision": parse_count})
     kinds = frozenset({"Deployment", "StatefulSet", "DaemonSet"})
 
     def step(self, request: StepRequest) -> Step:
@@ -43,15 +43,17 @@ class RollbackHelmRelease(Action):
         target, situation = check(request), request.situation
         release = _find_release(request)
         if "toRevision" not in request.parameters:
-            request = replace(request, parameters={"toRevision": str(_find_previous_revision(request).number)})
+            previous = str(_find_previous_revision(request).number)
+            request = replace(request, parameters={**request.parameters, "toRevision": previous})
         number = parse_whole_number(request, "toRevision")
         revision = next((r for r in situation.revision_history.revisions if r.number == number), None)
         if revision is None:
             raise Refusal("NoSuchRevision", f"{reference(target)} has no revision {number} any more")
         live = fields.mapping(target, "spec", "template")
         values, pins = diff_or_replace(_TEMPLATE, live, _predict_template(live, revision))
-        delegation = Delegation(helm_release=release)
-        summary = f"roll back {delegation.description} with the approver's Helm, for {reference(target)}"
+        delegation = Delegation(helm_release=release, account=request.parameters.get("account"))
+        how = f"as ServiceAccount {delegation.account}" if delegation.account else "with the approver's Helm"
+        summary = f"roll back {delegation.description} {how}, for {reference(target)}"
         risk = rollouts.assess_rollout_risk(target)
         step = build_patch_step(request, values=values, pins=pins, risk=risk, summary=summary)
         return step.model_copy(update={"verb": Verb.DELEGATE, "delegation": delegation, "undo": Undo(possible=True)})

@@ -7,7 +7,7 @@ from incident_commander._core.tables.autonomy.rules import ApprovalRule, Caution
 from incident_commander._fixes.actions.restore.step import explain_doubt
 from incident_commander._fixes.planning.approval import onset, proof, release_jobs, revisions, sensitive_reverts
 from incident_commander._fixes.planning.approval.callers import explain_newer_caller
-from incident_commander._fixes.planning.approval.delegation import explain_delegation
+from incident_commander._fixes.planning.approval.delegation import explain_delegation, explain_referral
 from incident_commander._fixes.planning.approval.derivation import Derivation
 from incident_commander._fixes.planning.approval.earlier_plans import explain_undone_revert, explain_withdrawn_request
 from incident_commander._fixes.planning.approval.moved_data import explain_moved_data
@@ -50,6 +50,7 @@ def _summarize_custom_fix(derivation: Derivation) -> str:
 CHECKS: tuple[WriteCheck | PlanCheck, ...] = (
     WriteCheck(Permission.APPROVER_PERMISSIONS, lambda w: explain_required_approver(w.step, w.plan)),
     WriteCheck(Permission.APPROVER_WRITES, explain_delegation),
+    PlanCheck(Permission.APPROVER_WRITES, explain_referral),
     WriteCheck(
         Permission.PROPOSED_FIX,
         lambda w: explain_untrusted_proposer(w.plan, w.policy),

@@ -7,7 +7,7 @@ from itertools import pairwise
 from incident_commander._core.ports import Object
 from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.mounts import pod_spec, read_by
-from incident_commander._facts.kube.revisions import normalise_template
+from incident_commander._facts.kube.revisions import list_changed_checksums, normalise_template
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.planning.approval.sensitive_edits import (
     iter_edited_settings,
@@ -21,8 +21,11 @@ from incident_commander.api import kinds
 def iter_sensitive_settings(write: Write) -> Iterator[tuple[str, ValueChange]]:
     """Yield the sensitive settings of every change that the step takes back, with their categories."""
     services = write.situation.related.get(kinds.SERVICE.resource, ())
+    is_lent = write.step.delegation is not None and write.step.delegation.account is not None
+    # The Helm runner checks the content behind a checksum.
+    checksums = list_changed_checksums(*map(read_template, write.edit)) if is_lent else []
     for old, new in _iter_edits(write):
-        yield from iter_sensitive_edits(old, new, services)
+        yield from (edit for edit in iter_sensitive_edits(old, new, services) if edit[1].key not in checksums)
 
 
 def iter_reverted_settings(write: Write) -> Iterator[ValueChange]:

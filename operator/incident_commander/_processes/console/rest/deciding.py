@@ -81,7 +81,7 @@ def _evaluate_action(incident: Incident, action: Action, user: str, now: datetim
     try:
         if action in (Action.APPROVE, Action.REJECT):
             plan = get_pending_plan(incident, None, now)
-            digest, is_delegated = plan.digest, action is Action.APPROVE and plan.is_delegated
+            digest, is_delegated = plan.digest, action is Action.APPROVE and plan.is_written_by_approver
             warnings = [*warn_about_rating(incident)] if action is Action.APPROVE else []
         elif action is Action.UNDO:
             attempt = get_undoable_attempt(incident, None)

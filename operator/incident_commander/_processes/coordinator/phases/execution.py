@@ -31,7 +31,7 @@ from incident_commander._reporting.formatting.explanation import describe_restar
 from incident_commander._reporting.formatting.writes import get_written_object
 from incident_commander._reporting.history.attempts import find_overtaken_step, list_unwritten_steps
 from incident_commander.api.conditions import ConditionType, find_condition
-from incident_commander.api.delegation import NOT_CARRIED_OUT
+from incident_commander.api.delegation import NOT_CARRIED_OUT, UNSAFE_ROLLBACK
 from incident_commander.api.effect import FixEffect
 from incident_commander.api.incident import (
     AlertStatus,
@@ -124,7 +124,8 @@ def follow(view: View) -> Transition:
 def _handle_failed_attempt(view: View, draft: Draft, attempt: Attempt) -> Transition:
     message = f"{attempt.reason}: {attempt.message}"
     draft.condition(ConditionType.EXECUTED, False, Reason.EXECUTION_FAILED, message)
-    if any(step.is_custom_fix for step in attempt.steps):  # It may have taken effect, so no other plan is safe.
+    if attempt.lent_rollback or any(step.is_custom_fix for step in attempt.steps):
+        # It may have taken effect, so no other plan is safe.
         return escalate(draft, Reason.EXECUTION_FAILED, message)
     draft.record(Reason.EXECUTION_FAILED, message, warning=True)
     if (step := find_overtaken_step(attempt)) is not None:
@@ -159,6 +160,8 @@ def _handle_refusal(view: View, draft: Draft, attempt: Attempt) -> Transition:
         return draft.end(*end, attempt.message, resolved=False).build()
     if attempt.reason == NOT_CARRIED_OUT:
         return escalate(draft, Reason.EXECUTION_TIMED_OUT, attempt.message)
+    if attempt.reason == UNSAFE_ROLLBACK:  # A patch may still end the outage.
+        return replan_or_escalate(view, draft, Reason.GUARD_REFUSED, message)
     if attempt.reason in (*OUT_OF_DATE, Reason.TARGET_DELETED):
         return replan_or_escalate(view, draft, Reason.PLAN_STALE, message)
     return apply_hold(view, draft) or escalate(draft, Reason.GUARD_REFUSED, f"the executor refused the fix. {message}")

@@ -106,7 +106,7 @@ def _build_preview(
         "such as failed DNS lookups or denied requests; a preview cannot read logs"
         for revert in shared
     ]
-    if plan.is_delegated:
+    if plan.is_written_by_approver:
         notes.append(
             "kubectl incident approve shows the exact difference, and writes it with the approver's credentials"
         )

@@ -4,8 +4,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import timedelta
 
-from incident_commander._adapters.helm import Helm
 from incident_commander._core.ports import Object
+from incident_commander._core.ports.helm import Helm
 from incident_commander._facts.kube import fields
 from incident_commander._facts.workloads.situation import Situation
 from incident_commander._fixes.actions.action import Bounds

@@ -4,8 +4,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
-from incident_commander._adapters.helm import Helm, HelmFailed
 from incident_commander._core.ports import Cluster, Object, PatchType
+from incident_commander._core.ports.helm import Helm
 from incident_commander._facts.collect.situation import read_situation
 from incident_commander._facts.kube import fields
 from incident_commander._fixes.actions.delegated.progress import Progress, assess_rollback
@@ -20,18 +20,19 @@ from incident_commander._processes.user_requests.barriers import Reversal
 from incident_commander._processes.user_requests.helm import history
 from incident_commander._processes.user_requests.helm.dry_run import DryRun
 from incident_commander.api import kinds
+from incident_commander.api.delegation import UNSAFE_ROLLBACK
 from incident_commander.api.plan import Plan, Step
-from incident_commander.errors import ClusterError, IncidentCommanderError, Refusal
+from incident_commander.errors import ClusterError, HelmFailed, IncidentCommanderError, Refusal
 
 _MAX_LISTED = 5
 
 
 class RollbackIncomplete(IncidentCommanderError):
-    """Writing has begun, but the release is not as the preview showed. ``advice`` quotes nothing from Helm."""
+    """Writing has begun, but the release is not as the preview showed. Its attributes quote nothing from Helm."""
 
-    def __init__(self, problem: str, advice: str) -> None:
+    def __init__(self, problem: str, advice: str, summary: str = "Helm failed, as it does if a hook fails") -> None:
         super().__init__(problem)
-        self.advice = advice
+        self.advice, self.summary = advice, summary
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,7 +52,7 @@ class Rollback:
         current, wanted = self.revisions.current, self.revisions.wanted
         problem = explain_refusal(self.objects, self.hooks, self.helm.namespace)
         if problem := problem or explain_unrestored_hook(current, wanted):
-            raise Refusal("UnsafeRollback", problem)
+            raise Refusal(UNSAFE_ROLLBACK, problem)
         results = {obj.address: fields.mapping(obj.result, "spec", "template") for obj in self.objects}
         for step, template in self.templates:
             if not is_same_template(results.get(get_address(step.target), {}), template):
@@ -90,7 +91,7 @@ class Rollback:
         if surprises:
             listed = "; ".join(surprises[:_MAX_LISTED]) + ("; and more" if surprises[_MAX_LISTED:] else "")
             advice = f"compare the objects with `helm get manifest {self.helm.release} -n {self.helm.namespace}`"
-            raise RollbackIncomplete(f"the rollback did not do what it showed: {listed}", advice)
+            raise RollbackIncomplete(f"the rollback did not do what it showed: {listed}", advice, listed)
 
     async def _require_unchanged(self) -> None:
         for obj in (*self.objects, *(obj for _, obj in self.hooks)):
