@@ -9,12 +9,13 @@ from typer.testing import CliRunner
 from incident_agents._diagnosis.engine import diagnose
 from incident_commander import errors
 from incident_commander._cli.apps import plugin_app
-from incident_commander._cli.delegated import access, approve
+from incident_commander._cli.delegated import approve
 from incident_commander._cli.revert import writes
 from incident_commander._cli.work.session import CommandContext, Connection, Session
 from incident_commander._core.consensus.digest import plan_digest
 from incident_commander._facts.collect.gatherer import gather
 from incident_commander._fixes.journal.memory import Memory
+from incident_commander._processes.user_requests import access
 from incident_commander._processes.user_requests.errors import PlanRefused
 from incident_commander._processes.user_requests.rules import Action, DecisionRequest, evaluate_decision
 from incident_commander._reporting.summary import summarise

@@ -1,8 +1,12 @@
 {{/* Map of env, volumes and mounts for the pod that runs the executor. No other pod gets forge credentials. */}}
 {{- define "incident-commander.gitOpsParts" -}}
+{{- if not (include "incident-commander.hasGitOps" .) -}}
+env: []
+{{- else -}}
 env:
   - {name: INCIDENT_COMMANDER_GITOPS_ARGO_NAMESPACE, value: {{ (.Values.gitOps).argoNamespace | default "argocd" | quote }}}
   - {name: INCIDENT_COMMANDER_GITOPS_MAX_PAUSE_SECONDS, value: {{ (.Values.gitOps).maxPauseSeconds | default 14400 | int | quote }}}
+{{- end }}
 {{- with (.Values.gitOps).repositories }}
 {{- $secrets := list }}
 {{- range . }}{{ $secrets = append $secrets .credentials | uniq }}{{ end }}

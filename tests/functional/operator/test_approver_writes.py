@@ -60,12 +60,14 @@ class Outage:
 
         return self.house.wait(f"{self.namespace} in {phases}", read_status, seconds=180)
 
-    def await_remediation(self) -> None:
+    def await_remediation(self, writers=frozenset()) -> None:
+        """``writers`` are the users as whom a component may have written the Deployment."""
         self.await_ready()
         self.prometheus.firing.discard((ALERT, self.namespace, "web"))
         status = self.await_phase("Resolved", "Escalated", "Closed")
         assert status["outcome"] == "Remediated", status["message"]
-        assert not list(writes_to(self.house.plane, self.namespace, "deployments", self.since))
+        writes = writes_to(self.house.plane, self.namespace, "deployments", self.since)
+        assert {entry.get("impersonatedUser", entry["user"])["username"] for entry in writes} == writers
 
     def build_command(self, verb: str, kubeconfig: Path | None = None) -> list[str]:
         name, config = (

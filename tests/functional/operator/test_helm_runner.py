@@ -9,6 +9,8 @@ import pytest
 import yaml
 
 from charts.helm import template
+from incident_commander._adapters.kubernetes.cluster import KubernetesCluster
+from incident_commander._core.ports import PatchType
 from incident_commander._fixes.journal.revision_recorder import MIN_SERVING_TIME
 from incident_commander.api import kinds
 from incident_commander.api.delegation import HELM_RUNNER
@@ -107,7 +109,7 @@ def test_a_wrong_secret_is_rolled_back_as_a_helm_revision_without_an_approval(te
     team.break_secret(served_seconds=MIN_SERVING_TIME.total_seconds() + 20)
     status = team.await_phase("Verifying", "AwaitingApproval", "Escalated")
     assert status["phase"] == "Verifying", (status["message"], status.get("plan", {}).get("approvalReason"))
-    team.await_remediation()
+    team.await_remediation(writers={f"system:serviceaccount:{team.namespace}:deployer"})
     assert team.list_statuses() == ["superseded", "superseded", "deployed"]
     team.require_no_values(PASSWORD)
     team.helm.deploy(build_release("1", kinds.CONFIG_MAP.body(metadata={"name": "unrelated"})))
@@ -154,16 +156,14 @@ def _approve_until_pending(team):
     return "pending-rollback" in team.list_statuses()
 
 
-def test_the_executors_credentials_start_no_rollback_of_an_unapproved_plan(team):
+async def test_the_executors_credentials_start_no_rollback_of_an_unapproved_plan(team):
     patch = {"spec": {"mode": "Approve"}}
     team.request("PATCH", kinds.REMEDIATION_POLICY.path(None, team.namespace), patch, MERGE)
     team.lend()
     team.break_secret()
     status = team.await_request()
-    plan, path = (
-        status["plan"],
-        kinds.INCIDENT.path(team.namespace, team.house.incident(team.namespace)["metadata"]["name"]),
-    )
+    plan, name = status["plan"], team.house.incident(team.namespace)["metadata"]["name"]
+    path = kinds.INCIDENT.path(team.namespace, name)
     steps = [{key: step[key] for key in ("name", "action", "target", "verb", "delegation")} for step in plan["steps"]]
     attempt = {
         "id": "1-forged",
@@ -178,10 +178,14 @@ def test_the_executors_credentials_start_no_rollback_of_an_unapproved_plan(team)
             ("coordinator", {"phase": "Executing"}),
             ("executor", {"execution": {"attempts": [attempt]}}),
         ):
-            account = f"system:serviceaccount:{OPERATOR_NAMESPACE}:{user}"
-            body = json.dumps({"status": forged})
-            team.helm.run("kubectl", "patch", "inc", path.rpartition("/")[2], "-n", team.namespace, "--as", account,
-                "--subresource=status", "--type=merge", "-p", body)  # fmt: skip
+            client = await KubernetesCluster.connect(
+                str(team.house.plane.kubeconfig_for(f"{OPERATOR_NAMESPACE}/{user}"))
+            )
+            patch = {"status": forged}
+            await client.patch(
+                kinds.INCIDENT, team.namespace, name, patch, patch_type=PatchType.MERGE, subresource="status"
+            )
+            await client.close()
         report = team.house.wait(
             "a report", lambda: team.request("GET", path)["metadata"]["annotations"].get(ANNOTATION_HELM_ROLLBACK)
         )

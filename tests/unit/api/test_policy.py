@@ -51,7 +51,8 @@ PRESET = {
 )
 def test_a_minimal_policy_equals_the_preset_of_its_mode(mode, more_actions):
     spec = RemediationPolicySpec.model_validate({"mode": mode, "match": {"namespaces": ["shop"]}})
-    assert spec.to_json() == PRESET | {"mode": mode, "actions": AUTOMATIC_ACTIONS + more_actions}
+    git_ops = "Mitigate" if mode == "Auto" else "Propose"
+    assert spec.to_json() == PRESET | {"mode": mode, "actions": AUTOMATIC_ACTIONS + more_actions, "gitOps": git_ops}
 
 
 @pytest.mark.parametrize("actions", [[], ["DrainNode"]])

@@ -29,7 +29,7 @@ def test_runbook_check_accepts_the_first_example(tmp_path):
 def test_the_policy_of_the_how_to_is_valid():
     policy = yaml.safe_load(POLICY)
     spec = RemediationPolicy.model_validate(policy).spec
-    assert spec.model_dump(mode="json", by_alias=True, exclude_unset=True) == policy["spec"]
+    assert spec.model_dump(mode="json", by_alias=True, exclude_unset=True).items() >= policy["spec"].items()
 
 
 @pytest.mark.parametrize("name", EXAMPLES)

@@ -217,6 +217,7 @@ def _list_preset_policies(facts: Facts) -> list[str]:
     preset = find_env_value(deployments, f"{PREFIX}PRESET")
     is_needed = {
         "approval-required": preset == Preset.APPROVE,
+        "executor-gitops-pause-only": find_env_value(deployments, f"{PREFIX}GITOPS_ARGO_NAMESPACE") is not None,
         "executor-revert-objects": find_env_value(deployments, f"{PREFIX}REVERT_OBJECTS") == "true",
         "patch-fields-only": preset in (Preset.APPROVE, Preset.AUTO),
     }

@@ -126,7 +126,7 @@ class HelmRunner:
         await self.cluster.patch(
             kinds.INCIDENT, meta.namespace, meta.name, patch, patch_type=PatchType.MERGE, field_manager=HELM_RUNNER
         )
-        _log.info("Helm rollback", incident=incident.key, state=report.state.value, message=report.message)
+        _log.info("Helm rollback", incident=incident.key, state=report.state.value, result=report.message)
 
 
 def _is_due(incident: Incident, attempt: Attempt) -> bool:

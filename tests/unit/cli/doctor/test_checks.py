@@ -356,7 +356,12 @@ class TestTheInstallation:
             for document in yaml.safe_load_all(file.read_text())
             if document and document["kind"] == "ValidatingAdmissionPolicy"
         }
-        assert shipped == {*ADMISSION_POLICIES, "executor-revert-objects", "patch-fields-only"}
+        assert shipped == {
+            *ADMISSION_POLICIES,
+            "executor-gitops-pause-only",
+            "executor-revert-objects",
+            "patch-fields-only",
+        }
 
     @pytest.mark.parametrize(
         ("setting", "value", "missing"),

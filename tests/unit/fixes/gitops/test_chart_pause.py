@@ -33,6 +33,6 @@ async def test_pause_waits_only_for_a_chart_that_carries_the_fix(fault, changed,
     site.objects.append(HELM_CHART.body(metadata=release["metadata"], status={"artifact": {"revision": packaged}}))
     hold = SimpleNamespace(revision=site.culprit, settings=digest_settings(release), fixed_fields=[fault])
     hold.workload = SimpleNamespace(namespace="shop")
-    pauses = Pauses(SimpleNamespace(cluster=site, connect=lambda *_: site.forge))
+    pauses = Pauses(SimpleNamespace(cluster=site, connect=lambda *_: site.forge, is_listed=lambda *_: True))
     review = await pauses._await_inputs(await resolve_source(site, site.web), hold)
     assert ("Chart.yaml" in review.problem and not review.ends) if is_waiting else review is None

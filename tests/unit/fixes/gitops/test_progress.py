@@ -56,20 +56,17 @@ def test_parent_application_must_have_synced_the_values(status):
 
 
 @pytest.mark.parametrize(
-    ("condition", "spec", "written_at", "can_overwrite"),
+    ("condition", "is_awaited"),
     [
-        (build_condition(UPGRADE), {}, LATE, False),
-        (build_condition(UPGRADE), {}, EARLY, True),
-        (build_condition(UPGRADE), {"upgrade": {"remediation": {"retries": 3}}}, LATE, True),
-        (build_condition("Running 'rollback' action"), {}, LATE, True),
-        (build_condition("Detecting drift for revision b"), {}, LATE, True),
-        (build_condition("Running health checks for revision b"), {}, EARLY, False),
-        (build_condition(UPGRADE, "ProgressingWithRetry"), {}, EARLY, False),
+        (build_condition(UPGRADE), True),
+        (build_condition("Running 'rollback' action"), True),
+        (build_condition("Detecting drift for revision b"), True),
+        (build_condition("Running health checks for revision b"), False),
+        (build_condition(UPGRADE, "ProgressingWithRetry"), False),
     ],
 )
-def test_only_a_reconciliation_with_a_write_ahead_delays_the_patch(condition, spec, written_at, can_overwrite):
-    release = build("HelmRelease", spec, conditions=[condition])
-    assert bool(explain_running_write(release, [build_written("helm-controller", written_at)])) is can_overwrite
+def test_only_a_reconciliation_with_a_write_or_a_hook_ahead_delays_the_patch(condition, is_awaited):
+    assert bool(explain_running_write(build("HelmRelease", conditions=[condition]))) is is_awaited
 
 
 @pytest.mark.parametrize(

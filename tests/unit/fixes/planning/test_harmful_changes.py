@@ -121,9 +121,9 @@ def test_step_outside_the_namespace_does_not_match_the_runbook():
         require_provenance(Incident(), forged, RUNBOOK)
 
 
-def test_only_the_edit_of_a_service_without_backends_is_invalid():
+def test_only_the_edit_of_a_service_without_backends_is_invalid_and_no_selector_has_a_proof():
     plans = (derive_revert(service(), pods(app="stock", **labels), AUTO) for labels in ({}, {"tier": "backend"}))
-    assert [(plan.reverts_invalid_edit, plan.needs_approval) for plan in plans] == [(True, False), (None, True)]
+    assert [(plan.reverts_invalid_edit, plan.needs_approval) for plan in plans] == [(True, True), (None, True)]
 
 
 def reroute(kind, old, new):

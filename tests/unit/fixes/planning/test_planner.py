@@ -295,9 +295,10 @@ class TestGitOps:
         (plan,) = find(runbook("r", RESTART), situations=found).plans
         assert (plan.proposal_only, plan.delivery, plan.steps[0].action) == (False, None, "RestartRollout")
 
-    def test_a_plan_for_a_gitops_target_is_a_proposal(self) -> None:
+    def test_a_plan_for_a_gitops_target_is_a_mitigation_or_a_proposal(self) -> None:
         found = situations(situation(deployment(annotations=self.ARGO)))
-        (plan,) = find(runbook("r", self.RESIZE), situations=found).plans
+        assert find(runbook("r", self.RESIZE), situations=found).plans[0].delivery == "Mitigate"
+        (plan,) = find(runbook("r", self.RESIZE), situations=found, policy=policy(gitOps="Propose")).plans
         assert plan.proposal_only
         assert "Argo CD application shop" in plan.proposal_reason
         assert plan.digest == plan_digest(plan)
