@@ -1,7 +1,6 @@
 """The disruptions that the operator must withstand during a drill."""
 
 import asyncio
-from collections.abc import Awaitable, Callable
 
 from e2e.harness.api import Json, deployment
 from e2e.harness.commands import run
@@ -73,11 +72,33 @@ async def restart_prometheus(lab: Lab, drill: Drill) -> None:
 
 
 async def upgrade(lab: Lab, drill: Drill) -> None:
-    await _change_version(lab, drill, lab.releases.upgrade)
+    """Upgrade with Helm, and continue the drill once it replaces pods."""
+    await drill.prepare(_LONG_WINDOW_SECONDS)
+    path = deployment(OPERATOR_NAMESPACE, "executor")
+    generation = (await lab.api.get(path))["metadata"]["generation"]
+
+    async def apply_change() -> None:
+        started = lab.log.elapsed()
+        await lab.releases.upgrade()
+        drill.notes.append(f"Helm finished after {lab.log.elapsed() - started:.0f} s")
+
+    async with meanwhile(apply_change()) as changing:
+
+        async def poll() -> None:
+            if not changing.done() and (await lab.api.get(path))["metadata"]["generation"] == generation:
+                raise NotYet("the executor is unchanged")
+
+        await wait_for("Helm to replace pods", poll, seconds=_HOOK_SECONDS, say=lab.log)
+        await drill.break_remaining()
+        await drill.respond()
+        await changing
 
 
 async def roll_back(lab: Lab, drill: Drill) -> None:
-    await _change_version(lab, drill, lab.releases.roll_back)
+    """Roll back without open Incidents, as the manual requires, and run the drill on what the newer version left."""
+    await lab.releases.roll_back()
+    await lab.settle()
+    await leave_undisturbed(lab, drill)
 
 
 async def _prepare_against_leader(lab: Lab, drill: Drill, component: str) -> Json:
@@ -98,26 +119,3 @@ async def _restart(lab: Lab, drill: Drill, namespace: str, selector: str) -> Non
     await lab.nodes.restart_container(namespace, selector)
     drill.notes.append(f"ready again after {lab.log.elapsed() - started:.0f} s")
     await drill.respond()
-
-
-async def _change_version(lab: Lab, drill: Drill, change: Callable[[], Awaitable[None]]) -> None:
-    """Run a Helm operation, and continue the drill once it replaces pods."""
-    await drill.prepare(_LONG_WINDOW_SECONDS)
-    path = deployment(OPERATOR_NAMESPACE, "executor")
-    generation = (await lab.api.get(path))["metadata"]["generation"]
-
-    async def apply_change() -> None:
-        started = lab.log.elapsed()
-        await change()
-        drill.notes.append(f"Helm finished after {lab.log.elapsed() - started:.0f} s")
-
-    async with meanwhile(apply_change()) as changing:
-
-        async def poll() -> None:
-            if not changing.done() and (await lab.api.get(path))["metadata"]["generation"] == generation:
-                raise NotYet("the executor is unchanged")
-
-        await wait_for("Helm to replace pods", poll, seconds=_HOOK_SECONDS, say=lab.log)
-        await drill.break_remaining()
-        await drill.respond()
-        await changing

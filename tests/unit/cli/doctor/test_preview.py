@@ -95,7 +95,8 @@ UNDECLARED, UNPROVEN = "approval Undeclared", "approval ApprovalRequired"
         ({"container": {"image": "app:latest"}}, {}, ["auto", "approval MutableImage"] * 2),
         ({"revisionHistoryLimit": 0}, {}, ["auto", "blocked NoPreviousRevision", "auto", "auto"]),
         ({"strategy": {"type": "Recreate"}}, {}, ["auto"] * 3 + ["approval BelowHealthyFloor"]),
-        ({"labels": FLUX}, {}, ["recommend GitOpsProposal"] * 3 + ["auto"]),
+        ({"labels": FLUX}, {}, ["auto"] * 4),
+        ({"labels": FLUX}, {"gitOps": "Propose"}, ["recommend GitOpsProposal"] * 3 + ["auto"]),
         ({"labels": FLUX}, {"gitOps": "PullRequest"}, ["pull request"] * 3 + ["auto"]),
         ({}, {"actions": ACTIONS[:1]}, ["auto"] * 2 + ["blocked ActionNotAllowed"] * 2),
         (
