@@ -48,17 +48,33 @@ def render(*, pause):
     return [manifest for manifest in yaml.safe_load_all(template("--set-json", f"gitOps={values}")) if manifest]
 
 
+PAUSE_KINDS = {"ClusterRole", "ClusterRoleBinding", "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"}
+
+
 @pytest.fixture(scope="module")
 def manifests():
     return render(pause=True)
 
 
-def test_only_the_executor_gets_credentials_and_egress(manifests, rendered):
+def test_only_the_executor_gets_credentials_and_egress(manifests):
     assert [m["metadata"]["name"] for m in manifests if "'secretName': 'forge'" in str(m)] == ["executor"]
     (policy,) = (m["spec"] for m in manifests if m["metadata"]["name"] == "forges")
     assert policy["podSelector"]["matchLabels"]["app.kubernetes.io/component"] == "executor"
     assert policy["egress"] == [{"ports": [{"port": 3000, "protocol": "TCP"}]}]
-    assert not [m for m in rendered if "gitops" in m["metadata"]["name"] and m["kind"] != "Runbook"]
+
+
+@pytest.mark.parametrize(
+    ("flag", "kinds"),
+    [
+        ("--set=gitOps.pause=false", set()),
+        ("--set=preset=observe", set()),
+        ("--set=preset=auto", PAUSE_KINDS),
+        ("--api-versions=argoproj.io/v1alpha1/Application", PAUSE_KINDS | {"Job"}),
+    ],
+)
+def test_pausing_needs_no_repository_and_only_a_gitops_cluster_gets_the_uninstall_check(flag, kinds):
+    objects = filter(None, yaml.load_all(template(flag), yaml.CSafeLoader))
+    assert {m["kind"] for m in objects if "gitops" in m["metadata"]["name"]} - {"Runbook"} == kinds
 
 
 @pytest.mark.apiserver

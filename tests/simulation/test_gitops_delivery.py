@@ -11,11 +11,13 @@ from incident_commander._core.ports.forge import FileEdit
 from incident_commander._core.tables.verdict.facts import Effect, Service, Window
 from incident_commander._fixes.gitops.change import RepositoryChange
 from incident_commander._fixes.gitops.repositories import Repository
+from incident_commander._fixes.gitops.source import Source
 from incident_commander._fixes.verification.outage.assess import assess
 from incident_commander._processes.coordinator.phases import verification
 from incident_commander._processes.executor.gitops import pauses
 from incident_commander._processes.executor.gitops.context import GitContext
 from incident_commander._processes.executor.gitops.requests import Requests
+from incident_commander._processes.executor.gitops.sources import _may_resume_unread
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.errors import ForgeRefused, Invalid, Refusal
@@ -190,16 +192,23 @@ def test_without_a_token_the_cluster_is_patched_and_the_next_commit_deploys(tool
 
 
 @pytest.mark.parametrize("tool", [ARGO, FLUX])
-def test_without_a_token_a_commit_to_a_shared_branch_does_not_bring_an_outage_back(tool, monkeypatch):
+def test_without_a_token_a_commit_for_another_workload_does_not_bring_an_outage_back(tool, monkeypatch):
     shop = build_shop_without_token(monkeypatch, tool=tool, family="grown-working-set")
-    reconciler = shop.world.api.store.get(shop.git.kind, shop.git.namespace, "shop")
-    shop.world.api.create(
-        shop.git.kind, shop.git.namespace, {"metadata": {"name": "other"}, "spec": reconciler["spec"]}
-    )
-    shop.reach(Phase.RESOLVED).git.push({"README.md": "Hello"}, "Add a README")
+    shop.reach(Phase.RESOLVED).release("cart")
     shop.run(180)
     assert (shop.paused, shop.web.is_healthy()) == (True, True)
     assert "kubectl incident pauses" in shop.facts["Paused"]
+
+
+@pytest.mark.parametrize(
+    ("others", "shared_paths", "resumes"), [((), (), True), (("cart",), (), False), ((), ("bank",), False)]
+)
+def test_after_an_outage_only_a_branch_of_its_own_resumes_unread(others, shared_paths, resumes, monkeypatch):
+    plan = build_shop_without_token(monkeypatch, family="grown-working-set").reach(Phase.VERIFYING).incident.status.plan
+    resources = [{"kind": "Deployment", "namespace": "shop", "name": name} for name in ("web", *others)]
+    reconciler = {"kind": "Application", "metadata": {"name": "shop"}, "status": {"resources": resources}}
+    source = Source(reconciler, URL, "main", "", "abc", "abc", shared_paths=frozenset(shared_paths))
+    assert _may_resume_unread(plan, source) is resumes
 
 
 def test_a_running_sync_is_not_raced_and_the_page_says_how_to_end_it(monkeypatch):

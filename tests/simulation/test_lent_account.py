@@ -1,5 +1,7 @@
 """With a lent account, the fix for a harmful upgrade is Helm's rollback. The test plays the runner's part."""
 
+import copy
+
 import pytest
 
 from incident_commander._adapters.destinations.content import build_content
@@ -127,3 +129,23 @@ async def test_a_rollback_that_did_not_happen_pages_and_nothing_else_is_written(
     await shop.run(120)
     assert (shop.status.phase, len(shop.status.execution.attempts)) == (Phase.ESCALATED, 1)
     assert text in shop.pages[-1].message
+
+
+class StatefulShop(LentShop):
+    def install(self, kind, body, release="shop"):
+        if kind == kinds.DEPLOYMENT:
+            spec = {key: value for key, value in body["spec"].items() if key in ("replicas", "selector", "template")}
+            kind, body = kinds.STATEFUL_SET, {"metadata": body["metadata"], "spec": spec | {"serviceName": "web"}}
+        super().install(kind, body, release)
+
+
+async def test_a_statefulsets_stuck_pod_is_still_replaced():
+    shop = StatefulShop()
+    shop.add("web", lambda container: CRASH if container.tag == "2" else {})
+    shop.add_users("web")
+    await shop.settle()
+    upgraded = copy.deepcopy(shop.world.api.store.get(kinds.STATEFUL_SET, "shop", "web"))
+    set_tag(upgraded["spec"]["template"])
+    shop.world.api.change(kinds.STATEFUL_SET, "shop", "web", lambda _: upgraded, manager="helm")
+    await shop.await_decision()
+    assert shop.actions == {ActionName.ROLLBACK_ROLLOUT, ActionName.DELETE_POD}

@@ -74,5 +74,6 @@ class RollbackReport(Model):
     revision: int = 0
     """The revision that the rollback adds to the release's history."""
     to_revision: int = 0
+    is_server_side: bool = False
     reason: str = ""
     message: str = ""

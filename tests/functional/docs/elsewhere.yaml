@@ -20,7 +20,7 @@ docs/ci.md:
   "kubectl create rolebinding deployer-reads-incidents -n shop --clusterrole=incident-viewer --serviceaccount=shop:deployer":
     runs: tests/functional/cli/test_command_line.py
     reason: the viewer's role is tested there with other bindings
-  "helm upgrade shop ./chart -n shop --set rollback=never":
+  'helm upgrade --install shop ./chart -n shop --set-string image.tag="$GITHUB_SHA" --set rollback=never':
     runs: tests/functional/deployments/test_helm_rollback.py
     reason: the annotation is tested there with another chart
 docs/console.md:

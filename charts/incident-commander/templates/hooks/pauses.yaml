@@ -1,4 +1,6 @@
-{{- if include "incident-commander.hasGitOps" . }}
+{{- $has := .Capabilities.APIVersions.Has "argoproj.io/v1alpha1/Application" }}
+{{- range list "kustomize.toolkit.fluxcd.io/v1" "helm.toolkit.fluxcd.io/v2" }}{{ $has = or $has ($.Capabilities.APIVersions.Has .) }}{{ end }}
+{{- if and (include "incident-commander.hasGitOps" .) (or $has .Values.gitOps.repositories) }}
 # Stops an uninstall while reconciliation is paused: nothing would end the pause later, and ending it now would redeploy the
 # fault. The Job's log lists the pauses.
 apiVersion: batch/v1

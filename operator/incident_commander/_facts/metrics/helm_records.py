@@ -49,14 +49,18 @@ async def read_records(
     return {}
 
 
-def is_helm_running(records: Records, written_at: datetime | None, timeout: timedelta, now: datetime) -> bool:
+def is_helm_running(
+    records: Records, written_at: datetime | None, timeout: timedelta, now: datetime, *, has_rolled_out: bool
+) -> bool:
     """Return True if a Helm command may be waiting. ``written_at`` is Helm's last write to the failing objects.
 
-    If the records show nothing, every upgrade is assumed to wait for ``timeout``.
+    If the records show nothing, every upgrade is assumed to wait for ``timeout``. Once the pods have been ready, a
+    rewrite of the new revision may be the start of a post-upgrade hook.
     """
     written, at = written_at.timestamp() if written_at else 0.0, now.timestamp()
     scraped = written + SCRAPE_LAG.total_seconds()
-    state, since = _assess_revision(records, max(records), scraped, at) if records else (_State.UNKNOWN, 0.0)
+    hooks_until = at if has_rolled_out else scraped
+    state, since = _assess_revision(records, max(records), hooks_until, at) if records else (_State.UNKNOWN, 0.0)
     if state is _State.UNKNOWN:
         return at < written + (timeout + ROLLBACK_DELAY).total_seconds()
     if state is _State.PENDING:
@@ -64,15 +68,15 @@ def is_helm_running(records: Records, written_at: datetime | None, timeout: time
     return at < scraped and since - _STEP_SECONDS < written  # The upgrade that has ended may be an earlier one.
 
 
-def _assess_revision(records: Records, revision: int, scraped: float, now: float) -> tuple[_State, float]:
-    """Return the state as of ``now``, and when it was first seen. Helm's writes have all been seen at ``scraped``."""
+def _assess_revision(records: Records, revision: int, hooks_until: float, now: float) -> tuple[_State, float]:
+    """Return the state as of ``now``, and when it was first seen."""
     created = records[revision][0][0]
     earlier = [number for number in records if number < revision]
     superseded = sorted(at for number in earlier for at in _list_changes(records[number]) if created <= at <= now)
     if later := [at for at in superseded if at > created]:
         return _State.ENDED, later[0]
-    # Helm also rewrites the new revision for each hook, but those of the upgrade precede its writes.
-    failed = [at for at in _list_changes(records[revision]) if scraped < at <= now - ROLLBACK_DELAY.total_seconds()]
+    # Helm also rewrites the new revision for each hook.
+    failed = [at for at in _list_changes(records[revision]) if hooks_until < at <= now - ROLLBACK_DELAY.total_seconds()]
     if failed:
         return _State.ENDED, failed[0]
     if not earlier or records[max(earlier)][0][0] >= created:

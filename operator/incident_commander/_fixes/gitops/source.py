@@ -29,7 +29,7 @@ GIT_REPOSITORY = Kind("source.toolkit.fluxcd.io", "v1", "gitrepositories", "GitR
 
 IMAGE_UPDATER_WARNING = "Argo CD Image Updater will deploy the bad tag again unless you add it to ignoreTags."
 
-_WORKLOADS = ("Deployment", "StatefulSet", "DaemonSet", "Rollout", "CronJob")
+WORKLOAD_KIND_NAMES = ("Deployment", "StatefulSet", "DaemonSet", "Rollout", "CronJob")
 _MAX_PARENTS = 3
 _PINNED = re.compile(r"[0-9a-f]{7,40}|v?\d+\.\d+\.\d+.*|refs/tags/.*|.*[*^~<>].*")
 
@@ -146,7 +146,7 @@ def list_resources(reconciler: Object) -> list[tuple[str, str, str]]:
 
 def list_workloads(reconciler: Object) -> list[str]:
     """Return the names of the reconciler's workloads."""
-    return [name for kind, _, name in list_resources(reconciler) if kind in _WORKLOADS]
+    return [name for kind, _, name in list_resources(reconciler) if kind in WORKLOAD_KIND_NAMES]
 
 
 def list_application_sources(application: Object) -> list[Object]:

@@ -17,7 +17,8 @@ def find_whole_rollback(
 ) -> Plan | None:
     """Return the rollback that replaces a revert of the same upgrade, unless only the revert would be automatic."""
     is_revert = any(map(find_source, patch.steps)) and not (patch.is_delegated or patch.is_proposed_fix)
-    if not is_revert or DEPLOY_ACCOUNT not in hypothesis.facts:
+    is_stuck = any(step.replaces_stuck_pod for step in patch.steps)  # Helm would leave a StatefulSet's failed pod.
+    if not is_revert or is_stuck or DEPLOY_ACCOUNT not in hypothesis.facts:
         return None
     for runbook in runbooks:
         if {step.action for step in runbook.spec.steps} == {ActionName.ROLLBACK_HELM_RELEASE}:

@@ -65,7 +65,8 @@ def _record_report(incident: Incident, attempt: Attempt, now: datetime) -> tuple
             f"the Helm release was not rolled back; check that Deployment {HELM_RUNNER} of the operator is running"
         )
     else:
-        return attempt, True
+        waiting = {"reason": "HelmRunning", "message": "helm rollback is running; if that lasts, check its hooks"}
+        return attempt.model_copy(update=waiting if report else {}), True
     values = {"outcome": outcome, "reason": (reason or outcome.value)[:256], "finished_at": now}
     for index in range(len(attempt.steps)):
         attempt = record.with_step(attempt, index, **values)

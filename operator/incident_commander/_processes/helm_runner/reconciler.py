@@ -14,21 +14,28 @@ from incident_commander._facts.kube import fields
 from incident_commander._facts.redaction.outbound import redact
 from incident_commander._fixes.journal.memory import Memory
 from incident_commander._processes.executor import record
+from incident_commander._processes.executor.delegated import RUNNER_TIMEOUT
 from incident_commander._processes.executor.gather import read_incident
 from incident_commander._processes.helm_runner.account import Account, Borrow
 from incident_commander._processes.helm_runner.authority import Authority
 from incident_commander._processes.helm_runner.unlock import unlock_release
-from incident_commander._processes.user_requests.helm.rollback import Rollback, RollbackIncomplete, prepare_rollback
+from incident_commander._processes.user_requests.helm.rollback import (
+    Rollback,
+    RollbackIncomplete,
+    format_command,
+    prepare_rollback,
+)
 from incident_commander.api import kinds
 from incident_commander.api.delegation import HELM_RUNNER, RollbackReport, RollbackState
 from incident_commander.api.incident import Attempt, Incident, Phase, StepOutcome
 from incident_commander.api.names import ANNOTATION_HELM_ROLLBACK
 from incident_commander.api.reasons import Reason
-from incident_commander.errors import AccessDenied, Conflict, Forbidden, HelmFailed, Refusal
+from incident_commander.errors import AccessDenied, ClusterError, Conflict, Forbidden, HelmFailed, Refusal
 from incident_commander.settings import Settings
 
 _log = structlog.get_logger(__name__)
-_RETRY_SECONDS = 0.2
+_RETRY_SECONDS, _ERROR_RETRY_SECONDS = 0.2, 3.0
+_MAX_RETRY_TIME = RUNNER_TIMEOUT / 2
 
 
 def rollback_interest(body: Mapping[str, Any]) -> object:
@@ -55,7 +62,8 @@ class HelmRunner:
         account = self.borrow(namespace, delegation.account or "", delegation.helm_release or "")
         report = incident.find_rollback_report(attempt)
         if report and report.state is RollbackState.STARTED:
-            await self._end_incomplete(incident, report, account, "it was interrupted")
+            is_complete = await unlock_release(account, report.revision)
+            await self._report(incident, _build_result(report, account, "" if is_complete else "it was interrupted"))
         elif report is None and _is_due(incident, attempt):
             return await self._start(incident, attempt, account)
         return None
@@ -66,11 +74,18 @@ class HelmRunner:
         except (Refusal, AccessDenied, Forbidden, HelmFailed) as error:
             await self._report(incident, _build_refusal(attempt, account, error))
             return None
+        except ClusterError as error:
+            if self.clock.now() - attempt.started_at < _MAX_RETRY_TIME:
+                return _ERROR_RETRY_SECONDS
+            problem = f"the API server keeps failing its requests (status {error.status}); check the admission webhooks"
+            await self._report(incident, _build_refusal(attempt, account, Refusal("DryRunFailed", problem)))
+            return None
         started = RollbackReport(
             attempt=attempt.id,
             state=RollbackState.STARTED,
             revision=rollback.revisions.current.revision + 1,
             to_revision=rollback.revisions.wanted.revision,
+            is_server_side=rollback.revisions.wanted.is_server_side,
         )
         try:  # Fails if the executor has given up, or anything else has changed since the last check.
             await self._report(current, started, resourceVersion=current.metadata.resource_version)
@@ -79,15 +94,12 @@ class HelmRunner:
         try:
             await rollback.run()
         except RollbackIncomplete as error:
-            await self._end_incomplete(incident, started, account, error.summary)
+            await unlock_release(account, started.revision)
+            await self._report(incident, _build_result(started, account, error.summary))
         except (Refusal, Forbidden, HelmFailed) as error:
             await self._report(incident, _build_refusal(attempt, account, error))
         else:
-            message = (
-                f"rolled Helm release {account.helm.release} back to revision {started.to_revision} "
-                f"as ServiceAccount {account.name}"
-            )
-            await self._report(incident, started.model_copy(update={"state": RollbackState.DONE, "message": message}))
+            await self._report(incident, _build_result(started, account))
         return None
 
     async def _prepare(self, incident: Incident, attempt: Attempt, account: Account) -> tuple[Rollback, Incident]:
@@ -110,15 +122,6 @@ class HelmRunner:
             raise Refusal(Reason.PLAN_STALE, "the Incident no longer wants the rollback")
         return rollback, current
 
-    async def _end_incomplete(self, incident: Incident, started: RollbackReport, account: Account, why: str) -> None:
-        await unlock_release(account, started.revision)
-        helm = account.helm
-        message = (
-            f"the rollback of Helm release {helm.release} is incomplete: {why}. The release is not locked; check it, "
-            f"and run `helm rollback {helm.release} {started.to_revision} -n {helm.namespace}`"
-        )
-        await self._report(incident, started.model_copy(update={"state": RollbackState.INCOMPLETE, "message": message}))
-
     async def _report(self, incident: Incident, report: RollbackReport, **precondition: str | None) -> None:
         report = report.model_copy(update={"message": redact(report.message)[:1024]})
         annotations = {ANNOTATION_HELM_ROLLBACK: report.model_dump_json()}
@@ -133,6 +136,16 @@ def _is_due(incident: Incident, attempt: Attempt) -> bool:
     current = record.find_attempt(incident)
     is_open = current is not None and (current.id, current.outcome) == (attempt.id, StepOutcome.INTENDED)
     return is_open and incident.status.phase is Phase.EXECUTING
+
+
+def _build_result(started: RollbackReport, account: Account, problem: str = "") -> RollbackReport:
+    helm, revision = account.helm, started.to_revision
+    if not problem:
+        message = f"rolled Helm release {helm.release} back to revision {revision} as ServiceAccount {account.name}"
+        return started.model_copy(update={"state": RollbackState.DONE, "message": message})
+    command = format_command(helm, revision, is_server_side=started.is_server_side)
+    message = f"the rollback of Helm release {helm.release} is incomplete: {problem}. Check it, and run `{command}`"
+    return started.model_copy(update={"state": RollbackState.INCOMPLETE, "message": message})
 
 
 def _build_refusal(attempt: Attempt, account: Account, error: Exception) -> RollbackReport:

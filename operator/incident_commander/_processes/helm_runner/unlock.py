@@ -12,15 +12,15 @@ from incident_commander.api import kinds
 from incident_commander.errors import NotFound
 
 
-async def unlock_release(account: Account, revision: int) -> None:
-    """Rewrite the record as Helm does after a failure, unless it is not pending. Raises ``ClusterError``."""
+async def unlock_release(account: Account, revision: int) -> bool:
+    """Rewrite a pending record as Helm does after a failure. Return True if the rollback had completed instead."""
     namespace, name = account.helm.namespace, f"sh.helm.release.v1.{account.helm.release}.v{revision}"
     try:
         secret = await account.cluster.get(kinds.SECRET, namespace, name)
     except NotFound:
-        return
-    if fields.text(secret, "metadata", "labels", "status") != "pending-rollback":
-        return
+        return False
+    if (status := fields.text(secret, "metadata", "labels", "status")) != "pending-rollback":
+        return status == "deployed"
     record = json.loads(gzip.decompress(base64.b64decode(base64.b64decode(secret["data"]["release"]))))
     record["info"] |= {"status": "failed", "description": "Rollback did not finish"}
     patch = {
@@ -30,3 +30,4 @@ async def unlock_release(account: Account, revision: int) -> None:
     await account.cluster.patch(
         kinds.SECRET, namespace, name, patch, patch_type=PatchType.MERGE, field_manager=FIELD_MANAGER
     )
+    return False

@@ -37,7 +37,8 @@ async def _find_problem(cluster: Cluster, facts: Facts, namespace: str, account:
     if not await _may(
         cluster, (facts.namespace, HELM_RUNNER), "impersonate", kinds.SERVICE_ACCOUNT, namespace, account
     ):
-        return f"run `incident-commander lend {account} -n {namespace} | kubectl apply -f -`"
+        command = f"incident-commander lend {account} -n {namespace} --operator-namespace {facts.namespace}"
+        return f"run `{command} | kubectl apply -f -`"
     user = (namespace, account)
     denied = [f"{verb} {kind.plural}" for verb, kind in _NEEDED if not await _may(cluster, user, verb, kind, namespace)]
     return f"ServiceAccount {account} may not {', '.join(denied)}" if denied else ""

@@ -13,6 +13,7 @@ from incident_commander._facts.kube.ownership import (
     is_helm_manager,
     list_helm_managers,
 )
+from incident_commander._facts.kube.rollouts import is_fully_rolled_out
 from incident_commander._facts.metrics.helm_records import is_helm_running, read_records
 from incident_commander._fixes.actions.send import fetch_object
 from incident_commander._fixes.actions.write import get_address
@@ -37,15 +38,24 @@ async def add_running_helm(cluster: Cluster, metrics: Metrics | None, view: View
     ):
         with suppress(Forbidden, Refusal):
             objects.append(await fetch_object(cluster, get_address(suspect)))
+    has_rolled_out = any(map(_has_rolled_out, filter(None, objects)))
     for obj in (obj for obj in objects if obj and get_helm_release(obj)):
         writes = dict(_iter_helm_writes(obj))
         if _FLUX_MANAGER in writes:
             continue
         namespace = fields.text(obj, "metadata", "annotations", HELM_NAMESPACE) or fields.namespace(obj)
         records = await read_records(metrics, namespace, get_helm_release(obj), timeout, view.now)
-        if is_helm_running(records, max(writes.values(), default=None), timeout, view.now):
+        if is_helm_running(
+            records, max(writes.values(), default=None), timeout, view.now, has_rolled_out=has_rolled_out
+        ):
             return replace(view, running_helm_release=get_helm_release(obj))
     return view
+
+
+def _has_rolled_out(obj: Object) -> bool:
+    if fields.condition(obj, "Progressing").get("reason") == "NewReplicaSetAvailable":
+        return True  # It stays if the pods fail later.
+    return bool(fields.mapping(obj, "spec", "template")) and is_fully_rolled_out(obj)
 
 
 def _get_hypotheses(view: View) -> list[Hypothesis] | None:

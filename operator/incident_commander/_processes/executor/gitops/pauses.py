@@ -112,7 +112,7 @@ def _review_unread(source: Source, hold: Hold) -> Review:
         return Review(problem=describe_failure(source), is_behind=True, waiting=describe_health_check(source))
     if has_new_settings or hold.ends_at_next_revision:
         return Review(ends=True, revision=source.fetched or hold.revision)
-    return Review(problem=f"revision {source.fetched[:7]} may be for another application; {_RESUME_ADVICE}")
+    return Review(problem=f"revision {source.fetched[:7]} may be for another workload; {_RESUME_ADVICE}")
 
 
 class Pauses:

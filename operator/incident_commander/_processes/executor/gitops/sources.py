@@ -8,14 +8,15 @@ import structlog
 from incident_commander._core.consensus.autonomy.record import format_name
 from incident_commander._core.ports import PatchType
 from incident_commander._core.tables.autonomy.facts import Harm
+from incident_commander._facts.kube import fields
 from incident_commander._facts.kube.mounts import get_sources
 from incident_commander._facts.redaction.outbound import redact
 from incident_commander._facts.snapshot.evidence import build_target_ref, reference
 from incident_commander._fixes.gitops.culprit import find_culprit, take_snapshot
-from incident_commander._fixes.gitops.pause import has_manual_sync, read_holds
+from incident_commander._fixes.gitops.pause import RECONCILER_KINDS, has_manual_sync, read_holds
 from incident_commander._fixes.gitops.plans import list_git_steps
 from incident_commander._fixes.gitops.request import summarise_change, summarise_commit
-from incident_commander._fixes.gitops.source import Source
+from incident_commander._fixes.gitops.source import WORKLOAD_KIND_NAMES, Source, list_resources
 from incident_commander._fixes.gitops.tree import Tree
 from incident_commander._processes.executor.gather import read_incident
 from incident_commander._processes.executor.gitops.context import GitContext
@@ -41,6 +42,7 @@ MAX_LOOKUP_DELAY = timedelta(minutes=5)
 MAX_PAGE_DELAY = timedelta(seconds=30)
 """How long a plan waits for an unavailable forge before it continues without a pull request."""
 MAX_OUTAGE = timedelta(hours=4)
+_DEPLOYED_KINDS = (*WORKLOAD_KIND_NAMES, *RECONCILER_KINDS)
 _MAX_CONFIG_MAPS = 4
 _MAX_FILES = 6
 
@@ -200,6 +202,13 @@ class SourceReader:
 
 
 def _may_resume_unread(plan: Plan, source: Source) -> bool:
-    """Return False if most commits are for other applications, and each would bring an outage back."""
-    is_harmless = plan.autonomy is not None and plan.autonomy.harm == format_name(Harm.BLOCKED)
-    return is_harmless or not (source.shared_paths or (source.parent and source.parent.shared_paths))
+    """Return False if a commit may be for another workload, and would then bring an outage back."""
+    if not source.revision or source.pin:
+        return False  # The fix need not come with a commit.
+    if plan.autonomy is not None and plan.autonomy.harm == format_name(Harm.BLOCKED):
+        return True
+    own = {step.target.name for step in plan.steps} | {plan.object.name, fields.name(source.reconciler)}
+    sources = [source, *filter(None, [source.parent])]
+    listed = (entry for each in sources for entry in list_resources(each.reconciler))
+    others = [name for kind, _, name in listed if kind in _DEPLOYED_KINDS and name not in own]
+    return not others and not any(each.shared_paths for each in sources)

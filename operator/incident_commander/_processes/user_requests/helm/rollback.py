@@ -111,8 +111,7 @@ class Rollback:
 
     async def _advise_after_failure(self) -> str:
         wanted = self.revisions.wanted
-        command = f"helm rollback {self.helm.release} {wanted.revision} -n {self.helm.namespace}"
-        command += " --force-conflicts" if wanted.is_server_side else ""
+        command = format_command(self.helm, wanted.revision, is_server_side=wanted.is_server_side)
         try:
             last = await history.read_record(self.helm)
         except HelmFailed, Refusal:
@@ -123,6 +122,13 @@ class Rollback:
                 f"correct the hook and run `{command}`, or add --no-hooks to skip it"
             )
         return f"some objects may be rolled back and others not; correct the cause, and run `{command}`"
+
+
+def format_command(helm: Helm, revision: int, *, is_server_side: bool) -> str:
+    """Return the command with which a user repeats a rollback."""
+    return (
+        f"helm rollback {helm.release} {revision} -n {helm.namespace}{' --force-conflicts' if is_server_side else ''}"
+    )
 
 
 async def prepare_rollback(

@@ -1,0 +1,34 @@
+"""Whether Helm is still at work, from the versions of its records."""
+
+from datetime import UTC, datetime, timedelta
+
+import pytest
+
+from incident_commander._facts.metrics.helm_records import is_helm_running
+
+UPGRADE = datetime(2026, 1, 1, tzinfo=UTC)
+
+
+def scrape(first, changes, last):
+    """Return a record's points. All times are in seconds after the upgrade's write."""
+    return [(UPGRADE.timestamp() + at, float(sum(at >= c for c in changes))) for at in range(first, last + 1, 10)]
+
+
+@pytest.mark.parametrize(
+    ("superseded", "rewritten", "has_rolled_out", "now", "is_running"),
+    [
+        pytest.param([10], [], False, 20, False, id="nobody waits"),
+        pytest.param([], [], False, 600, True, id="waiting"),
+        pytest.param([], [300], False, 320, True, id="about to roll back"),
+        pytest.param([], [300], False, 340, False, id="gave up"),
+        pytest.param([], [90], True, 200, True, id="a post-upgrade hook runs"),
+        pytest.param([210], [90, 210], True, 220, False, id="the hook has ended"),
+        pytest.param([], [], False, 960, False, id="killed"),
+    ],
+)
+def test_a_command_runs_until_the_previous_revision_is_superseded_or_it_gives_up(
+    superseded, rewritten, has_rolled_out, now, is_running
+):
+    records = {1: scrape(-600, superseded, now), 2: scrape(10, rewritten, now)}
+    at = UPGRADE + timedelta(seconds=now)
+    assert is_helm_running(records, UPGRADE, timedelta(minutes=5), at, has_rolled_out=has_rolled_out) is is_running
