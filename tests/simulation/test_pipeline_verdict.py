@@ -13,6 +13,8 @@ from incident_commander._cli.work.session import CommandContext, Connection, Ses
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.presets import Preset
+from incident_rehearsal._simulator.behaviour import Behaviour
+from incident_rehearsal._simulator.scenarios.scenario import Service
 from tests.simulation.release_shop import CRASH, ERRORS, ReleaseShop, when_changed
 
 
@@ -71,3 +73,11 @@ async def test_an_application_is_found_by_its_tracking_annotation(await_verdict)
     assert (await await_verdict(shop, "app/cart"))[0] is ExitCode.REGRESSED
     with pytest.raises(CommandError, match="namespace shop has no workload of Helm/store"):
         await await_verdict(shop, "helm/store")
+
+
+async def test_a_crash_fails_the_job_although_the_workload_has_no_request_metrics(await_verdict):
+    shop = ReleaseShop(when_changed(), preset=Preset.APPROVE)
+    behave = when_changed(worker=CRASH | {"exit_after": 15.0, "ready_after": 1e6})
+    Service(shop.world, "shop", "worker", lambda c: Behaviour(**behave("worker", c)), ("1", "2"), 1, port=None).deploy()
+    (await shop.settle()).release("worker", tag="2")
+    assert (await await_verdict(shop, "deploy/worker"))[0] is ExitCode.REGRESSED

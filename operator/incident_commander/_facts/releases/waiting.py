@@ -14,6 +14,8 @@ from incident_commander._facts.snapshot.evidence import Evidence, build_target_r
 from incident_commander._facts.workloads.health import assess_workload_health
 
 _MAX_RELOAD_DELAY = timedelta(minutes=2)
+_MIN_READY_TIME = timedelta(minutes=1)
+_UNMEASURED = (Reason.NO_METRICS, Reason.UNRELIABLE_METRICS, Reason.RECORDED)
 
 
 async def poll_release(
@@ -33,11 +35,21 @@ async def poll_release(
         message = "no rollout or ConfigMap edit replaced an earlier version in the last 30 minutes"
         return None, Analysis(Verdict.NOT_JUDGED, Reason.NO_RELEASE, message)
     analysis = await analyse(release)
+    if analysis.verdict is Verdict.NOT_JUDGED and analysis.reason in _UNMEASURED and _may_still_fail(release, evidence):
+        analysis = Analysis(Verdict.PENDING, Reason.ROLLOUT_INCOMPLETE, "its new pods have not stayed ready yet")
     health = assess_workload_health(build_target_ref(workload), evidence.objects, since=release.at)
     if health.failed and analysis.reason in (Reason.ROLLOUT_INCOMPLETE, Reason.NO_METRICS, Reason.UNRELIABLE_METRICS):
         message = "the rollout exceeded its progress deadline"
         analysis = replace(analysis, verdict=Verdict.REGRESSED, reason=Reason.ROLLOUT_INCOMPLETE, message=message)
     return release, analysis
+
+
+def _may_still_fail(release: Release, evidence: Evidence) -> bool:
+    """Return True until the rollout has been complete for a while. A pod without a probe is ready at once."""
+    if not release.replaces_pods or release.superseded_at:
+        return False
+    end = release.completed_at + _MIN_READY_TIME if release.completed_at else release.at + MAX_ANALYSIS
+    return evidence.captured_at < end
 
 
 def _check_started(evidence: Evidence, workload: Object) -> Analysis | None:
